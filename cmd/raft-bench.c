@@ -101,10 +101,10 @@ make_others(struct bench *b, const struct rk_cluster_status *s,
 
 	other.each_tick = NULL;
 	other.rate = 0;
-	if (b->followers > 0) {
+	if (b->watchers > 0) {
 		rc = make_load(b, &b->settings, s, &b->alone, err);
 		other.what = LOAD_FOLLOW;
-		other.clients = b->followers;
+		other.clients = b->watchers;
 		other.spread = b->any || b->is_local;
 		other.places = 1;
 	} else {
@@ -162,7 +162,7 @@ make_loads(struct bench *b, const struct rk_cluster_status *s,
 			 : s->leader_url);
 	if (!rc)
 		rc = make_load(b, set, s, &b->load, err);
-	if (!rc && b->followers + b->writers > 0)
+	if (!rc && b->watchers + b->writers > 0)
 		rc = make_others(b, s, err);
 	return rc;
 }

@@ -407,19 +407,19 @@ stop_at_groups(const struct cmd *c, struct rk_client *client,
 		/* Members without keys have no groups. */
 		return rc == RK_REJECTED ? RK_OK : rc;
 	last = cmd_groups_last(&groups);
-	if (last != NULL && f.first > last->place) {
-		trial = (struct rk_forget){.before = last->place,
+	if (last != NULL && f.first > last->position) {
+		trial = (struct rk_forget){.before = last->position,
 					   .dry_run = true};
 		cmd_warn(c,
 			 "the group %s has not done the entries from %" PRIu64
 			 " on\n  --force forgets them, too; see raft-status "
 			 "--groups",
-			 last->name, last->place);
+			 last->name, last->position);
 		rc = rk_client_forget(client, &trial, &f, err);
 		if (!rc && !f.changed)
 			rc = cmd_error(err, RK_REJECTED, NULL,
 				       "nothing was forgotten");
-		what->before = last->place;
+		what->before = last->position;
 		what->before_ms = what->keep_bytes = what->keep_ms = 0;
 	}
 	cmd_groups_free(&groups);

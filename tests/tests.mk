@@ -155,7 +155,7 @@ WRAP_test_client_pause = -Wl,--wrap=clock_now_ms
 WRAP_test_unsure = -Wl,--wrap=outbound_start
 WRAP_test_incarnations = -Wl,--wrap=node_is_leader,--wrap=node_entry_time_ms
 FULL_CALLS = history_append history_flush node_is_leader node_step node_fail \
-	core_commit core_configuration append_applied followers_applied \
+	core_commit core_configuration proposals_applied watchers_applied \
 	snapshot_applied meters_applied erasing_write
 WRAP_test_full_disk = $(FULL_CALLS:%=-Wl,--wrap=%)
 

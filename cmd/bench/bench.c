@@ -12,7 +12,7 @@
 static uint64_t
 expected(const struct bench *b)
 {
-	return load_result(b->load)->requests * b->followers;
+	return load_result(b->load)->requests * b->watchers;
 }
 
 /* `a` divided by `b`; 0 if `b` is 0. */
@@ -97,12 +97,12 @@ print_errors(const struct load_result *r, const char *prefix)
 }
 
 static void
-print_followers(const struct bench *b)
+print_watchers(const struct bench *b)
 {
 	const struct load_result *r = load_result(b->beside);
 
 	printf("\nfollowers %zu, %" PRIu64 " entries arrived of %" PRIu64 "\n",
-	       b->followers, r->requests, expected(b));
+	       b->watchers, r->requests, expected(b));
 	print_latency(r, "followers ");
 	print_errors(r, "followers ");
 	print_rate(b, load_result(b->alone), "alone ");
@@ -115,8 +115,8 @@ print_beside(const struct bench *b)
 {
 	const struct load_result *r = load_result(b->beside);
 
-	if (b->followers > 0) {
-		print_followers(b);
+	if (b->watchers > 0) {
+		print_watchers(b);
 		return;
 	}
 	printf("\nbeside %zu clients append entries of %zu bytes\n", b->writers,
@@ -144,14 +144,14 @@ print_rate_json(const struct load_result *r)
 static void
 print_beside_json(const struct bench *b)
 {
-	if (b->followers == 0) {
+	if (b->watchers == 0) {
 		printf(",\"beside\":{\"clients\":%zu,", b->writers);
 		print_rate_json(load_result(b->beside));
 		putchar('}');
 		return;
 	}
 	printf(",\"followers\":{\"clients\":%zu,\"expected\":%" PRIu64 ",",
-	       b->followers, expected(b));
+	       b->watchers, expected(b));
 	print_rate_json(load_result(b->beside));
 	fputs("},\"alone\":{", stdout);
 	print_rate_json(load_result(b->alone));

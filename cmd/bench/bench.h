@@ -224,10 +224,10 @@ struct bench {
 	struct limits_probe *limits; /* NULL for reads. */
 	bool any;            /* Read at the members of -e, not at the leader. */
 	bool is_local;       /* It can reach only its endpoints. */
-	size_t followers;    /* Readers that follow the load. */
+	size_t watchers;     /* Readers that follow the load. */
 	size_t writers;      /* Clients that append beside reads. */
 	struct load *beside; /* One of these two; or NULL. */
-	struct load *alone;  /* With followers: the load without. */
+	struct load *alone;  /* With watchers: the load without. */
 	struct check check;
 	char leader[256]; /* The initial target of the load. */
 	struct load *load;

@@ -291,13 +291,13 @@ check_options(struct bench *b, uint64_t count)
 	if (!reads && (s->level != NULL || b->writers > 0))
 		cmd_usage(&b->cmd, "%s is for --read",
 			  b->writers > 0 ? "--beside" : "--level");
-	if (reads && (s->has_keys || b->followers > 0))
+	if (reads && (s->has_keys || b->watchers > 0))
 		cmd_usage(&b->cmd, "%s is not for --read",
 			  s->has_keys ? "--keys" : "--follow");
-	if (b->floor_dir != NULL && b->followers + b->writers > 0)
+	if (b->floor_dir != NULL && b->watchers + b->writers > 0)
 		cmd_usage(&b->cmd, "--floor cannot be used with --%s",
 			  b->writers > 0 ? "beside" : "follow");
-	if (s->batch > 1 && (s->has_keys || b->followers > 0 ||
+	if (s->batch > 1 && (s->has_keys || b->watchers > 0 ||
 			     (reads && s->what != LOAD_RANGE)))
 		cmd_usage(&b->cmd, "--batch cannot be used with --keys, "
 				   "--follow, or reads of single entries");
@@ -310,9 +310,9 @@ check_options(struct bench *b, uint64_t count)
 	if (s->level == NULL)
 		s->level = "linearizable";
 	b->requests = (count + s->batch - 1) / s->batch;
-	if (b->followers > 0)
+	if (b->watchers > 0)
 		s->acks = bench_alloc(1, sizeof *s->acks);
-	s->spread = (b->any && b->followers == 0) || b->is_local;
+	s->spread = (b->any && b->watchers == 0) || b->is_local;
 	s->cluster = b->cluster;
 	s->each_tick = bench_progress;
 	s->user = b;
@@ -375,8 +375,8 @@ bench_options(struct bench *b, int argc, char **argv)
 						       optarg, 1, CLIENTS_MAX);
 			break;
 		case OPTION_FOLLOW:
-			b->followers = (size_t)cmd_count(
-				&b->cmd, "--follow", optarg, 1, CLIENTS_MAX);
+			b->watchers = (size_t)cmd_count(&b->cmd, "--follow",
+							optarg, 1, CLIENTS_MAX);
 			break;
 		case OPTION_FLOOR:
 			b->floor_dir =

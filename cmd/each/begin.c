@@ -79,7 +79,7 @@ static enum rk_code
 put_first(struct each *e, rk_index kept, rk_index lost, struct rk_error *err)
 {
 	const struct position_range range = {lost, lost, 0};
-	struct cmd_place *g = &e->group;
+	struct cmd_position *g = &e->group;
 	struct position *p = &g->position;
 	enum rk_code rc;
 
@@ -90,7 +90,7 @@ put_first(struct each *e, rk_index kept, rk_index lost, struct rk_error *err)
 			return RK_OK;
 		if (lost != 0 && lost < position_first(p))
 			(void)position_add(p, range);
-		rc = cmd_place_put(e->hold.lease.client, g, "", err);
+		rc = cmd_position_put(e->hold.lease.client, g, "", err);
 	} while (rc == RK_ABSENT);
 	return rc;
 }
@@ -125,13 +125,13 @@ enum rk_code
 each_select(struct each *e, struct rk_error *err)
 {
 	struct rk_client *client = e->hold.lease.client;
-	struct cmd_place *g = &e->group;
+	struct cmd_position *g = &e->group;
 	bool is_first;
 
-	if (cmd_place_select(client, g, e->key, &is_first, err))
+	if (cmd_position_select(client, g, e->key, &is_first, err))
 		return err->code;
 	e->is_beginning |= is_first;
-	if (cmd_place_get(client, g, err))
+	if (cmd_position_get(client, g, err))
 		return err->code;
 	e->is_beginning |= g->index == 0;
 	if (is_first && g->index != 0 && g->index < g->selection)

@@ -142,7 +142,7 @@ each_make_task(const struct each_queue *q, size_t from, size_t count,
 }
 
 void
-each_note_failure(struct record *r, int status)
+each_note_failure(struct job_record *r, int status)
 {
 	r->end = WIFSIGNALED(status) ? RECORD_SIGNAL : RECORD_STATUS;
 	r->number =
@@ -151,7 +151,7 @@ each_note_failure(struct record *r, int status)
 }
 
 void
-each_describe(const struct record *r, char text[EACH_FAILURE_BYTES])
+each_describe(const struct job_record *r, char text[EACH_FAILURE_BYTES])
 {
 	const size_t size = EACH_FAILURE_BYTES;
 
@@ -272,7 +272,7 @@ is_intact(struct each *e)
 static bool
 prepare_run(struct each *e)
 {
-	struct record *r = &e->record;
+	struct job_record *r = &e->record;
 	struct rk_error err;
 
 	while (!slots_enter(&e->slots, each_is_suspect(e))) {
@@ -295,7 +295,7 @@ prepare_run(struct each *e)
 static void
 note_abort(struct each *e)
 {
-	struct record *r = &e->record;
+	struct job_record *r = &e->record;
 
 	if (e->hold.run_signal != 0)
 		each_note_interrupted(e, "a worker will run it again");

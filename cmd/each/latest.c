@@ -147,7 +147,7 @@ conclude(struct latest *l, struct cmd_result r, unsigned runs)
 	const struct each *e = l->each;
 	const struct each_entry *entry = &e->queue.entries[0];
 	char failure[EACH_FAILURE_BYTES];
-	struct record record = {.index = 0};
+	struct job_record record = {.index = 0};
 
 	if (cmd_result_status(&r) == 0)
 		return;

@@ -43,7 +43,7 @@ take_line(char **rest, char *to, size_t size)
 }
 
 static void
-parse(struct record *r, const struct rk_key_value *value)
+parse(struct job_record *r, const struct rk_key_value *value)
 {
 	char text[TEXT_BYTES], end[16];
 	char *rest = text;
@@ -68,14 +68,14 @@ parse(struct record *r, const struct rk_key_value *value)
 }
 
 enum rk_code
-record_get(struct rk_client *client, const char *key, struct record *r,
+record_get(struct rk_client *client, const char *key, struct job_record *r,
 	   struct rk_error *err)
 {
 	struct rk_key_value value;
 
 	if (record_get_key(client, key, &value, err))
 		return err->code;
-	*r = (struct record){.index = value.index};
+	*r = (struct job_record){.index = value.index};
 	if (value.data != NULL)
 		parse(r, &value);
 	return RK_OK;
@@ -83,7 +83,7 @@ record_get(struct rk_client *client, const char *key, struct record *r,
 
 enum rk_code
 record_put(struct rk_client *client, const char *key, const char *only_if,
-	   const struct record *r, struct rk_error *err)
+	   const struct job_record *r, struct rk_error *err)
 {
 	char text[TEXT_BYTES];
 	rk_index index;
@@ -93,9 +93,9 @@ record_put(struct rk_client *client, const char *key, const char *only_if,
 		 " time=%" PRIu64 "\n%s\n%s\n%s\n%s",
 		 ends[r->end], r->number, r->failed, r->lost, r->stopped,
 		 r->retry, r->time_ms, r->worker, r->host, r->key, r->message);
-	return cmd_place_put_key(client, key, only_if,
-				 (struct rk_data){text, strlen(text)}, &index,
-				 err);
+	return cmd_position_put_key(client, key, only_if,
+				    (struct rk_data){text, strlen(text)},
+				    &index, err);
 }
 
 /* ---- the job's own entry ---- */
@@ -138,7 +138,7 @@ on_origin(void *user, const struct rk_entry *entry)
 
 enum rk_code
 record_find_origin(struct rk_client *client, const char *pattern,
-		   const struct record *r, const struct rk_key_value *job,
+		   const struct job_record *r, const struct rk_key_value *job,
 		   struct record_origin *origin, struct rk_error *err)
 {
 	const struct rk_read what = {.from = (int64_t)job->index,

@@ -40,7 +40,7 @@ enum record_end {
 	RECORD_STOPPED, /* Its worker was told to exit, or was cut off. */
 };
 
-struct record {
+struct job_record {
 	rk_index index; /* Of its entry, when it was read; 0: there is none. */
 	enum record_end end;
 	int number;                     /* The status or signal. */
@@ -56,11 +56,12 @@ struct record {
 
 /* A record that is missing or erased is empty. */
 RK_CHECKED enum rk_code record_get(struct rk_client *client, const char *key,
-				   struct record *r, struct rk_error *err);
+				   struct job_record *r, struct rk_error *err);
 
 /* RK_ABSENT: a condition does not hold. */
 RK_CHECKED enum rk_code record_put(struct rk_client *client, const char *key,
-				   const char *only_if, const struct record *r,
+				   const char *only_if,
+				   const struct job_record *r,
 				   struct rk_error *err);
 
 /* ---- the job's own entry ---- */
@@ -86,7 +87,7 @@ struct record_origin {
  * must not be those of the client's last call; NULL: they were erased. */
 RK_CHECKED enum rk_code
 record_find_origin(struct rk_client *client, const char *pattern,
-		   const struct record *r, const struct rk_key_value *job,
+		   const struct job_record *r, const struct rk_key_value *job,
 		   struct record_origin *origin, struct rk_error *err);
 
 /* ---- any of the keys ---- */

@@ -337,7 +337,7 @@ install(struct table *t, struct rk_error *err)
 {
 	const struct each *e = t->each;
 	char failure[EACH_FAILURE_BYTES];
-	struct record record = {.index = 0};
+	struct job_record record = {.index = 0};
 
 	/* In this order, so that no change falls between the two. */
 	if (skip_to_end(t, err) || read_rows(t, err))

@@ -423,16 +423,16 @@ print_group(const struct cmd *c, const struct cmd_groups_row *g,
 	size_t width;
 
 	if (!is_exact)
-		left = last >= g->place ? last + 1 - g->place : 0;
+		left = last >= g->position ? last + 1 - g->position : 0;
 	if (!c->json) {
 		width = cmd_print_escaped(stdout, g->name, strlen(g->name));
 		printf("%*s %10" PRIu64 " %10" PRIu64 " %7zu\n",
-		       width < 20 ? 20 - (int)width : 0, "", g->place, left,
+		       width < 20 ? 20 - (int)width : 0, "", g->position, left,
 		       g->workers);
 		return;
 	}
 	table_text(&t, "group", NULL, 0, g->name);
-	table_number(&t, "place", NULL, 0, g->place);
+	table_number(&t, "place", NULL, 0, g->position);
 	table_number(&t, "left", NULL, 0, left);
 	table_number(&t, "workers", NULL, 0, g->workers);
 	table_bool(&t, "exact", is_exact);

@@ -12,9 +12,9 @@
 /* A request that is not decided yet. */
 struct key_request {
 	struct waiter held;
-	struct key_terms terms;
+	struct write_options terms;
 	struct key_lock lock;
-	struct append_wait *w; /* NULL: renew the lease of terms.key. */
+	struct proposal *w; /* NULL: renew the lease of terms.key. */
 	uint64_t came_ms;
 	bool is_unread;
 	uint64_t unchecked; /* So many keys at the body's end may be invalid. */

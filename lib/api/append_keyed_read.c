@@ -81,7 +81,7 @@ check_keys(const struct node *n, struct key_request *q, struct rk_error *err)
 		const struct slice key = b->keys.each[i];
 
 		if (key.len != 0 && (key_check(key.data, key.len, err) ||
-				     key_terms_allow(&q->terms, key, err)))
+				     write_options_allow(&q->terms, key, err)))
 			return error_wrap(err, "entry %" PRIu64, i + 1);
 		if ((i + 1) % STEP_KEYS == 0 && portion_is_over(portion))
 			break;
@@ -156,7 +156,7 @@ key_request_read(struct node *n, struct key_request *q)
 		 inbound_body(r).len != 0 && inbound_query(r, "renew") == NULL);
 	struct rk_error err;
 
-	if (key_terms_read(r, key, &q->terms, &err) ||
+	if (write_options_read(r, key, &q->terms, &err) ||
 	    ticket_read(r, &q->ticket, &err)) {
 		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
 		return false;
@@ -174,7 +174,7 @@ key_request_read(struct node *n, struct key_request *q)
 			return false;
 		if (inbound_method(r) == INBOUND_DELETE) {
 			q->w->body.keys.type = RK_ENTRY_DELETE;
-			key_terms_add(&q->terms, q->terms.key, KEY_EXISTS);
+			write_options_add(&q->terms, q->terms.key, KEY_EXISTS);
 		}
 		return true;
 	}
@@ -204,8 +204,8 @@ key_request_free(struct node *n, struct waiter *held)
 	struct key_request *q = (struct key_request *)held;
 
 	if (q->w != NULL)
-		append_wait_free(n, q->w);
-	key_terms_close(&q->terms);
+		proposal_free(n, q->w);
+	write_options_close(&q->terms);
 	key_lock_close(&q->lock);
 	mem_free(q);
 }
@@ -224,9 +224,9 @@ struct rights_request {
 static bool
 check_url(struct node *n, struct inbound_request *r, const struct who *client)
 {
-	struct key_terms t;
+	struct write_options t;
 	struct rk_error err;
-	bool ok = key_terms_read(r, key_of(r), &t, &err) == RK_OK;
+	bool ok = write_options_read(r, key_of(r), &t, &err) == RK_OK;
 	size_t i;
 
 	if (!ok)
@@ -236,7 +236,7 @@ check_url(struct node *n, struct inbound_request *r, const struct who *client)
 	for (i = 0; ok && i < t.count; i++)
 		ok = rights_check_key(n, r, client,
 				      slice_of(t.conditions[i].key));
-	key_terms_close(&t);
+	write_options_close(&t);
 	return ok;
 }
 

@@ -61,7 +61,7 @@ read_stream(struct node *n, struct read *read, enum follow_kind kind,
 	    struct bytes ready)
 {
 	add_level(n, read);
-	followers_add(n, read->held.request, &read->reader, kind, ready);
+	watchers_add(n, read->held.request, &read->reader, kind, ready);
 }
 
 /* ---- serving ---- */

@@ -25,7 +25,7 @@ static const struct tree {
 	bool has_folders; /* The name is followed by one more part. */
 } trees[] = {
 	{KEY_LOCKS, false},   {KEY_RUNNING, false},   {KEY_JOBS, false},
-	{KEY_WORKERS, true},  {KEY_POSITIONS, false}, {KEY_CHOICES, false},
+	{KEY_WORKERS, true},  {KEY_POSITIONS, false}, {KEY_SELECTIONS, false},
 	{KEY_ATTEMPTS, true}, {KEY_RETRIES, true},
 };
 

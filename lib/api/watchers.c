@@ -23,7 +23,7 @@
 #define LOST_ELECTIONS 5
 
 /* A reply that is sent as a stream: a long one, or one that follows the log. */
-struct follower {
+struct watcher {
 	struct log_reader reader;
 	struct inbound_stream *stream;
 	struct bytes ready; /* Bytes that were read before the stream began. */
@@ -38,11 +38,11 @@ struct follower {
 	uint64_t begun_ms;
 	/* The history's size when the stream last had all of it; 0: never. */
 	uint64_t level_bytes;
-	struct follower *next;
+	struct watcher *next;
 };
 
 struct streams {
-	struct follower *followers;
+	struct watcher *watchers;
 	/* When the first stream has work; 0: check each. There may be ten
 	 * thousand. */
 	uint64_t due_ms;
@@ -50,13 +50,13 @@ struct streams {
 };
 
 void
-followers_open(struct node *n)
+watchers_open(struct node *n)
 {
 	n->streams = mem_alloc(1, sizeof *n->streams);
 }
 
 void
-followers_close(struct node *n)
+watchers_close(struct node *n)
 {
 	mem_free(n->streams);
 }
@@ -72,7 +72,7 @@ contact_ms(const struct node *n)
 
 /* When the client must switch to another member. */
 static uint64_t
-lost_ms(const struct node *n, const struct follower *f)
+lost_ms(const struct node *n, const struct watcher *f)
 {
 	uint64_t from_ms = n->streams->heard_ms;
 
@@ -86,7 +86,7 @@ lost_ms(const struct node *n, const struct follower *f)
 
 /* Whether other members may have new entries that do not reach this one. */
 static bool
-is_lost(const struct node *n, const struct follower *f)
+is_lost(const struct node *n, const struct watcher *f)
 {
 	return f->kind == FOLLOW && !f->ends &&
 	       (members_is_outside(n) || n->now_ms >= lost_ms(n, f));
@@ -95,7 +95,7 @@ is_lost(const struct node *n, const struct follower *f)
 /* End the stream with a blank line and without its proper end. So the client
  * knows that this member is alive, and continues at another one. */
 static bool
-follower_end(struct follower *f, struct bytes *out)
+watcher_end(struct watcher *f, struct bytes *out)
 {
 	bytes_append_char(out, '\n');
 	inbound_stream_fail(f->stream);
@@ -103,7 +103,7 @@ follower_end(struct follower *f, struct bytes *out)
 }
 
 static void
-note_level(struct follower *f)
+note_level(struct watcher *f)
 {
 	if (f->reader.has_begun && f->ready.len == 0 &&
 	    log_reader_is_done(&f->reader))
@@ -114,9 +114,9 @@ note_level(struct follower *f)
 /* So a client that keeps up with the log does not wait for those that do not.
  */
 static bool
-follower_is_small(const void *user)
+watcher_is_small(const void *user)
 {
-	const struct follower *f = user;
+	const struct watcher *f = user;
 
 	return f->level_bytes != 0 &&
 	       history_bytes(machine_history(f->reader.node->machine)) -
@@ -125,14 +125,14 @@ follower_is_small(const void *user)
 }
 
 static bool
-follower_next(void *user, struct bytes *out)
+watcher_next(void *user, struct bytes *out)
 {
-	struct follower *f = user;
+	struct watcher *f = user;
 	struct node *n = f->reader.node;
 	bool done;
 
 	if (f->ends)
-		return follower_end(f, out);
+		return watcher_end(f, out);
 	if (f->ready.len != 0) {
 		bytes_append(out, f->ready.data, f->ready.len);
 		bytes_close(&f->ready);
@@ -140,7 +140,7 @@ follower_next(void *user, struct bytes *out)
 	}
 	/* The client asks again for the next index, and then gets the error. */
 	if (log_reader_is_behind(&f->reader))
-		return follower_end(f, out);
+		return watcher_end(f, out);
 	if (!log_reader_read(&f->reader, erase_is_under_way(n) ? 0 : 64U << 10,
 			     out)) {
 		inbound_stream_fail(f->stream);
@@ -169,10 +169,10 @@ follower_next(void *user, struct bytes *out)
 }
 
 static void
-follower_closed(void *user)
+watcher_closed(void *user)
 {
-	struct follower *f = user;
-	struct follower **link = &f->reader.node->streams->followers;
+	struct watcher *f = user;
+	struct watcher **link = &f->reader.node->streams->watchers;
 
 	while (*link != f)
 		link = &(*link)->next;
@@ -184,11 +184,11 @@ follower_closed(void *user)
 }
 
 void
-followers_add(struct node *n, struct inbound_request *r,
-	      struct log_reader *reader, enum follow_kind kind,
-	      struct bytes ready)
+watchers_add(struct node *n, struct inbound_request *r,
+	     struct log_reader *reader, enum follow_kind kind,
+	     struct bytes ready)
 {
-	struct follower *f = mem_alloc(1, sizeof *f);
+	struct watcher *f = mem_alloc(1, sizeof *f);
 
 	f->reader = *reader;
 	f->reader.has_short_steps = true;
@@ -206,22 +206,22 @@ followers_add(struct node *n, struct inbound_request *r,
 	f->ping_due = kind == FOLLOW_TO_END && f->ping_every_ms != 0 &&
 		      ready.len == 0;
 	f->ready = ready;
-	f->next = n->streams->followers;
-	n->streams->followers = f;
+	f->next = n->streams->watchers;
+	n->streams->watchers = f;
 	n->streams->due_ms = 0;
 	f->marks_end = !f->reader.raw && inbound_header(r, HEADER_END) != NULL;
 	if (f->marks_end)
 		inbound_add_header(r, HEADER_END, "1");
 	reply_add_headers(n, r);
 	f->stream = inbound_stream(r, 200, log_reader_content_type(&f->reader),
-				   f, follower_next, follower_closed);
+				   f, watcher_next, watcher_closed);
 	note_level(f);
-	inbound_stream_on_small(f->stream, follower_is_small);
+	inbound_stream_on_small(f->stream, watcher_is_small);
 }
 
 /* Wake the stream if there is something to send. */
 static void
-follower_tick(const struct node *n, struct follower *f)
+watcher_tick(const struct node *n, struct watcher *f)
 {
 	bool ping = f->ping_every_ms != 0 && n->now_ms >= f->ping_ms;
 	bool lost = is_lost(n, f);
@@ -238,18 +238,18 @@ follower_tick(const struct node *n, struct follower *f)
 }
 
 void
-followers_applied(struct node *n)
+watchers_applied(struct node *n)
 {
-	struct follower *f;
+	struct watcher *f;
 
-	for (f = n->streams->followers; f != NULL; f = f->next) {
+	for (f = n->streams->watchers; f != NULL; f = f->next) {
 		if (f->stream != NULL)
 			inbound_wake(f->stream);
 	}
 }
 
 static uint64_t
-due_ms(const struct node *n, const struct follower *f)
+due_ms(const struct node *n, const struct watcher *f)
 {
 	uint64_t at = lost_ms(n, f);
 
@@ -259,22 +259,22 @@ due_ms(const struct node *n, const struct follower *f)
 }
 
 void
-followers_tick(struct node *n)
+watchers_tick(struct node *n)
 {
 	struct streams *all = n->streams;
 	uint64_t heard_ms = contact_ms(n), at;
-	struct follower *f;
+	struct watcher *f;
 
 	/* Keep the latest time: a leader that steps down has not heard from
 	 * another leader for a long time. */
 	if (heard_ms > all->heard_ms)
 		all->heard_ms = heard_ms;
-	if (all->followers == NULL ||
+	if (all->watchers == NULL ||
 	    (n->now_ms < all->due_ms && !members_is_outside(n)))
 		return;
 	all->due_ms = UINT64_MAX;
-	for (f = all->followers; f != NULL; f = f->next) {
-		follower_tick(n, f);
+	for (f = all->watchers; f != NULL; f = f->next) {
+		watcher_tick(n, f);
 		at = due_ms(n, f);
 		if (at < all->due_ms)
 			all->due_ms = at;
@@ -282,11 +282,11 @@ followers_tick(struct node *n)
 }
 
 uint64_t
-followers_deadline_ms(const struct node *n)
+watchers_deadline_ms(const struct node *n)
 {
 	const struct streams *all = n->streams;
 
-	if (all->followers == NULL)
+	if (all->watchers == NULL)
 		return 0;
 	return all->due_ms != 0 ? all->due_ms : n->now_ms;
 }

@@ -14,16 +14,16 @@ enum follow_kind {
 
 /* Answer `r` with a stream: first the bytes in `ready`, then the entries of
  * `reader`. The stream takes over both. */
-void followers_add(struct node *n, struct inbound_request *r,
-		   struct log_reader *reader, enum follow_kind kind,
-		   struct bytes ready);
+void watchers_add(struct node *n, struct inbound_request *r,
+		  struct log_reader *reader, enum follow_kind kind,
+		  struct bytes ready);
 
-void followers_open(struct node *n);
-void followers_close(struct node *n);
+void watchers_open(struct node *n);
+void watchers_close(struct node *n);
 /* Send pings to the clients that follow the log, and end lost streams. */
-void followers_tick(struct node *n);
-uint64_t followers_deadline_ms(const struct node *n);
+void watchers_tick(struct node *n);
+uint64_t watchers_deadline_ms(const struct node *n);
 /* More entries are applied: wake the clients that follow the log. */
-void followers_applied(struct node *n);
+void watchers_applied(struct node *n);
 
 #endif /* API_WATCHERS_H */

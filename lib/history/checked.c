@@ -131,7 +131,7 @@ damaged(const struct piece *r, struct rk_error *err)
 
 /* Read and verify these pieces, and cache their checksums. */
 static enum rk_code
-load(struct checked *c, const struct parts *p, struct checked_block *b,
+load(struct checked *c, const struct history_files *p, struct checked_block *b,
      const struct piece *r, struct rk_error *err)
 {
 	uint64_t start = sums_block(r->from);
@@ -170,8 +170,9 @@ load(struct checked *c, const struct parts *p, struct checked_block *b,
 /* Read pieces with known checksums directly into the caller's buffer: copying
  * many bytes takes longer than verifying them. */
 static enum rk_code
-read_known(struct checked *c, const struct parts *p, const struct piece *r,
-	   uint8_t *data, size_t len, uint64_t offset, struct rk_error *err)
+read_known(struct checked *c, const struct history_files *p,
+	   const struct piece *r, uint8_t *data, size_t len, uint64_t offset,
+	   struct rk_error *err)
 {
 	size_t head = (size_t)(offset - r->from);
 	size_t tail = (size_t)(r->to - offset) - len;
@@ -205,8 +206,8 @@ is_buffered(const struct checked *c, uint64_t offset, size_t len)
 /* Read as many of these bytes as lie in one block, or in the window, and set
  * `*len` to their number. */
 static enum rk_code
-read_some(struct checked *c, const struct parts *p, uint8_t *data, size_t *len,
-	  uint64_t offset, struct rk_error *err)
+read_some(struct checked *c, const struct history_files *p, uint8_t *data,
+	  size_t *len, uint64_t offset, struct rk_error *err)
 {
 	uint64_t boundary = sums_block_end(offset);
 	struct checked_block *b;
@@ -263,8 +264,8 @@ list_lines(struct checked_hot *hot)
 /* Keep the block that begins at `start` in memory, in place of the oldest one.
  * Only if it is complete and intact. */
 static void
-make_hot(struct checked *c, const struct parts *p, struct checked_block *b,
-	 uint64_t start)
+make_hot(struct checked *c, const struct history_files *p,
+	 struct checked_block *b, uint64_t start)
 {
 	struct checked_hot *slot = &c->hot[c->next_hot];
 	const uint64_t end = sums_block_end(start);
@@ -298,7 +299,7 @@ count_miss(struct checked *c, struct checked_block *b)
 
 /* Set the window to these bytes, or more; false as for checked_view(). */
 static bool
-move_window(struct checked *c, const struct parts *p, uint64_t offset,
+move_window(struct checked *c, const struct history_files *p, uint64_t offset,
 	    size_t len)
 {
 	struct checked_block *b = find_block(c, offset);
@@ -318,7 +319,7 @@ move_window(struct checked *c, const struct parts *p, uint64_t offset,
 }
 
 const uint8_t *
-checked_view(struct checked *c, const struct parts *p, uint64_t offset,
+checked_view(struct checked *c, const struct history_files *p, uint64_t offset,
 	     size_t len)
 {
 	if (!is_buffered(c, offset, len) && !move_window(c, p, offset, len))
@@ -343,8 +344,8 @@ checked_hot_line(const struct checked *c, rk_index index)
 }
 
 enum rk_code
-checked_read(struct checked *c, const struct parts *p, void *data, size_t len,
-	     uint64_t offset, struct rk_error *err)
+checked_read(struct checked *c, const struct history_files *p, void *data,
+	     size_t len, uint64_t offset, struct rk_error *err)
 {
 	uint8_t *out = data;
 	size_t part;

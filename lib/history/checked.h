@@ -65,8 +65,9 @@ void checked_bypass(struct checked *c);
 
 /* Read exactly [offset, offset + len). RK_CORRUPT if the files are too short,
  * or if one of the pieces fails its checksum; c->damaged is the offset. */
-RK_CHECKED enum rk_code checked_read(struct checked *c, const struct parts *p,
-				     void *data, size_t len, uint64_t offset,
+RK_CHECKED enum rk_code checked_read(struct checked *c,
+				     const struct history_files *p, void *data,
+				     size_t len, uint64_t offset,
 				     struct rk_error *err);
 
 /* The verified bytes from `offset` on that are in memory; maybe none. They are
@@ -75,7 +76,7 @@ struct slice checked_buffered(const struct checked *c, uint64_t offset);
 
 /* Return a pointer to these bytes, valid until the next call. NULL if more than
  * their own pieces would have to be read, or if they are corrupt. */
-const uint8_t *checked_view(struct checked *c, const struct parts *p,
+const uint8_t *checked_view(struct checked *c, const struct history_files *p,
 			    uint64_t offset, size_t len);
 
 /* The line of an entry, if it is in a hot block; else empty. It is valid until

@@ -153,7 +153,7 @@ adopt_payload(struct history *h, bool has_sums, rk_index last,
 }
 
 enum rk_code
-history_open(const char *path, struct parts *parts, struct sums *sums,
+history_open(const char *path, struct history_files *parts, struct sums *sums,
 	     bool has_sums, rk_index last, struct history **history,
 	     struct rk_error *err)
 {
@@ -168,7 +168,7 @@ history_open(const char *path, struct parts *parts, struct sums *sums,
 	h->first = parts_first(parts);
 	tally_open(&h->tally);
 	h->verified = parts->begin.offset;
-	*parts = (struct parts){.count = 0};
+	*parts = (struct history_files){.count = 0};
 	*sums = (struct sums){.bytes = 0};
 	if (adopt_payload(h, has_sums, last, err)) {
 		history_free(h);
@@ -332,7 +332,7 @@ history_path(const struct history *h)
 
 bool
 history_copy_parts(const struct history *h, uint64_t from, uint64_t end,
-		   struct parts *parts)
+		   struct history_files *parts)
 {
 	return parts_copy(parts, &h->parts, from, end);
 }

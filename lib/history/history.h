@@ -38,7 +38,8 @@ struct history;
  * and the whole history is read. The last line must be the entry `last`;
  * otherwise the result is RK_CORRUPT and nothing is truncated. `path` is the
  * location of the files. The caller frees `*h`. */
-RK_CHECKED enum rk_code history_open(const char *path, struct parts *parts,
+RK_CHECKED enum rk_code history_open(const char *path,
+				     struct history_files *parts,
 				     struct sums *sums, bool has_sums,
 				     rk_index last, struct history **h,
 				     struct rk_error *err);
@@ -80,7 +81,7 @@ struct tally *history_tally(struct history *h);
 const char *history_path(const struct history *h);
 /* Duplicate the descriptors for the bytes [from, end): see parts_copy(). */
 bool history_copy_parts(const struct history *h, uint64_t from, uint64_t end,
-			struct parts *parts);
+			struct history_files *parts);
 
 /* Append the lines of the entries [from, to) to `out`: as many as fit into
  * `max_bytes`, but at least one. `*end` is the index after the last of them.
@@ -160,14 +161,15 @@ void history_add_part(struct history *h, int fd);
 
 /* Sync the files; the first `from` bytes are synced already. Slow; may be
  * called on any thread. */
-RK_CHECKED enum rk_code history_sync(const struct parts *p, uint64_t from,
-				     struct rk_error *err);
+RK_CHECKED enum rk_code history_sync(const struct history_files *p,
+				     uint64_t from, struct rk_error *err);
 
 /* Write the bytes [from, to) of the history to the disk, then drop them
  * from the page cache. RK_FAILED if they cannot be written. Slow; may be called
  * on any thread. */
-RK_CHECKED enum rk_code history_write_back(const struct parts *p, uint64_t from,
-					   uint64_t to, struct rk_error *err);
+RK_CHECKED enum rk_code history_write_back(const struct history_files *p,
+					   uint64_t from, uint64_t to,
+					   struct rk_error *err);
 
 /* The offset up to which the history found at startup must be read back,
  * because it is unverified or its times are unknown (0: nothing to read); and
@@ -190,20 +192,20 @@ void history_invalidate_times(struct history *h, const struct piece *piece);
 /* Drop these bytes from the page cache, so that the next read hits the disk.
  * Call this only after a sync: until then the cache may have the only valid
  * copy. */
-void history_drop(const struct parts *p, uint64_t from, uint64_t to);
+void history_drop(const struct history_files *p, uint64_t from, uint64_t to);
 
 /* Whether the piece is readable and matches its checksum. With `drops`, it is
  * read from the disk, not from the cache. `*times` gets the time range of its
  * entries; `bytes` is the size of the history, or 0 if the times are not
  * needed. Slow; any thread. */
-bool history_read_back(const struct parts *p, const struct piece *piece,
+bool history_read_back(const struct history_files *p, const struct piece *piece,
 		       uint64_t bytes, bool drops, struct sums_times *times);
 
 /* Find the offset and index of the line that contains the byte `at`, which must
  * not be in the first line. */
-RK_CHECKED enum rk_code history_line_at(const struct parts *p, uint64_t at,
-					uint64_t *start, rk_index *index,
-					struct rk_error *err);
+RK_CHECKED enum rk_code history_line_at(const struct history_files *p,
+					uint64_t at, uint64_t *start,
+					rk_index *index, struct rk_error *err);
 
 /* The same in an open history. Only bytes before `at` are read. */
 RK_CHECKED enum rk_code history_line_before(const struct history *h,
@@ -214,8 +216,9 @@ RK_CHECKED enum rk_code history_line_before(const struct history *h,
 /* Rewrite lost bytes with their original content. RK_REJECTED: the write
  * failed, but nothing else is lost. RK_FAILED: the member must exit, as after
  * any failed sync. Slow; any thread. */
-RK_CHECKED enum rk_code history_repair(const struct parts *p, struct slice text,
-				       uint64_t offset, struct rk_error *err);
+RK_CHECKED enum rk_code history_repair(const struct history_files *p,
+				       struct slice text, uint64_t offset,
+				       struct rk_error *err);
 
 /* Fill the empty `sums` with the checksums of the first `bytes`, whose total
  * checksum is `crc32c`. */
@@ -241,13 +244,14 @@ RK_CHECKED enum rk_code history_check(struct history *h, uint64_t from,
  * to the beginning of the first line whose index is at least `index`, or to
  * `end` if there is none. RK_CORRUPT if the files contain anything but
  * lines. */
-RK_CHECKED enum rk_code history_seek(const struct parts *p, uint64_t end,
-				     rk_index index, uint64_t *offset,
-				     struct rk_error *err);
+RK_CHECKED enum rk_code history_seek(const struct history_files *p,
+				     uint64_t end, rk_index index,
+				     uint64_t *offset, struct rk_error *err);
 
 /* The same for the first line that starts at or after the offset `from`. */
-RK_CHECKED enum rk_code history_next(const struct parts *p, uint64_t from,
-				     uint64_t end, uint64_t *offset,
-				     rk_index *index, struct rk_error *err);
+RK_CHECKED enum rk_code history_next(const struct history_files *p,
+				     uint64_t from, uint64_t end,
+				     uint64_t *offset, rk_index *index,
+				     struct rk_error *err);
 
 #endif /* HISTORY_HISTORY_H */

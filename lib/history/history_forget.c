@@ -63,7 +63,7 @@ history_find_beginning(struct history *h, rk_index index, struct beginning *b,
 static bool
 is_consistent(const struct history *h, const struct beginning *remote)
 {
-	struct parts unchecked = h->parts;
+	struct history_files unchecked = h->parts;
 	uint32_t after = remote->crc32c;
 	uint64_t at = remote->offset;
 	struct rk_error ignored;

@@ -15,7 +15,7 @@ struct mark {
 
 struct history {
 	char *path;
-	struct parts parts;
+	struct history_files parts;
 	bool is_split; /* There may be several parts. */
 	/* Index of the first line; if there is none, of the next one. */
 	rk_index first;

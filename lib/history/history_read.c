@@ -18,7 +18,7 @@
 /* ---- binary search ---- */
 
 enum rk_code
-history_line_at(const struct parts *p, uint64_t at, uint64_t *start,
+history_line_at(const struct history_files *p, uint64_t at, uint64_t *start,
 		rk_index *index, struct rk_error *err)
 {
 	uint64_t begin = p->begin.offset;
@@ -44,7 +44,7 @@ history_line_before(const struct history *h, uint64_t at, uint64_t *start,
 }
 
 enum rk_code
-history_next(const struct parts *p, uint64_t from, uint64_t end,
+history_next(const struct history_files *p, uint64_t from, uint64_t end,
 	     uint64_t *offset, rk_index *index, struct rk_error *err)
 {
 	rk_index expected = parts_first(p);
@@ -70,7 +70,7 @@ history_next(const struct parts *p, uint64_t from, uint64_t end,
 }
 
 enum rk_code
-history_seek(const struct parts *p, uint64_t end, rk_index index,
+history_seek(const struct history_files *p, uint64_t end, rk_index index,
 	     uint64_t *offset, struct rk_error *err)
 {
 	uint64_t low = p->begin.offset; /* The line begins here or later. */
@@ -244,7 +244,7 @@ find_around(const struct history *h, rk_index index, struct mark *low,
 
 /* Search from `mark`, which is at or before the line. */
 static enum rk_code
-search(const struct history *h, const struct parts *p, rk_index index,
+search(const struct history *h, const struct history_files *p, rk_index index,
        struct mark *mark, struct rk_error *err)
 {
 	if (index >= h->after_snapshot.index)
@@ -261,7 +261,7 @@ static enum rk_code
 locate(struct history *h, rk_index index, struct mark *mark,
        struct rk_error *err)
 {
-	struct parts unchecked;
+	struct history_files unchecked;
 	struct mark low, high;
 
 	find_around(h, index, &low, &high);

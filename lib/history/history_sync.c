@@ -89,7 +89,7 @@ write_growing(int fd, off_t from)
 }
 
 enum rk_code
-history_sync(const struct parts *p, uint64_t from, struct rk_error *err)
+history_sync(const struct history_files *p, uint64_t from, struct rk_error *err)
 {
 	const struct part *part;
 	uint64_t at = from;
@@ -111,7 +111,7 @@ history_sync(const struct parts *p, uint64_t from, struct rk_error *err)
 }
 
 void
-history_drop(const struct parts *p, uint64_t from, uint64_t to)
+history_drop(const struct history_files *p, uint64_t from, uint64_t to)
 {
 	const struct part *part;
 	uint64_t avail, before;
@@ -132,7 +132,7 @@ history_drop(const struct parts *p, uint64_t from, uint64_t to)
 }
 
 enum rk_code
-history_write_back(const struct parts *p, uint64_t from, uint64_t to,
+history_write_back(const struct history_files *p, uint64_t from, uint64_t to,
 		   struct rk_error *err)
 {
 	const struct part *part;
@@ -158,8 +158,8 @@ history_write_back(const struct parts *p, uint64_t from, uint64_t to,
 }
 
 enum rk_code
-history_repair(const struct parts *p, struct slice text, uint64_t offset,
-	       struct rk_error *err)
+history_repair(const struct history_files *p, struct slice text,
+	       uint64_t offset, struct rk_error *err)
 {
 	const struct part *part;
 	struct slice piece;
@@ -188,7 +188,7 @@ history_repair(const struct parts *p, struct slice text, uint64_t offset,
 /* The page cache may hold data that the disk lacks, and this read should not
  * pollute it. */
 bool
-history_read_back(const struct parts *p, const struct piece *piece,
+history_read_back(const struct history_files *p, const struct piece *piece,
 		  uint64_t bytes, bool drops, struct sums_times *times)
 {
 	uint32_t crc = piece->before;

@@ -40,8 +40,8 @@ no_line(struct rk_error *err, uint64_t offset)
 }
 
 enum rk_code
-linefile_peek(const struct parts *p, void *data, size_t len, uint64_t offset,
-	      struct rk_error *err)
+linefile_peek(const struct history_files *p, void *data, size_t len,
+	      uint64_t offset, struct rk_error *err)
 {
 	const struct part *part;
 	uint8_t *to = data;
@@ -70,8 +70,8 @@ linefile_peek(const struct parts *p, void *data, size_t len, uint64_t offset,
 }
 
 enum rk_code
-linefile_read(const struct parts *p, void *data, size_t len, uint64_t offset,
-	      struct rk_error *err)
+linefile_read(const struct history_files *p, void *data, size_t len,
+	      uint64_t offset, struct rk_error *err)
 {
 	return p->checked != NULL
 		       ? checked_read(p->checked, p, data, len, offset, err)
@@ -79,7 +79,7 @@ linefile_read(const struct parts *p, void *data, size_t len, uint64_t offset,
 }
 
 enum rk_code
-linefile_sum(const struct parts *p, struct sums *sums, uint64_t end,
+linefile_sum(const struct history_files *p, struct sums *sums, uint64_t end,
 	     struct rk_error *err)
 {
 	uint8_t piece[SUM_PIECE];
@@ -97,8 +97,8 @@ linefile_sum(const struct parts *p, struct sums *sums, uint64_t end,
 }
 
 enum rk_code
-linefile_crc(const struct parts *p, uint64_t from, uint64_t to, uint32_t *crc,
-	     struct rk_error *err)
+linefile_crc(const struct history_files *p, uint64_t from, uint64_t to,
+	     uint32_t *crc, struct rk_error *err)
 {
 	struct sums sums = {.bytes = from, .crc32c = *crc};
 	enum rk_code rc = linefile_sum(p, &sums, to, err);
@@ -109,7 +109,7 @@ linefile_crc(const struct parts *p, uint64_t from, uint64_t to, uint32_t *crc,
 }
 
 enum rk_code
-linefile_times(const struct parts *p, uint64_t from, uint64_t end,
+linefile_times(const struct history_files *p, uint64_t from, uint64_t end,
 	       uint64_t bytes, struct sums_times *found, struct rk_error *err)
 {
 	struct sums_times times = {UINT64_MAX, 0};
@@ -225,7 +225,7 @@ linefile_write(int fd, struct slice data, uint64_t offset, struct rk_error *err)
 }
 
 enum rk_code
-linefile_next(const struct parts *p, uint64_t from, uint64_t end,
+linefile_next(const struct history_files *p, uint64_t from, uint64_t end,
 	      uint64_t *offset, struct rk_error *err)
 {
 	const uint8_t *newline;
@@ -250,7 +250,7 @@ linefile_next(const struct parts *p, uint64_t from, uint64_t end,
 }
 
 enum rk_code
-linefile_begin(const struct parts *p, uint64_t end, uint64_t *offset,
+linefile_begin(const struct history_files *p, uint64_t end, uint64_t *offset,
 	       struct rk_error *err)
 {
 	uint64_t begin = p->begin.offset;
@@ -300,7 +300,7 @@ linefile_parse(const void *text, size_t len, rk_index *index)
 }
 
 enum rk_code
-linefile_index(const struct parts *p, uint64_t offset, uint64_t end,
+linefile_index(const struct history_files *p, uint64_t offset, uint64_t end,
 	       rk_index *index, struct rk_error *err)
 {
 	char head[HEAD_DIGITS_BYTES];
@@ -317,7 +317,7 @@ linefile_index(const struct parts *p, uint64_t offset, uint64_t end,
 }
 
 enum rk_code
-linefile_walk(const struct parts *p, uint64_t end, rk_index wanted,
+linefile_walk(const struct history_files *p, uint64_t end, rk_index wanted,
 	      uint64_t *offset, rk_index *index, struct rk_error *err)
 {
 	const uint8_t *newline;

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 
 void
-parts_add(struct parts *p, int fd, uint64_t from)
+parts_add(struct history_files *p, int fd, uint64_t from)
 {
 	if (p->count > 0)
 		assert(p->items[p->count - 1].from < from);
@@ -19,16 +19,16 @@ parts_add(struct parts *p, int fd, uint64_t from)
 }
 
 void
-parts_close(struct parts *p)
+parts_close(struct history_files *p)
 {
 	while (p->count > 0)
 		close(p->items[--p->count].fd);
 	mem_free(p->items);
-	*p = (struct parts){.count = 0};
+	*p = (struct history_files){.count = 0};
 }
 
 const struct part *
-parts_find(const struct parts *p, uint64_t place, uint64_t *room)
+parts_find(const struct history_files *p, uint64_t place, uint64_t *room)
 {
 	size_t i = p->count;
 
@@ -41,14 +41,15 @@ parts_find(const struct parts *p, uint64_t place, uint64_t *room)
 }
 
 const struct part *
-parts_last(const struct parts *p)
+parts_last(const struct history_files *p)
 {
 	assert(p->count > 0);
 	return &p->items[p->count - 1];
 }
 
 bool
-parts_copy(struct parts *to, const struct parts *p, uint64_t from, uint64_t end)
+parts_copy(struct history_files *to, const struct history_files *p,
+	   uint64_t from, uint64_t end)
 {
 	size_t i;
 	int fd;
@@ -72,7 +73,8 @@ parts_copy(struct parts *to, const struct parts *p, uint64_t from, uint64_t end)
 }
 
 void
-parts_salvage(const struct parts *p, uint8_t *data, size_t len, uint64_t offset)
+parts_salvage(const struct history_files *p, uint8_t *data, size_t len,
+	      uint64_t offset)
 {
 	uint64_t at = offset > p->begin.offset ? offset : p->begin.offset;
 	const struct part *part;
@@ -92,7 +94,7 @@ parts_salvage(const struct parts *p, uint8_t *data, size_t len, uint64_t offset)
 }
 
 void
-parts_forget(struct parts *p, const struct beginning *begin)
+parts_forget(struct history_files *p, const struct beginning *begin)
 {
 	size_t gone = 0;
 
@@ -104,7 +106,7 @@ parts_forget(struct parts *p, const struct beginning *begin)
 }
 
 uint64_t
-parts_first(const struct parts *p)
+parts_first(const struct history_files *p)
 {
 	return p->begin.index > 0 ? p->begin.index : 1;
 }

@@ -10,7 +10,7 @@
 #define WINDOW_US 5000
 
 static size_t
-concurrency(struct gather *g, size_t now, uint64_t now_us)
+concurrency(struct batching *g, size_t now, uint64_t now_us)
 {
 	uint64_t age_us = now_us - g->since_us;
 
@@ -25,7 +25,7 @@ concurrency(struct gather *g, size_t now, uint64_t now_us)
 }
 
 bool
-batching_holds(struct gather *g, size_t pending, size_t inflight,
+batching_holds(struct batching *g, size_t pending, size_t inflight,
 	       uint64_t now_us)
 {
 	size_t others = concurrency(g, pending + inflight, now_us) - 1;
@@ -39,7 +39,7 @@ batching_holds(struct gather *g, size_t pending, size_t inflight,
 }
 
 void
-batching_note(struct gather *g, uint64_t took_us)
+batching_note(struct batching *g, uint64_t took_us)
 {
 	g->took_us = (7 * g->took_us + took_us) / 8;
 }

@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 /* Initialize with zeros. */
-struct gather {
+struct batching {
 	/* Requests wait until then; the caller sets 0 when they do not wait. */
 	uint64_t until_us;
 	uint64_t took_us;   /* Average time from a proposal to its answers. */
@@ -25,10 +25,10 @@ struct gather {
 /* Whether `pending` requests, at least one, must wait for others. `inflight`
  * requests are proposed but not answered. Call this again at until_us, or when
  * another request has arrived. */
-bool batching_holds(struct gather *g, size_t pending, size_t inflight,
+bool batching_holds(struct batching *g, size_t pending, size_t inflight,
 		    uint64_t now_us);
 
 /* Note that a request was answered `took_us` after it was proposed. */
-void batching_note(struct gather *g, uint64_t took_us);
+void batching_note(struct batching *g, uint64_t took_us);
 
 #endif /* LEADER_BATCHING_H */

@@ -1,7 +1,7 @@
 /* proposals.c - queue entries, and propose them to the core.
  *
  * At the end of each pass of the reactor, all requests that have arrived are
- * proposed together, in batches ("groups"). A group needs one step of the core,
+ * proposed together, in batches. A batch needs one step of the core,
  * one write and one append to each peer. If there are many clients, the first
  * requests wait a moment for the rest (batching.h). A request is answered when
  * its entries are applied. */
@@ -23,7 +23,7 @@
 
 /* About how many bytes of lines one proposal has. With more, the disks would
  * have to wait while lines are read, sent and checked. */
-#define GROUP_BYTES (128U << 10)
+#define BATCH_BYTES (128U << 10)
 
 /* Usual size of a line without its data. */
 #define HEAD_BYTES 128
@@ -38,7 +38,7 @@
 /* ---- lists of requests ---- */
 
 void
-wait_list_push(struct wait_list *list, struct append_wait *w)
+proposal_list_push(struct proposal_list *list, struct proposal *w)
 {
 	w->next = NULL;
 	*(list->head != NULL ? list->tail : &list->head) = w;
@@ -48,7 +48,8 @@ wait_list_push(struct wait_list *list, struct append_wait *w)
 
 /* Put `first`, which is not empty, in front of `list`. */
 static void
-wait_list_push_before(struct wait_list *list, struct wait_list *first)
+proposal_list_push_before(struct proposal_list *list,
+			  struct proposal_list *first)
 {
 	*first->tail = list->head;
 	if (list->head == NULL)
@@ -57,10 +58,10 @@ wait_list_push_before(struct wait_list *list, struct wait_list *first)
 	list->count += first->count;
 }
 
-struct append_wait *
-wait_list_pop(struct wait_list *list)
+struct proposal *
+proposal_list_pop(struct proposal_list *list)
 {
-	struct append_wait *w = list->head;
+	struct proposal *w = list->head;
 
 	if (w != NULL) {
 		list->head = w->next;
@@ -69,10 +70,10 @@ wait_list_pop(struct wait_list *list)
 	return w;
 }
 
-struct append_wait *
-append_wait_new(struct node *n)
+struct proposal *
+proposal_new(struct node *n)
 {
-	struct append_wait *w = wait_list_pop(&n->appends->spare);
+	struct proposal *w = proposal_list_pop(&n->proposals->spare);
 
 	if (w == NULL)
 		return mem_alloc(1, sizeof *w);
@@ -81,32 +82,32 @@ append_wait_new(struct node *n)
 }
 
 void
-append_wait_free(struct node *n, struct append_wait *w)
+proposal_free(struct node *n, struct proposal *w)
 {
 	append_body_close(&w->body);
 	append_reply_close(&w->reply);
 	mem_free(w->is_equal);
-	wait_list_push(&n->appends->spare, w);
+	proposal_list_push(&n->proposals->spare, w);
 }
 
 void
-appends_open(struct node *n)
+proposals_open(struct node *n)
 {
-	n->appends = mem_alloc(1, sizeof *n->appends);
+	n->proposals = mem_alloc(1, sizeof *n->proposals);
 }
 
 void
-appends_close(struct node *n)
+proposals_close(struct node *n)
 {
-	struct appends *a = n->appends;
-	struct append_wait *w;
+	struct proposals *a = n->proposals;
+	struct proposal *w;
 
-	while ((w = wait_list_pop(&a->large)) != NULL ||
-	       (w = wait_list_pop(&a->pending)) != NULL ||
-	       (w = wait_list_pop(&a->waiting)) != NULL ||
-	       (w = wait_list_pop(&a->fed)) != NULL)
-		append_end(n, w);
-	while ((w = wait_list_pop(&a->spare)) != NULL)
+	while ((w = proposal_list_pop(&a->large)) != NULL ||
+	       (w = proposal_list_pop(&a->pending)) != NULL ||
+	       (w = proposal_list_pop(&a->waiting)) != NULL ||
+	       (w = proposal_list_pop(&a->fed)) != NULL)
+		proposal_end(n, w);
+	while ((w = proposal_list_pop(&a->spare)) != NULL)
 		mem_free(w);
 	line_cursor_close(&a->originals.cursor);
 	bytes_close(&a->originals.data);
@@ -122,7 +123,7 @@ appends_close(struct node *n)
 /* Count the request for pacing (struct turn). The size of its lines is an
  * estimate; clients that use Raft-Batch-Bytes count in the same way. */
 static void
-count_request(struct appends *a, struct append_wait *w)
+count_request(struct proposals *a, struct proposal *w)
 {
 	size_t bytes = w->body.count * HEAD_BYTES;
 	uint64_t i;
@@ -135,63 +136,63 @@ count_request(struct appends *a, struct append_wait *w)
 }
 
 static void
-push_pending(struct appends *a, struct append_wait *w)
+push_pending(struct proposals *a, struct proposal *w)
 {
-	wait_list_push(&a->pending, w);
+	proposal_list_push(&a->pending, w);
 	a->pending_bytes += w->bytes;
 }
 
 static bool
-is_replayed(struct node *n, struct append_wait *w)
+is_replayed(struct node *n, struct proposal *w)
 {
-	return w->body.session[0] != '\0' && append_replay(n, w);
+	return w->body.session[0] != '\0' && proposal_replay(n, w);
 }
 
 void
-append_submit(struct node *n, struct append_wait *w)
+proposal_submit(struct node *n, struct proposal *w)
 {
 	n->schedule.is_replicating = true;
 	w->came_ms = n->now_ms;
-	count_request(n->appends, w);
+	count_request(n->proposals, w);
 	if (w->bytes > TURN_BYTES)
-		wait_list_push(&n->appends->large, w);
+		proposal_list_push(&n->proposals->large, w);
 	else if (!is_replayed(n, w))
-		push_pending(n->appends, w);
+		push_pending(n->proposals, w);
 }
 
 bool
-append_loads_are_mixed(const struct node *n)
+proposals_are_mixed(const struct node *n)
 {
-	return turn_is_shared(&n->appends->turn, clock_now_us());
+	return turn_is_shared(&n->proposals->turn, clock_now_us());
 }
 
 struct claims *
-append_claims(const struct node *n)
+proposals_claims(const struct node *n)
 {
-	return &n->appends->claims;
+	return &n->proposals->claims;
 }
 
 bool
-append_is_repeated(struct node *n, struct append_wait *w)
+proposal_is_repeated(struct node *n, struct proposal *w)
 {
 	if (w->body.session[0] == '\0')
 		return false;
-	count_request(n->appends, w); /* Its reply undoes this. */
-	if (append_replay(n, w))
+	count_request(n->proposals, w); /* Its reply undoes this. */
+	if (proposal_replay(n, w))
 		return true;
-	turn_leave(&n->appends->turn, w->bytes, clock_now_us());
+	turn_leave(&n->proposals->turn, w->bytes, clock_now_us());
 	return false;
 }
 
 void
-append_admit(struct node *n, struct append_wait *w)
+proposal_admit(struct node *n, struct proposal *w)
 {
 	w->came_ms = n->now_ms;
-	count_request(n->appends, w);
-	claims_take(&n->appends->claims, &w->body, &w->claim);
+	count_request(n->proposals, w);
+	claims_take(&n->proposals->claims, &w->body, &w->claim);
 	if (w->body.keys.type == RK_ENTRY_DELETE)
 		losers_note_deletion(n, append_body_key(&w->body, 0));
-	push_pending(n->appends, w);
+	push_pending(n->proposals, w);
 }
 
 /* ---- disk space ---- */
@@ -213,9 +214,9 @@ inflight(const struct node *n)
 }
 
 bool
-append_awaits_space(const struct node *n, const struct append_wait *w)
+proposal_awaits_space(const struct node *n, const struct proposal *w)
 {
-	size_t bytes = w->group_bytes != 0 ? w->group_bytes : w->bytes;
+	size_t bytes = w->batch_bytes != 0 ? w->batch_bytes : w->bytes;
 	size_t waiting = inflight(n);
 
 	return !n->ending.is_stopping &&
@@ -223,18 +224,18 @@ append_awaits_space(const struct node *n, const struct append_wait *w)
 		(waiting != 0 && waiting + bytes > SPACE_AHEAD_BYTES));
 }
 
-/* Reserve disk space for the group, whose size is `w->group_bytes`. True: the
- * space is available, and the group can be proposed. */
+/* Reserve disk space for the batch, whose size is `w->batch_bytes`. True: the
+ * space is available, and the batch can be proposed. */
 static bool
-reserve_space(struct node *n, struct append_wait *w)
+reserve_space(struct node *n, struct proposal *w)
 {
 	size_t waiting = inflight(n);
 
 	if (n->ending.is_stopping || w->reservation == RESERVATION_GRANTED ||
-	    waiting + w->group_bytes <= SPACE_AHEAD_BYTES)
+	    waiting + w->batch_bytes <= SPACE_AHEAD_BYTES)
 		return true;
 	if (waiting == 0) {
-		writer_reserve(n->writer, w->group_bytes);
+		writer_reserve(n->writer, w->batch_bytes);
 		w->reservation = RESERVATION_PENDING;
 	}
 	return false;
@@ -263,7 +264,7 @@ encode_keyed(struct node *n, const struct append_body *b, struct rk_entry entry,
 	struct line_keyed keyed = {.ttl_ms = b->keys.ttl_ms,
 				   .was = b->keys.was};
 	const char *by = b->each_by.len != 0 ? (char *)b->each_by.data : b->by;
-	struct appends *a = n->appends;
+	struct proposals *a = n->proposals;
 	char text[LIMIT_KEY_BYTES + 1], session[LIMIT_SESSION_ID + 1];
 	struct later later;
 	size_t before;
@@ -298,12 +299,12 @@ encode_keyed(struct node *n, const struct append_body *b, struct rk_entry entry,
 	}
 }
 
-/* Encode the next entries of `w`: about GROUP_BYTES of them. `offset` is the
- * place of its first entry in the group. */
+/* Encode the next entries of `w`: about BATCH_BYTES of them. `offset` is the
+ * place of its first entry in the batch. */
 static void
-encode_some(struct node *n, struct append_wait *w, uint64_t offset)
+encode_some(struct node *n, struct proposal *w, uint64_t offset)
 {
-	struct appends *a = n->appends;
+	struct proposals *a = n->proposals;
 	const struct append_body *b = &w->body;
 	const bool has_session = b->session[0] != '\0';
 	const uint64_t from = w->encoded;
@@ -317,7 +318,7 @@ encode_some(struct node *n, struct append_wait *w, uint64_t offset)
 	uint32_t *sizes;
 	size_t bytes = 0;
 
-	while (w->encoded < w->count && bytes < GROUP_BYTES)
+	while (w->encoded < w->count && bytes < BATCH_BYTES)
 		bytes += HEAD_BYTES + b->entries[w->encoded++].len;
 	a->sizes = mem_grow(a->sizes, &a->sizes_cap,
 			    (size_t)(offset + w->encoded), sizeof *a->sizes);
@@ -330,80 +331,80 @@ encode_some(struct node *n, struct append_wait *w, uint64_t offset)
 }
 
 static void
-refuse(struct node *n, struct append_wait *w, int rc)
+refuse(struct node *n, struct proposal *w, int rc)
 {
 	if (rc == OUTCOME_UNKNOWN) {
-		append_fail_unknown(n, w);
+		proposal_fail_unknown(n, w);
 	} else if (rc == CORE_FULL) {
-		append_fail(n, w, PROBLEM_BUSY, NULL,
-			    "too many entries are waiting to be committed; "
-			    "nothing was appended");
+		proposal_fail(n, w, PROBLEM_BUSY, NULL,
+			      "too many entries are waiting to be committed; "
+			      "nothing was appended");
 	} else if (rc == CORE_NOT_LEADER || rc == CORE_BUSY) {
 		/* The leader is handing over leadership: wait for the next
 		 * one. */
 		if (w->client != NULL)
 			w->client->forward(n, w);
-		append_end(n, w);
+		proposal_end(n, w);
 	} else {
-		append_fail(n, w, PROBLEM_SHUTTING_DOWN, NULL,
-			    core_rc_text(rc));
+		proposal_fail(n, w, PROBLEM_SHUTTING_DOWN, NULL,
+			      core_rc_text(rc));
 	}
 }
 
 /* Refuse all waiting requests that were proposed with `token`. */
 static void
-refuse_group(struct node *n, uint64_t token, int rc)
+refuse_batch(struct node *n, uint64_t token, int rc)
 {
-	struct wait_list all = n->appends->waiting, group = {0};
-	struct append_wait *w;
+	struct proposal_list all = n->proposals->waiting, batch = {0};
+	struct proposal *w;
 
-	n->appends->waiting = (struct wait_list){0};
-	while ((w = wait_list_pop(&all)) != NULL)
-		wait_list_push(
-			w->token == token ? &group : &n->appends->waiting, w);
-	while ((w = wait_list_pop(&group)) != NULL)
+	n->proposals->waiting = (struct proposal_list){0};
+	while ((w = proposal_list_pop(&all)) != NULL)
+		proposal_list_push(
+			w->token == token ? &batch : &n->proposals->waiting, w);
+	while ((w = proposal_list_pop(&batch)) != NULL)
 		refuse(n, w, rc);
 }
 
 /* Whether `w` is proposed with the requests before it, which have `bytes`
- * bytes. A large request is a group of its own, as it may have to wait for disk
+ * bytes. A large request is a batch of its own, as it may have to wait for disk
  * space, or be refused. */
 static bool
-joins_group(const struct append_wait *w, size_t bytes)
+joins_batch(const struct proposal *w, size_t bytes)
 {
-	return w != NULL && bytes < GROUP_BYTES &&
-	       (bytes == 0 || w->bytes < GROUP_BYTES);
+	return w != NULL && bytes < BATCH_BYTES &&
+	       (bytes == 0 || w->bytes < BATCH_BYTES);
 }
 
-/* Reserve memory for all lines of the next group at once, so that they are not
+/* Reserve memory for all lines of the next batch at once, so that they are not
  * copied again and again. */
 static void
-reserve_lines(struct appends *a)
+reserve_lines(struct proposals *a)
 {
-	const struct append_wait *w;
+	const struct proposal *w;
 	size_t bytes = 0;
 
-	for (w = a->pending.head; joins_group(w, bytes); w = w->next)
+	for (w = a->pending.head; joins_batch(w, bytes); w = w->next)
 		bytes += w->bytes;
 	bytes_reserve(&a->lines, bytes + HEAD_BYTES_MAX);
 }
 
 /* Whether a->lines has lines of `w` from an earlier pass that are still right.
- * Only a request that is a group of its own is encoded over several passes. */
+ * Only a request that is a batch of its own is encoded over several passes. */
 static bool
-is_begun(const struct node *n, const struct append_wait *w)
+is_begun(const struct node *n, const struct proposal *w)
 {
-	return w->bytes >= GROUP_BYTES && w->encoded > 0 &&
+	return w->bytes >= BATCH_BYTES && w->encoded > 0 &&
 	       w->first == core_last(n->core).index + 1 &&
 	       w->term == core_term(n->core);
 }
 
-/* Encode a request that is a group of its own, for a portion of the budget.
+/* Encode a request that is a batch of its own, for a portion of the budget.
  * True: it is complete. */
 static bool
-encode_large(struct node *n, struct append_wait *w, struct portion portion)
+encode_large(struct node *n, struct proposal *w, struct portion portion)
 {
-	struct appends *a = n->appends;
+	struct proposals *a = n->proposals;
 
 	if (!is_begun(n, w)) {
 		a->lines.len = 0;
@@ -422,22 +423,22 @@ encode_large(struct node *n, struct append_wait *w, struct portion portion)
 	return w->encoded == w->count;
 }
 
-/* Encode the first pending requests, up to GROUP_BYTES, and move them to
- * `group`. */
+/* Encode the first pending requests, up to BATCH_BYTES, and move them to
+ * `batch`. */
 static void
-encode_small(struct node *n, struct wait_list *group)
+encode_small(struct node *n, struct proposal_list *batch)
 {
-	struct appends *a = n->appends;
+	struct proposals *a = n->proposals;
 	const uint64_t time_ms = clocks_now_ms(n);
-	struct append_wait *w;
+	struct proposal *w;
 	uint64_t count = 0;
 
 	a->lines.len = 0;
 	reserve_lines(a);
-	while (joins_group(a->pending.head, a->lines.len) &&
+	while (joins_batch(a->pending.head, a->lines.len) &&
 	       (count == 0 ||
-		a->pending.head->is_squeezed == group->head->is_squeezed)) {
-		w = wait_list_pop(&a->pending);
+		a->pending.head->uses_reserve == batch->head->uses_reserve)) {
+		w = proposal_list_pop(&a->pending);
 		w->first = core_last(n->core).index + 1 + count;
 		w->term = core_term(n->core);
 		w->time_ms = time_ms;
@@ -447,41 +448,41 @@ encode_small(struct node *n, struct wait_list *group)
 		assert(w->encoded == w->count);
 		w->line_bytes = a->lines.len - w->line_bytes;
 		count += w->count;
-		wait_list_push(group, w);
+		proposal_list_push(batch, w);
 	}
 }
 
-/* Propose the next group. False if it has to wait for disk space, or for the
+/* Propose the next batch. False if it has to wait for disk space, or for the
  * next pass. */
 static bool
-propose_group(struct node *n, struct portion portion)
+propose_batch(struct node *n, struct portion portion)
 {
-	struct appends *a = n->appends;
+	struct proposals *a = n->proposals;
 	const rk_index first = core_last(n->core).index + 1;
 	const uint64_t now_us = clock_now_us();
 	struct event ev = {.type = EVENT_PROPOSE};
-	struct wait_list group = {0};
+	struct proposal_list batch = {0};
 	struct step_lines lines;
-	struct append_wait *w;
+	struct proposal *w;
 	uint64_t count = 0;
 	int rc;
 
-	if (a->pending.head->bytes < GROUP_BYTES) {
-		encode_small(n, &group);
+	if (a->pending.head->bytes < BATCH_BYTES) {
+		encode_small(n, &batch);
 	} else if (encode_large(n, a->pending.head, portion)) {
-		wait_list_push(&group, wait_list_pop(&a->pending));
+		proposal_list_push(&batch, proposal_list_pop(&a->pending));
 	} else {
 		a->is_working = a->is_encoding = true;
 		return false;
 	}
-	for (w = group.head; w != NULL; w = w->next) {
+	for (w = batch.head; w != NULL; w = w->next) {
 		w->token = a->last_token + 1;
 		w->proposed_us = now_us;
 		count += w->count;
 	}
-	group.head->group_bytes = a->lines.len;
-	if (!reserve_space(n, group.head)) {
-		wait_list_push_before(&a->pending, &group);
+	batch.head->batch_bytes = a->lines.len;
+	if (!reserve_space(n, batch.head)) {
+		proposal_list_push_before(&a->pending, &batch);
 		return false;
 	}
 	ev.as.propose.token = ++a->last_token;
@@ -492,14 +493,14 @@ propose_group(struct node *n, struct portion portion)
 				    .lines = a->lines.data,
 				    .sizes = a->sizes};
 	/* If this member is alone, the results may arrive during the step. */
-	while ((w = wait_list_pop(&group)) != NULL)
-		wait_list_push(&a->waiting, w);
+	while ((w = proposal_list_pop(&batch)) != NULL)
+		proposal_list_push(&a->waiting, w);
 	if (a->lines.len >= KEEP_LINES_BYTES)
 		lines.payload = payload_new_take(&a->lines);
 	rc = node_step(n, &ev, &(struct step_extra){.lines = &lines});
 	payload_unref(lines.payload);
 	if (rc != 0)
-		refuse_group(n, a->last_token, rc);
+		refuse_batch(n, a->last_token, rc);
 	return true;
 }
 
@@ -507,19 +508,19 @@ propose_group(struct node *n, struct portion portion)
 static bool
 is_held(struct node *n)
 {
-	struct appends *a = n->appends;
+	struct proposals *a = n->proposals;
 
-	return a->pending.head != NULL && a->pending_bytes < GROUP_BYTES &&
-	       a->pending.head->bytes < GROUP_BYTES && node_is_leader(n) &&
+	return a->pending.head != NULL && a->pending_bytes < BATCH_BYTES &&
+	       a->pending.head->bytes < BATCH_BYTES && node_is_leader(n) &&
 	       !n->ending.is_stopping && !space_is_out(n) &&
-	       batching_holds(&a->gather, a->pending.count, a->waiting.count,
+	       batching_holds(&a->batching, a->pending.count, a->waiting.count,
 			      clock_now_us());
 }
 
 static bool
-has_same_numbers(const struct wait_list *list, const struct append_body *b)
+has_same_numbers(const struct proposal_list *list, const struct append_body *b)
 {
-	const struct append_wait *w;
+	const struct proposal *w;
 
 	for (w = list->head; w != NULL; w = w->next) {
 		if (w->body.seq == b->seq &&
@@ -540,7 +541,7 @@ will_refuse(const struct node *n)
 static bool
 is_early_retry(struct node *n, const struct append_body *b)
 {
-	struct appends *a = n->appends;
+	struct proposals *a = n->proposals;
 
 	a->awaits_first = b->session[0] != '\0' && !will_refuse(n) &&
 			  (has_same_numbers(&a->pending, b) ||
@@ -553,26 +554,26 @@ is_early_retry(struct node *n, const struct append_body *b)
 static void
 release_large(struct node *n)
 {
-	struct appends *a = n->appends;
-	struct append_wait *w;
+	struct proposals *a = n->proposals;
+	struct proposal *w;
 
 	while ((w = a->large.head) != NULL) {
 		if (is_early_retry(n, &w->body))
 			return;
-		a->is_working = !append_compare(n, w);
+		a->is_working = !proposal_compare(n, w);
 		if (a->is_working ||
 		    (!will_refuse(n) && !turn_takes(&a->turn, clock_now_us())))
 			return;
-		wait_list_pop(&a->large);
+		proposal_list_pop(&a->large);
 		if (!is_replayed(n, w))
 			push_pending(a, w);
 	}
 }
 
 void
-append_reserved(struct node *n, enum reservation result)
+proposals_reserved(struct node *n, enum reservation result)
 {
-	struct append_wait *w = n->appends->pending.head;
+	struct proposal *w = n->proposals->pending.head;
 
 	if (w != NULL && w->reservation == RESERVATION_PENDING)
 		w->reservation = result;
@@ -580,7 +581,7 @@ append_reserved(struct node *n, enum reservation result)
 
 /* Whether a request may still wait for a disk to get free space. */
 static bool
-waits_for_free_disk(const struct node *n, const struct append_wait *w)
+waits_for_free_disk(const struct node *n, const struct proposal *w)
 {
 	return w->client != NULL && space_may_come(n, w->came_ms) &&
 	       n->now_ms < w->came_ms + w->client->patience_ms(w);
@@ -590,8 +591,8 @@ waits_for_free_disk(const struct node *n, const struct append_wait *w)
 static bool
 awaits_version(struct node *n)
 {
-	struct appends *a = n->appends;
-	const struct append_wait *w = a->pending.head;
+	struct proposals *a = n->proposals;
+	const struct proposal *w = a->pending.head;
 
 	if (n->trust == NULL || n->addresses.version >= VERSION_AUTHORS)
 		return false;
@@ -606,11 +607,11 @@ awaits_version(struct node *n)
 }
 
 void
-append_propose(struct node *n)
+proposals_tick(struct node *n)
 {
-	struct appends *a = n->appends;
+	struct proposals *a = n->proposals;
 	const bool was_encoding = a->is_encoding;
-	struct append_wait *w;
+	struct proposal *w;
 	struct portion portion;
 	char why[256];
 	bool is_short;
@@ -623,17 +624,17 @@ append_propose(struct node *n)
 	a->is_encoding = false;
 	if (is_held(n))
 		return;
-	a->gather.until_us = 0;
+	a->batching.until_us = 0;
 	a->pending_bytes = 0;
 	if (a->pending.head == NULL)
 		return;
 	portion = budget_portion(&n->budget);
 	while ((w = a->pending.head) != NULL) {
-		is_short = !w->is_squeezed && space_refuses(n, why);
+		is_short = !w->uses_reserve && space_refuses(n, why);
 		/* Nothing may wait for a later term: its conditions, or the
 		 * keys that it copies or delivers, were checked in this one. */
 		if (!node_is_leader(n)) {
-			wait_list_pop(&a->pending);
+			proposal_list_pop(&a->pending);
 			refuse(n, w, CORE_NOT_LEADER);
 		} else if (is_short && waits_for_free_disk(n, w)) {
 			return;
@@ -644,13 +645,13 @@ append_propose(struct node *n)
 					 ": disk full: not enough space for a "
 					 "request this large",
 					 n->self.id);
-			wait_list_pop(&a->pending);
-			append_fail(n, w, PROBLEM_DISK_FULL,
-				    "nothing was appended; free space there",
-				    why);
+			proposal_list_pop(&a->pending);
+			proposal_fail(n, w, PROBLEM_DISK_FULL,
+				      "nothing was appended; free space there",
+				      why);
 		} else if (!bootstrap_is_complete(n) || awaits_version(n) ||
-			   append_awaits_space(n, w) ||
-			   !propose_group(n, portion)) {
+			   proposal_awaits_space(n, w) ||
+			   !propose_batch(n, portion)) {
 			return; /* Try again soon. */
 		} else if (a->pending.head != NULL &&
 			   (was_encoding || portion_is_over(portion))) {
@@ -661,9 +662,9 @@ append_propose(struct node *n)
 }
 
 uint64_t
-append_held_us(const struct node *n)
+proposals_held_us(const struct node *n)
 {
-	const struct appends *a = n->appends;
+	const struct proposals *a = n->proposals;
 
 	if (a->is_working)
 		return clock_now_us();
@@ -671,37 +672,37 @@ append_held_us(const struct node *n)
 		return a->raise_us;
 	if (a->large.head != NULL && !a->awaits_first &&
 	    a->turn.until_us != TURN_ANSWER)
-		return deadline_min(a->gather.until_us, a->turn.until_us);
-	return a->gather.until_us;
+		return deadline_min(a->batching.until_us, a->turn.until_us);
+	return a->batching.until_us;
 }
 
 /* ---- results ---- */
 
 void
-append_result(struct node *n, const struct effect_result *result)
+proposals_result(struct node *n, const struct effect_result *result)
 {
 	switch (result->status) {
 	case RESULT_COMMITTED:
-		break; /* append_applied() answers. */
+		break; /* proposals_applied() answers. */
 	case RESULT_LOST:
-		refuse_group(n, result->token, OUTCOME_UNKNOWN);
+		refuse_batch(n, result->token, OUTCOME_UNKNOWN);
 		break;
 	case RESULT_REFUSED:
-		refuse_group(n, result->token, CORE_NOT_LEADER);
+		refuse_batch(n, result->token, CORE_NOT_LEADER);
 		break;
 	}
 }
 
 void
-append_stop(struct node *n)
+proposals_stop(struct node *n)
 {
-	struct append_wait *w;
+	struct proposal *w;
 
-	while ((w = wait_list_pop(&n->appends->large)) != NULL ||
-	       (w = wait_list_pop(&n->appends->pending)) != NULL)
-		append_fail(n, w, PROBLEM_SHUTTING_DOWN, NULL,
-			    "this member is shutting down");
-	while ((w = wait_list_pop(&n->appends->waiting)) != NULL ||
-	       (w = wait_list_pop(&n->appends->fed)) != NULL)
-		append_fail_unknown(n, w);
+	while ((w = proposal_list_pop(&n->proposals->large)) != NULL ||
+	       (w = proposal_list_pop(&n->proposals->pending)) != NULL)
+		proposal_fail(n, w, PROBLEM_SHUTTING_DOWN, NULL,
+			      "this member is shutting down");
+	while ((w = proposal_list_pop(&n->proposals->waiting)) != NULL ||
+	       (w = proposal_list_pop(&n->proposals->fed)) != NULL)
+		proposal_fail_unknown(n, w);
 }

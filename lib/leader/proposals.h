@@ -12,44 +12,45 @@
 #include "leader/turn.h"
 #include "node/node.h"
 
-struct append_wait;
+struct proposal;
 
 /* How the client of a proposal learns its outcome. The leader calls one of the
  * first four, once, and then frees the proposal. */
-struct append_client {
+struct proposal_client {
 	/* `w->reply` has the indexes, and the user's machine its answers. */
-	void (*succeed)(struct node *n, const struct append_wait *w);
+	void (*succeed)(struct node *n, const struct proposal *w);
 	/* Unless `kind` says that this is unknown, no entry was appended. */
-	void (*fail)(struct node *n, const struct append_wait *w,
+	void (*fail)(struct node *n, const struct proposal *w,
 		     enum problem_kind kind, const char *hint,
 		     const char *detail);
 	/* Some entries were appended, and others were not. */
-	void (*fail_partly)(struct node *n, const struct append_wait *w,
+	void (*fail_partly)(struct node *n, const struct proposal *w,
 			    enum problem_kind kind, const char *hint,
 			    const char *detail);
 	/* Nothing was appended: try again at the next leader. */
-	void (*forward)(struct node *n, const struct append_wait *w);
+	void (*forward)(struct node *n, const struct proposal *w);
 	/* How long the client waits after `w->came_ms`. */
-	uint64_t (*patience_ms)(const struct append_wait *w);
-	bool (*has_left)(const struct append_wait *w);
+	uint64_t (*patience_ms)(const struct proposal *w);
+	bool (*has_left)(const struct proposal *w);
 };
 
 /* A request to append. First it is pending; when it is proposed, `first` is
  * set, and it waits until its entries are applied. */
-struct append_wait {
-	struct append_wait *next;
-	const struct append_client *client; /* NULL: the leader's own entry. */
-	struct inbound_request *request;    /* Only `client` uses it. */
-	struct claim claim;                 /* Of its keys. */
+struct proposal {
+	struct proposal *next;
+	const struct proposal_client
+		*client;                 /* NULL: the leader's own entry. */
+	struct inbound_request *request; /* Only `client` uses it. */
+	struct claim claim;              /* Of its keys. */
 	struct append_body body; /* Kept to compare it with repeated entries. */
 	/* About how many bytes its lines have; 0: it is not counted for pacing
 	 * yet. */
 	size_t bytes;
-	/* The same for its whole group; 0: not known. */
-	size_t group_bytes;
+	/* The same for its whole batch; 0: not known. */
+	size_t batch_bytes;
 	enum reservation reservation;
-	bool is_squeezed; /* Even on full disks: see keep_keys.c. */
-	bool is_copy;     /* It is appended so that entries can be forgotten. */
+	bool uses_reserve; /* Even on full disks: see keep_keys.c. */
+	bool is_copy; /* It is appended so that entries can be forgotten. */
 	size_t line_bytes; /* Exactly, once it is proposed. */
 	rk_index source; /* What keep_older.c copies; 0: it is no such copy. */
 	uint64_t came_ms;
@@ -61,8 +62,8 @@ struct append_wait {
 	/* While it is encoded: how many entries are done, and their time. */
 	uint64_t encoded;
 	uint64_t time_ms;
-	/* How far append_compare() is; and for each entry before that, whether
-	 * it equals an applied original. NULL: none does. */
+	/* How far proposal_compare() is; and for each entry before that,
+	 * whether it equals an applied original. NULL: none does. */
 	uint64_t compared;
 	bool *is_equal;
 	struct append_reply reply;
@@ -72,56 +73,56 @@ struct append_wait {
 	 * counted from 1; 0: none. */
 	uint64_t reused;
 	bool too_old;
-	/* In append_replay(): how many entries were applied before, if not
+	/* In proposal_replay(): how many entries were applied before, if not
 	 * all. */
 	uint64_t before;
 };
 
 /* Get a zeroed proposal; and free one that was not submitted or admitted. */
-struct append_wait *append_wait_new(struct node *n);
-void append_wait_free(struct node *n, struct append_wait *w);
+struct proposal *proposal_new(struct node *n);
+void proposal_free(struct node *n, struct proposal *w);
 
 /* Propose `w`, whose entries have no keys, in its turn; or answer it, if it is
  * a repeat. */
-void append_submit(struct node *n, struct append_wait *w);
+void proposal_submit(struct node *n, struct proposal *w);
 
 /* Propose `w`, whose keys are not claimed yet, in its turn. Entries with keys
  * get into the log in the order of these calls. */
-void append_admit(struct node *n, struct append_wait *w);
+void proposal_admit(struct node *n, struct proposal *w);
 
 /* Compare the entries of `w` that were applied before with their originals, for
- * a portion of the budget. True: that is done, and append_is_repeated() is
+ * a portion of the budget. True: that is done, and proposal_is_repeated() is
  * quick. */
-bool append_compare(struct node *n, struct append_wait *w);
+bool proposal_compare(struct node *n, struct proposal *w);
 
 /* Answer and free `w`, which was not admitted yet, if all its entries were
  * applied before, or if some must not be applied. False: it must be proposed.
  */
-bool append_is_repeated(struct node *n, struct append_wait *w);
+bool proposal_is_repeated(struct node *n, struct proposal *w);
 
 /* Whether there were recently small and large requests at once (turn.h). */
-bool append_loads_are_mixed(const struct node *n);
+bool proposals_are_mixed(const struct node *n);
 
 /* The keys of the admitted proposals. */
-struct claims *append_claims(const struct node *n);
+struct claims *proposals_claims(const struct node *n);
 
 /* ---- for the passes of the reactor ---- */
 
-void appends_open(struct node *n);
-void appends_close(struct node *n);
+void proposals_open(struct node *n);
+void proposals_close(struct node *n);
 /* Propose the entries of all requests that have arrived, or wait for more: see
- * append_held_us(). */
-void append_propose(struct node *n);
+ * proposals_held_us(). */
+void proposals_tick(struct node *n);
 /* Pass on whether the writer could reserve space for a large request. */
-void append_reserved(struct node *n, enum reservation result);
+void proposals_reserved(struct node *n, enum reservation result);
 /* Until when requests wait for others to join them; 0: none wait. */
-uint64_t append_held_us(const struct node *n);
-void append_result(struct node *n, const struct effect_result *result);
+uint64_t proposals_held_us(const struct node *n);
+void proposals_result(struct node *n, const struct effect_result *result);
 /* The entries [first, first + count) have been applied. */
-void append_applied(struct node *n, rk_index first, uint64_t count,
-		    const struct machine_reply *replies);
+void proposals_applied(struct node *n, rk_index first, uint64_t count,
+		       const struct machine_reply *replies);
 /* Answer the requests whose entries the user's machine has applied. */
-void append_tick(struct node *n);
-void append_stop(struct node *n); /* Answer all requests. */
+void proposals_answer_tick(struct node *n);
+void proposals_stop(struct node *n); /* Answer all requests. */
 
 #endif /* LEADER_PROPOSALS_H */

@@ -10,25 +10,26 @@
 #include "node/cursor.h"
 
 /* A queue. All fields 0: it is empty. */
-struct wait_list {
-	struct append_wait *head;
-	struct append_wait **tail; /* Valid only if there is a `head`. */
+struct proposal_list {
+	struct proposal *head;
+	struct proposal **tail; /* Valid only if there is a `head`. */
 	size_t count;
 };
 
-void wait_list_push(struct wait_list *list, struct append_wait *w);
+void proposal_list_push(struct proposal_list *list, struct proposal *w);
 
 /* Take out the first one; NULL if the list is empty. */
-struct append_wait *wait_list_pop(struct wait_list *list);
+struct proposal *proposal_list_pop(struct proposal_list *list);
 
 /* ---- the state of all appends ---- */
 
-struct appends {
-	struct wait_list large; /* Large requests that wait for their turn. */
-	struct wait_list pending;
-	struct wait_list waiting; /* Ascending by first. */
-	size_t pending_bytes;     /* Bytes that their lines will have. */
-	struct gather gather;
+struct proposals {
+	struct proposal_list
+		large; /* Large requests that wait for their turn. */
+	struct proposal_list pending;
+	struct proposal_list waiting; /* Ascending by first. */
+	size_t pending_bytes;         /* Bytes that their lines will have. */
+	struct batching batching;
 	struct turn turn;
 	struct authors_raise raise;
 	uint64_t raise_us; /* Requests wait for it until then; 0: none do. */
@@ -37,13 +38,13 @@ struct appends {
 	bool is_encoding; /* as not all of its lines are encoded. */
 	/* The first of `large` is a retry of a request that is in flight. */
 	bool awaits_first;
-	struct wait_list spare; /* For reuse. */
+	struct proposal_list spare; /* For reuse. */
 	/* To compare repeated entries with those that were applied. */
 	struct originals {
 		struct line_cursor cursor;
 		struct bytes data;
 	} originals;
-	struct bytes lines; /* The lines of the group that is being proposed. */
+	struct bytes lines; /* The lines of the batch that is being proposed. */
 	uint32_t *sizes;
 	size_t sizes_cap;
 	struct claims claims;
@@ -56,22 +57,22 @@ struct appends {
 	} * copied;
 	size_t copied_count;
 	size_t copied_cap;
-	struct wait_list fed; /* Applied; the machine has not answered. */
-	uint64_t look_ms;     /* When to check for their clients. */
+	struct proposal_list fed; /* Applied; the machine has not answered. */
+	uint64_t look_ms;         /* When to check for their clients. */
 };
 
 /* Free `w`. Each function that answers a request does that as well. */
-void append_end(struct node *n, struct append_wait *w);
+void proposal_end(struct node *n, struct proposal *w);
 
-void append_fail(struct node *n, struct append_wait *w, enum problem_kind kind,
-		 const char *hint, const char *detail);
-void append_fail_unknown(struct node *n, struct append_wait *w);
+void proposal_fail(struct node *n, struct proposal *w, enum problem_kind kind,
+		   const char *hint, const char *detail);
+void proposal_fail_unknown(struct node *n, struct proposal *w);
 
 /* Answer `w` at once if all its entries were applied before, or if some must
  * not be applied. Returns true if it was answered. */
-bool append_replay(struct node *n, struct append_wait *w);
+bool proposal_replay(struct node *n, struct proposal *w);
 
-/* Whether the group that begins with `w` must still wait for disk space. */
-bool append_awaits_space(const struct node *n, const struct append_wait *w);
+/* Whether the batch that begins with `w` must still wait for disk space. */
+bool proposal_awaits_space(const struct node *n, const struct proposal *w);
 
 #endif /* LEADER_PROPOSALS_PARTS_H */

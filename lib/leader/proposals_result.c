@@ -17,23 +17,23 @@
 #define LOOK_MS 1000
 
 void
-append_end(struct node *n, struct append_wait *w)
+proposal_end(struct node *n, struct proposal *w)
 {
-	struct appends *a = n->appends;
+	struct proposals *a = n->proposals;
 
 	a->lost_source = deadline_min(a->lost_source, w->source);
 	a->is_working |= a->awaits_first;
 	turn_leave(&a->turn, w->bytes, clock_now_us());
 	claims_release(&a->claims, &w->claim);
-	append_wait_free(n, w);
+	proposal_free(n, w);
 }
 
 /* The history marks a copy as a repeat of its original. */
 static void
-count_copy(struct node *n, const struct append_wait *w)
+count_copy(struct node *n, const struct proposal *w)
 {
 	uint64_t end = history_bytes(machine_history(n->machine));
-	struct appends *a = n->appends;
+	struct proposals *a = n->proposals;
 	struct applied_copies *last;
 
 	if (a->copied_count == 0 || a->copied[a->copied_count - 1].end != end) {
@@ -50,79 +50,80 @@ count_copy(struct node *n, const struct append_wait *w)
 
 /* Tell the client, once the machine has its answers, and free `w`. */
 static void
-append_succeed(struct node *n, struct append_wait *w)
+proposal_succeed(struct node *n, struct proposal *w)
 {
 	if (w->is_copy)
 		count_copy(n, w);
 	if (w->client == NULL) {
 		w->source = 0; /* It is not lost. */
-		append_end(n, w);
+		proposal_end(n, w);
 		return;
 	}
 	if (!feed_has_applied(n, append_reply_last(&w->reply))) {
-		wait_list_push(&n->appends->fed, w); /* append_tick() */
-		n->appends->is_working |= n->appends->awaits_first;
+		proposal_list_push(&n->proposals->fed,
+				   w); /* proposals_answer_tick() */
+		n->proposals->is_working |= n->proposals->awaits_first;
 		return;
 	}
 	w->reply.term = w->term;
 	w->client->succeed(n, w);
-	append_end(n, w);
+	proposal_end(n, w);
 }
 
 void
-append_tick(struct node *n)
+proposals_answer_tick(struct node *n)
 {
-	struct wait_list fed = n->appends->fed;
-	bool checks = n->now_ms >= n->appends->look_ms;
-	struct append_wait *w;
+	struct proposal_list fed = n->proposals->fed;
+	bool checks = n->now_ms >= n->proposals->look_ms;
+	struct proposal *w;
 	char detail[400];
 	const char *why;
 
 	if (fed.head == NULL)
 		return;
 	if (checks)
-		n->appends->look_ms = n->now_ms + LOOK_MS;
-	n->appends->fed = (struct wait_list){0};
-	while ((w = wait_list_pop(&fed)) != NULL) {
+		n->proposals->look_ms = n->now_ms + LOOK_MS;
+	n->proposals->fed = (struct proposal_list){0};
+	while ((w = proposal_list_pop(&fed)) != NULL) {
 		why = feed_error(n);
 		if (why == NULL && !node_is_leader(n) && feed_is_stuck(n))
 			why = "this member's machine does not answer";
 		if (why == NULL && checks && w->client->has_left(w))
 			why = "the client did not wait";
 		if (why == NULL) {
-			append_succeed(n, w); /* Or it keeps waiting. */
+			proposal_succeed(n, w); /* Or it keeps waiting. */
 			continue;
 		}
 		snprintf(detail, sizeof detail,
 			 "%s; the entries are in the log, from %" PRIu64 " on",
 			 why, w->reply.runs[0].index);
-		append_fail(n, w, PROBLEM_OUTCOME_UNKNOWN, NULL, detail);
+		proposal_fail(n, w, PROBLEM_OUTCOME_UNKNOWN, NULL, detail);
 	}
 }
 
 void
-append_fail(struct node *n, struct append_wait *w, enum problem_kind kind,
-	    const char *hint, const char *detail)
+proposal_fail(struct node *n, struct proposal *w, enum problem_kind kind,
+	      const char *hint, const char *detail)
 {
 	if (w->client != NULL)
 		w->client->fail(n, w, kind, hint, detail);
-	append_end(n, w);
+	proposal_end(n, w);
 }
 
 void
-append_fail_unknown(struct node *n, struct append_wait *w)
+proposal_fail_unknown(struct node *n, struct proposal *w)
 {
 	static const char what[] = "leadership was lost while the entries were "
 				   "being replicated; they may be committed";
 	char why[256], detail[400];
 
 	if (!space_is_short(n, why)) {
-		append_fail(n, w, PROBLEM_OUTCOME_UNKNOWN,
-			    "repeat with the same Idempotency-Key", what);
+		proposal_fail(n, w, PROBLEM_OUTCOME_UNKNOWN,
+			      "repeat with the same Idempotency-Key", what);
 		return;
 	}
 	snprintf(detail, sizeof detail, "%s: %s", why, what);
-	append_fail(
+	proposal_fail(
 		n, w, PROBLEM_OUTCOME_UNKNOWN,
 		"free space there; then repeat with the same Idempotency-Key",
 		detail);
@@ -131,13 +132,13 @@ append_fail_unknown(struct node *n, struct append_wait *w)
 /* Refuse `w` because of one of its entries. The reply says what happened to the
  * others. */
 static void
-fail_entry(struct node *n, struct append_wait *w, enum problem_kind kind,
+fail_entry(struct node *n, struct proposal *w, enum problem_kind kind,
 	   const char *hint, const char *what)
 {
 	char detail[400];
 
 	if (w->fresh == 0) {
-		append_fail(n, w, kind, hint, what);
+		proposal_fail(n, w, kind, hint, what);
 		return;
 	}
 	snprintf(detail, sizeof detail,
@@ -145,11 +146,11 @@ fail_entry(struct node *n, struct append_wait *w, enum problem_kind kind,
 		 w->count);
 	if (w->client != NULL)
 		w->client->fail_partly(n, w, kind, hint, detail);
-	append_end(n, w);
+	proposal_end(n, w);
 }
 
 static void
-append_fail_too_old(struct node *n, struct append_wait *w)
+proposal_fail_too_old(struct node *n, struct proposal *w)
 {
 	char what[300];
 
@@ -164,7 +165,7 @@ append_fail_too_old(struct node *n, struct append_wait *w)
 }
 
 static void
-append_fail_reused(struct node *n, struct append_wait *w)
+proposal_fail_reused(struct node *n, struct proposal *w)
 {
 	char what[300];
 
@@ -230,8 +231,8 @@ originals_match(struct originals *o, struct node *n, rk_index index,
 /* Note that the entries [i, i + count) of `w` were applied before, from `index`
  * on. */
 static void
-append_note_repeats(struct node *n, struct append_wait *w, uint64_t i,
-		    rk_index index, uint64_t count)
+proposal_note_repeats(struct node *n, struct proposal *w, uint64_t i,
+		      rk_index index, uint64_t count)
 {
 	uint64_t end = i + count;
 
@@ -239,14 +240,14 @@ append_note_repeats(struct node *n, struct append_wait *w, uint64_t i,
 	w->reply.repeats += count;
 	for (; i < end && w->reused == 0; i++, index++) {
 		if ((w->is_equal == NULL || !w->is_equal[i]) &&
-		    !originals_match(&n->appends->originals, n, index, &w->body,
-				     i))
+		    !originals_match(&n->proposals->originals, n, index,
+				     &w->body, i))
 			w->reused = i + 1;
 	}
 }
 
 bool
-append_compare(struct node *n, struct append_wait *w)
+proposal_compare(struct node *n, struct proposal *w)
 {
 	const struct sessions *s = machine_sessions(n->machine);
 	const struct append_body *b = &w->body;
@@ -265,8 +266,8 @@ append_compare(struct node *n, struct append_wait *w)
 				found.count < b->count ? found.count : b->count;
 			continue;
 		}
-		if (!originals_match(&n->appends->originals, n, found.index, b,
-				     w->compared))
+		if (!originals_match(&n->proposals->originals, n, found.index,
+				     b, w->compared))
 			return true;
 		if (w->is_equal == NULL)
 			w->is_equal = mem_alloc(b->count, sizeof *w->is_equal);
@@ -278,7 +279,7 @@ append_compare(struct node *n, struct append_wait *w)
 }
 
 bool
-append_replay(struct node *n, struct append_wait *w)
+proposal_replay(struct node *n, struct proposal *w)
 {
 	const struct sessions *s = machine_sessions(n->machine);
 	const struct append_body *b = &w->body;
@@ -301,19 +302,20 @@ append_replay(struct node *n, struct append_wait *w)
 			w->too_old = true;
 			break;
 		case SESSION_REPEAT:
-			append_note_repeats(n, w, i, found.index, found.count);
+			proposal_note_repeats(n, w, i, found.index,
+					      found.count);
 			break;
 		}
 	}
 	if (w->reused != 0) {
-		append_fail_reused(n, w);
+		proposal_fail_reused(n, w);
 	} else if (w->too_old && leader_is_up_to_date(n)) {
 		/* Before that, a session may be unknown only because its
 		 * entries are not applied yet. */
-		append_fail_too_old(n, w);
+		proposal_fail_too_old(n, w);
 	} else if (fresh == 0 && !w->too_old) {
 		w->term = core_term(n->core);
-		append_succeed(n, w);
+		proposal_succeed(n, w);
 	} else {
 		/* Propose it: the machine will decide for each entry. */
 		w->too_old = false;
@@ -329,7 +331,7 @@ append_replay(struct node *n, struct append_wait *w)
 /* Note the machine's replies for those entries of a request that are in [from,
  * to). */
 static void
-note_replies(struct node *n, struct append_wait *w, rk_index from, rk_index to,
+note_replies(struct node *n, struct proposal *w, rk_index from, rk_index to,
 	     const struct machine_reply *replies)
 {
 	rk_index i;
@@ -345,36 +347,36 @@ note_replies(struct node *n, struct append_wait *w, rk_index from, rk_index to,
 			w->too_old = true;
 			break;
 		case SESSION_REPEAT:
-			append_note_repeats(n, w, i - w->first, replies->index,
-					    1);
+			proposal_note_repeats(n, w, i - w->first,
+					      replies->index, 1);
 			break;
 		}
 	}
 }
 
 static void
-finish(struct node *n, struct append_wait *w)
+finish(struct node *n, struct proposal *w)
 {
 	/* Other entries have these indexes now; or the entries arrived in a
 	 * snapshot, so that the machine's replies are not known. */
 	if (core_term_at(n->core, w->first + w->count - 1) != w->term ||
 	    w->answered < w->count)
-		append_fail_unknown(n, w);
+		proposal_fail_unknown(n, w);
 	else if (w->reused != 0)
-		append_fail_reused(n, w);
+		proposal_fail_reused(n, w);
 	else if (w->too_old)
-		append_fail_too_old(n, w);
+		proposal_fail_too_old(n, w);
 	else
-		append_succeed(n, w);
+		proposal_succeed(n, w);
 }
 
 void
-append_applied(struct node *n, rk_index first, uint64_t count,
-	       const struct machine_reply *replies)
+proposals_applied(struct node *n, rk_index first, uint64_t count,
+		  const struct machine_reply *replies)
 {
-	struct appends *a = n->appends;
+	struct proposals *a = n->proposals;
 	rk_index end = first + count;
-	struct append_wait *w;
+	struct proposal *w;
 	uint64_t took_us;
 
 	while ((w = a->waiting.head) != NULL && w->first < end) {
@@ -387,10 +389,10 @@ append_applied(struct node *n, rk_index first, uint64_t count,
 			     replies + (from - first));
 		if (to > end)
 			return; /* The rest of its entries is applied later. */
-		wait_list_pop(&a->waiting);
+		proposal_list_pop(&a->waiting);
 		took_us = clock_now_us() - w->proposed_us;
 		meters_appended(n->meters, took_us);
-		batching_note(&a->gather, took_us);
+		batching_note(&a->batching, took_us);
 		if (w->body.session[0] != '\0' && w->body.seq == 1)
 			meters_session_begun(n->meters, n->now_ms);
 		finish(n, w);

@@ -15,7 +15,7 @@ leader_is_up_to_date(const struct node *n)
 bool
 leader_is_writing(const struct node *n, struct slice key)
 {
-	return claims_has(&n->appends->claims, key);
+	return claims_has(&n->proposals->claims, key);
 }
 
 bool
@@ -24,10 +24,10 @@ leader_is_writing_any(const struct node *n,
 				      const void *user),
 		      const void *user)
 {
-	const struct appends *a = n->appends;
-	const struct wait_list *const lists[] = {&a->large, &a->pending,
-						 &a->waiting};
-	const struct append_wait *w;
+	const struct proposals *a = n->proposals;
+	const struct proposal_list *const lists[] = {&a->large, &a->pending,
+						     &a->waiting};
+	const struct proposal *w;
 	size_t list, i;
 
 	for (list = 0; list < LEN(lists); list++) {
@@ -46,7 +46,7 @@ leader_is_writing_any(const struct node *n,
 void
 leader_append(struct node *n, const struct own_entry *e)
 {
-	struct append_wait *w = append_wait_new(n);
+	struct proposal *w = proposal_new(n);
 	struct append_body *b = &w->body;
 
 	bytes_append(&b->decoded, e->data.data, e->data.len);
@@ -63,8 +63,8 @@ leader_append(struct node *n, const struct own_entry *e)
 	b->keys.ttl_ms = e->ttl_ms;
 	w->is_copy = e->is_copy;
 	w->source = e->source;
-	w->is_squeezed = e->is_squeezed;
-	append_admit(n, w);
+	w->uses_reserve = e->uses_reserve;
+	proposal_admit(n, w);
 }
 
 void
@@ -77,19 +77,19 @@ leader_delete(struct node *n, struct slice key)
 void
 leader_append_take(struct node *n, struct append_body *b)
 {
-	struct append_wait *w = append_wait_new(n);
+	struct proposal *w = proposal_new(n);
 
 	w->body = *b;
 	*b = (struct append_body){.count = 0};
-	append_admit(n, w);
+	proposal_admit(n, w);
 }
 
 /* ---- copies of entries that are to be forgotten ---- */
 
 static void
-count_copies(const struct wait_list *list, size_t *count, size_t *bytes)
+count_copies(const struct proposal_list *list, size_t *count, size_t *bytes)
 {
-	const struct append_wait *w;
+	const struct proposal *w;
 
 	for (w = list->head; w != NULL; w = w->next) {
 		if (w->body.keys.was == 0)
@@ -105,8 +105,8 @@ leader_count_copies(const struct node *n, size_t *bytes)
 	size_t count = 0;
 
 	*bytes = 0;
-	count_copies(&n->appends->pending, &count, bytes);
-	count_copies(&n->appends->waiting, &count, bytes);
+	count_copies(&n->proposals->pending, &count, bytes);
+	count_copies(&n->proposals->waiting, &count, bytes);
 	return count;
 }
 
@@ -114,7 +114,7 @@ uint64_t
 leader_span(const struct node *n, uint64_t size)
 {
 	uint64_t end = history_bytes(machine_history(n->machine));
-	const struct appends *a = n->appends;
+	const struct proposals *a = n->proposals;
 	size_t i = a->copied_count;
 
 	while (i > 0 && a->copied[i - 1].end + size > end)
@@ -125,14 +125,14 @@ leader_span(const struct node *n, uint64_t size)
 void
 leader_restart_span(struct node *n)
 {
-	n->appends->copied_count = 0;
+	n->proposals->copied_count = 0;
 }
 
 rk_index
 leader_take_lost(struct node *n)
 {
-	const rk_index lost = n->appends->lost_source;
+	const rk_index lost = n->proposals->lost_source;
 
-	n->appends->lost_source = 0;
+	n->proposals->lost_source = 0;
 	return lost;
 }

@@ -33,9 +33,9 @@ struct own_entry {
 	struct slice by;
 	rk_index was;
 	uint64_t time_ms, ttl_ms;
-	bool is_copy;     /* It is appended so that entries can be forgotten. */
-	rk_index source;  /* For leader_take_lost(). */
-	bool is_squeezed; /* Even on full disks: see keep_keys.c. */
+	bool is_copy;    /* It is appended so that entries can be forgotten. */
+	rk_index source; /* For leader_take_lost(). */
+	bool uses_reserve; /* Even on full disks: see keep_keys.c. */
 };
 
 /* Queue an entry for the log. Its bytes are copied. The version in n->addresses

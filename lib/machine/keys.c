@@ -117,7 +117,7 @@ folder_len(struct slice key)
 {
 	static const char *const fixed[] = {KEY_RUNNING,   KEY_JOBS,
 					    KEY_LOCKS,     KEY_WORKERS,
-					    KEY_POSITIONS, KEY_CHOICES};
+					    KEY_POSITIONS, KEY_SELECTIONS};
 	const uint8_t *slash;
 	size_t i;
 

@@ -9,7 +9,7 @@ machine_from_snapshot(const char *dir, const struct snapshot_header *h,
 {
 	struct slice text = {h->sessions.data, h->sessions.len};
 	bool has_sums = sums != NULL && h->meta.last.index != 0;
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	struct sums whole = {.bytes = 0};
 	struct sessions *sessions;
 	struct history *history;

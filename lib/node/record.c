@@ -12,17 +12,17 @@
 #include "node/event_text.h"
 #include "node/record.h"
 
-struct record {
+struct event_log {
 	int fd; /* -1: the recording has ended. */
 	const struct trace *trace;
 	struct bytes line;
 };
 
 enum rk_code
-record_open(const char *path, const struct trace *trace, struct record **record,
-	    struct rk_error *err)
+record_open(const char *path, const struct trace *trace,
+	    struct event_log **record, struct rk_error *err)
 {
-	struct record *r;
+	struct event_log *r;
 	/* With O_APPEND, lines stay complete even if other members write to the
 	 * same file. */
 	int flags = O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC;
@@ -48,7 +48,7 @@ record_open(const char *path, const struct trace *trace, struct record **record,
 }
 
 void
-record_close(struct record *r)
+record_close(struct event_log *r)
 {
 	if (r == NULL)
 		return;
@@ -59,7 +59,7 @@ record_close(struct record *r)
 }
 
 static void
-write_line(struct record *r)
+write_line(struct event_log *r)
 {
 	size_t done = 0;
 
@@ -81,7 +81,7 @@ write_line(struct record *r)
 }
 
 void
-record_start(struct record *r, const struct core_settings *settings,
+record_start(struct event_log *r, const struct core_settings *settings,
 	     const struct core_start *start)
 {
 	if (r == NULL)
@@ -91,7 +91,7 @@ record_start(struct record *r, const struct core_settings *settings,
 }
 
 void
-record_event(struct record *r, rk_id id, const struct event *ev)
+record_event(struct event_log *r, rk_id id, const struct event *ev)
 {
 	if (r->fd < 0)
 		return;

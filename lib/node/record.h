@@ -13,21 +13,21 @@
 #include "base/trace.h"
 #include "core/core.h"
 
-struct record;
+struct event_log;
 
 /* Append to the file `path`, which is created if it is missing. Several members
  * on a machine may use the same file. RK_USAGE if it cannot be opened. `trace`
  * must stay valid. */
 RK_CHECKED enum rk_code record_open(const char *path, const struct trace *trace,
-				    struct record **record,
+				    struct event_log **record,
 				    struct rk_error *err);
-void record_close(struct record *r); /* `r` may be NULL. */
+void record_close(struct event_log *r); /* `r` may be NULL. */
 
 /* Record how the core was made, and each event before its step. Nothing is
  * recorded if `r` is NULL. */
-void record_start(struct record *r, const struct core_settings *settings,
+void record_start(struct event_log *r, const struct core_settings *settings,
 		  const struct core_start *start);
 /* `r` must not be NULL. */
-void record_event(struct record *r, rk_id id, const struct event *ev);
+void record_event(struct event_log *r, rk_id id, const struct event *ev);
 
 #endif /* NODE_RECORD_H */

@@ -26,18 +26,18 @@ leader_url(const struct node *n)
 void
 reply_add_headers(struct node *n, struct inbound_request *r)
 {
-	const struct place now = {
+	const struct reply_state now = {
 		.leader = core_leader(n->core),
 		.term = core_term(n->core),
 		.commit = core_commit(n->core),
 		.applied = machine_applied(n->machine),
 	};
 
-	if (n->place_lines.len == 0 ||
-	    memcmp(&n->place, &now, sizeof now) != 0) {
-		n->place = now;
-		n->place_lines.len = 0;
-		bytes_printf(&n->place_lines,
+	if (n->reply_lines.len == 0 ||
+	    memcmp(&n->reply_state, &now, sizeof now) != 0) {
+		n->reply_state = now;
+		n->reply_lines.len = 0;
+		bytes_printf(&n->reply_lines,
 			     "Raft-Node: %" PRIu64 "\r\n"
 			     "Raft-Leader: %" PRIu64 "\r\n"
 			     "Raft-Term: %" PRIu64 "\r\n"
@@ -47,10 +47,10 @@ reply_add_headers(struct node *n, struct inbound_request *r)
 			     n->self.id, now.leader, now.term, now.commit,
 			     now.applied, n->self.cluster);
 		if (n->trust != NULL && trust_revoked_count(n->trust) > 0)
-			bytes_printf(&n->place_lines, "Raft-Revoked: %zu\r\n",
+			bytes_printf(&n->reply_lines, "Raft-Revoked: %zu\r\n",
 				     trust_revoked_count(n->trust));
 	}
-	inbound_add_lines(r, &n->place_lines);
+	inbound_add_lines(r, &n->reply_lines);
 }
 
 void

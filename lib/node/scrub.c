@@ -47,7 +47,7 @@ struct scrub {
 struct scrub_job {
 	uint64_t generation;
 	bool *is_lost; /* As in writeback.c. */
-	struct parts parts;
+	struct history_files parts;
 	struct piece piece;
 	uint8_t *text;   /* Write this first, except NULs; or NULL. */
 	uint64_t unread; /* Drop the cache from the piece up to here. */
@@ -116,7 +116,7 @@ static void
 read_older(struct scrub_job *j, const char *dir)
 {
 	struct snapshot_header *headers = NULL;
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	uint8_t *copy = mem_alloc(piece_bytes(j), 1);
 	struct rk_error ignored;
 	size_t count = 0;

@@ -43,7 +43,7 @@ space_is_out(const struct node *n)
 {
 	return n->disk.full || n->apply.is_unwritten ||
 	       n->apply.is_unreceived || n->erasing.is_unnoted ||
-	       n->uses_reserve;
+	       n->is_reserve_spent;
 }
 
 void

@@ -17,7 +17,7 @@
 
 struct writeback_job {
 	bool *is_lost;
-	struct parts parts;
+	struct history_files parts;
 	uint64_t from;
 	uint64_t to;
 };
@@ -47,8 +47,8 @@ done_writeback(struct node *n, void *job, struct rk_error *err)
 }
 
 enum rk_code
-writeback_finish(const bool *is_lost, const struct parts *p, uint64_t from,
-		 struct rk_error *err)
+writeback_finish(const bool *is_lost, const struct history_files *p,
+		 uint64_t from, struct rk_error *err)
 {
 	if (*is_lost)
 		return error_set(err, RK_FAILED,

@@ -11,7 +11,7 @@ void writeback_tick(struct node *n);
  * write of the history failed (`is_lost` in struct writing_back). The kernel
  * reports each failure only once. */
 RK_CHECKED enum rk_code writeback_finish(const bool *is_lost,
-					 const struct parts *p, uint64_t from,
-					 struct rk_error *err);
+					 const struct history_files *p,
+					 uint64_t from, struct rk_error *err);
 
 #endif /* NODE_WRITEBACK_H */

@@ -26,7 +26,7 @@
 static enum rk_code
 find_size(const struct archive *a, uint64_t *size, struct rk_error *err)
 {
-	const struct parts *p = &a->parts;
+	const struct history_files *p = &a->parts;
 	size_t i;
 
 	for (i = 0; i < p->count; i++) {
@@ -220,8 +220,8 @@ archive_open(const char *path, uint64_t start, uint64_t end, struct archive *a,
 }
 
 enum rk_code
-archive_open_parts(const char *path, const struct parts *parts, uint64_t end,
-		   struct archive *a, struct rk_error *err)
+archive_open_parts(const char *path, const struct history_files *parts,
+		   uint64_t end, struct archive *a, struct rk_error *err)
 {
 	*a = (struct archive){.first = 1};
 	if (!parts_copy(&a->parts, parts, parts->begin.offset, end))
@@ -232,7 +232,7 @@ archive_open_parts(const char *path, const struct parts *parts, uint64_t end,
 }
 
 enum rk_code
-archive_open_until(const char *path, struct parts *parts, rk_index last,
+archive_open_until(const char *path, struct history_files *parts, rk_index last,
 		   struct archive *a, struct rk_error *err)
 {
 	struct archive_cursor c = {.archive = a,
@@ -247,7 +247,7 @@ archive_open_until(const char *path, struct parts *parts, rk_index last,
 			      .start = c.offset,
 			      .first = c.next,
 			      .reads_ahead = true};
-	*parts = (struct parts){.count = 0};
+	*parts = (struct history_files){.count = 0};
 	rc = find_size(a, &a->end, err);
 	while (!rc && c.next <= last) {
 		a->last_at = c.offset + c.at;

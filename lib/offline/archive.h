@@ -15,7 +15,7 @@
 #include "history/parts.h"
 
 struct archive {
-	struct parts parts;
+	struct history_files parts;
 	char *path;
 	uint64_t start; /* The lines are the bytes [start, end). */
 	uint64_t end;
@@ -38,14 +38,14 @@ RK_CHECKED enum rk_code archive_open(const char *path, uint64_t start,
 				     struct rk_error *err);
 /* The same for files that are open. `path` is for messages. */
 RK_CHECKED enum rk_code archive_open_parts(const char *path,
-					   const struct parts *parts,
+					   const struct history_files *parts,
 					   uint64_t end, struct archive *a,
 					   struct rk_error *err);
 /* The same, with the lines up to the entry `last` only. All of them are
  * checked, and damage after them is ignored. Takes ownership of `parts`. */
 RK_CHECKED enum rk_code archive_open_until(const char *path,
-					   struct parts *parts, rk_index last,
-					   struct archive *a,
+					   struct history_files *parts,
+					   rk_index last, struct archive *a,
 					   struct rk_error *err);
 void archive_close(struct archive *a);
 

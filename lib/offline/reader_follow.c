@@ -23,7 +23,7 @@
 
 #define NOWHERE INT64_MIN
 
-struct follower {
+struct watcher {
 	struct reader *r;
 	char incarnation[STORE_ID_TEXT];
 	struct rk_read what; /* The entries still to be read. */
@@ -40,7 +40,7 @@ struct follower {
 static bool
 deliver(void *user, const struct rk_entry *entry)
 {
-	struct follower *f = user;
+	struct watcher *f = user;
 
 	f->what.from = (int64_t)entry->index + 1;
 	f->what.last = 0;
@@ -64,7 +64,7 @@ find_term(const struct reader *r, rk_index index, rk_term *term,
 /* If the directory was restored from an older copy and the member continued
  * from there, its new entries have a newer term. */
 static enum rk_code
-check_seen(const struct follower *f, struct rk_error *err)
+check_seen(const struct watcher *f, struct rk_error *err)
 {
 	rk_term term;
 
@@ -83,7 +83,7 @@ check_seen(const struct follower *f, struct rk_error *err)
 
 /* Read the newly committed entries. */
 static enum rk_code
-read_new(struct follower *f, struct rk_error *err)
+read_new(struct watcher *f, struct rk_error *err)
 {
 	const struct rk_read what = f->what;
 	struct reader *r = f->r;
@@ -108,7 +108,7 @@ read_new(struct follower *f, struct rk_error *err)
 
 /* Check that the directory exists and belongs to the same member. */
 static enum rk_code
-check_identity(const struct follower *f, struct rk_error *err)
+check_identity(const struct watcher *f, struct rk_error *err)
 {
 	struct identity now;
 	enum rk_code rc = identity_read(f->r->source.path, &now, err);
@@ -125,7 +125,7 @@ check_identity(const struct follower *f, struct rk_error *err)
 }
 
 static enum rk_code
-open_history(struct follower *f, struct rk_error *err)
+open_history(struct watcher *f, struct rk_error *err)
 {
 	struct reader *r = f->r;
 	enum rk_code rc;
@@ -140,7 +140,7 @@ open_history(struct follower *f, struct rk_error *err)
 
 /* Reopen everything, including the log. */
 static enum rk_code
-open_all(struct follower *f, struct rk_error *err)
+open_all(struct watcher *f, struct rk_error *err)
 {
 	struct reader old = *f->r;
 	struct reader *r;
@@ -156,7 +156,7 @@ open_all(struct follower *f, struct rk_error *err)
 
 /* Read new entries if the history has changed, or if the last read failed. */
 static enum rk_code
-poll_history(struct follower *f, struct rk_error *err)
+poll_history(struct watcher *f, struct rk_error *err)
 {
 	bool has_failed = f->failed_at != NOWHERE;
 	uint64_t size = UINT64_MAX;
@@ -183,7 +183,7 @@ poll_history(struct follower *f, struct rk_error *err)
  * history, so the first failure only causes a retry. The second is reported if
  * nothing was read in between. */
 static enum rk_code
-retry_once(struct follower *f, enum rk_code rc)
+retry_once(struct watcher *f, enum rk_code rc)
 {
 	bool is_second = f->failed_at == f->what.from;
 
@@ -192,7 +192,7 @@ retry_once(struct follower *f, enum rk_code rc)
 }
 
 static bool
-is_done(const struct follower *f)
+is_done(const struct watcher *f)
 {
 	return f->is_stopped || (f->what.to != 0 && f->what.from > 0 &&
 				 (rk_index)f->what.from > f->what.to);
@@ -200,7 +200,7 @@ is_done(const struct follower *f)
 
 /* Read the newest entry of each key, and select the changes after them. */
 static enum rk_code
-read_latest(struct follower *f, struct rk_error *err)
+read_latest(struct watcher *f, struct rk_error *err)
 {
 	struct reader *r = f->r;
 	struct rk_read rest = {.types = f->what.types};
@@ -227,14 +227,14 @@ rk_reader_follow_by(struct rk_reader *handle, const struct rk_read *what,
 {
 	struct reader *r = reader_of(handle);
 	const struct timespec pause = {.tv_nsec = 1000000L * POLL_MS};
-	struct follower f = {.r = r,
-			     .what = *what,
-			     .keys = *keys,
-			     .by = by,
-			     .size = UINT64_MAX,
-			     .failed_at = NOWHERE,
-			     .entry = entry,
-			     .user = user};
+	struct watcher f = {.r = r,
+			    .what = *what,
+			    .keys = *keys,
+			    .by = by,
+			    .size = UINT64_MAX,
+			    .failed_at = NOWHERE,
+			    .entry = entry,
+			    .user = user};
 	struct key_pattern ignored;
 	struct rk_error why;
 	enum rk_code rc;

@@ -261,7 +261,7 @@ open_before_log(struct reader *r, struct rk_error *err)
 {
 	struct source *s = &r->source;
 	struct beginning begin = s->snapshot.begin;
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	struct pass p = {.r = r};
 
 	if (begin.index == 0)

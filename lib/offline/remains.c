@@ -189,7 +189,7 @@ enum rk_code
 remains_copy_payload(const struct source *s, int fd, struct rk_error *err)
 {
 	const struct snapshot_header *h = &s->snapshot;
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	uint8_t *piece;
 	enum rk_code rc = snapshot_open(s->path, h, FILE_READ, &parts, err);
 	uint64_t at;

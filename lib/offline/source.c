@@ -67,7 +67,7 @@ enum rk_code
 source_open_history(struct source *s, struct rk_error *err)
 {
 	struct beginning begin = s->snapshot.begin;
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	struct rk_error why; /* Also set if only DIR/history is absent. */
 	struct path where;
 	enum rk_code rc;
@@ -94,7 +94,7 @@ source_open_payload(struct source *s, const char *dir,
 		    const struct snapshot_header *h, struct rk_error *err)
 {
 	struct path path = snapshot_data_path(dir, h->meta.last);
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	enum rk_code rc;
 
 	archive_close(&s->archive);

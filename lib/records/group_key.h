@@ -17,7 +17,7 @@
 /* GROUP follows: what it works on, such as `-k jobs` or `all entries`. This has
  * a prefix of its own, because older workers take an unknown key below `@each/`
  * for a group, or refuse it. */
-#define KEY_CHOICES "@each-selection/"
+#define KEY_SELECTIONS "@each-selection/"
 
 /* A job that succeeds at once has no keys. Others have up to three, which end
  * with the index of the job's entry. */

@@ -1,6 +1,6 @@
 /* selection_text.h - which entries are the jobs of a group of raft-each(1).
  *
- * The group's key below KEY_CHOICES has the text `all entries`, or `-k
+ * The group's key below KEY_SELECTIONS has the text `all entries`, or `-k
  * PATTERN`. */
 
 #ifndef RECORDS_SELECTION_TEXT_H

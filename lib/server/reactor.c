@@ -233,7 +233,7 @@ reactor_stop(struct reactor *r)
 	r->stop_ms = n->now_ms + STOP_MS;
 	n->ending.is_stopping = true;
 	/* Do not wait for more entries to send with these. */
-	append_propose(n);
+	proposals_tick(n);
 	ev.as.transfer_to = space_successor(n);
 	if (node_is_leader(n))
 		node_step(n, &ev, NULL);

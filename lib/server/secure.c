@@ -353,7 +353,7 @@ hold(struct node *n, struct tls_files *files)
 {
 	trust_hold(n->trust, files);
 	n->trust_count++;
-	n->place_lines.len = 0; /* They have the size of the list. */
+	n->reply_lines.len = 0; /* They have the size of the list. */
 }
 
 static enum rk_code

@@ -20,7 +20,7 @@ group_list_find(const struct keys *keys, struct slice name, struct group *g)
 		return false;
 	g->position = g->selection = (struct key_entry){.index = 0};
 	has_position = keys_find_in(keys, KEY_POSITIONS, g->name, &g->position);
-	return keys_find_in(keys, KEY_CHOICES, g->name, &g->selection) ||
+	return keys_find_in(keys, KEY_SELECTIONS, g->name, &g->selection) ||
 	       has_position;
 }
 
@@ -57,7 +57,7 @@ group_list_next(struct group_list *list, const struct keys *keys,
 	    next_in(KEY_POSITIONS, &list->positions, keys, g))
 		return true;
 	while (list->positions.is_done &&
-	       next_in(KEY_CHOICES, &list->choices, keys, g)) {
+	       next_in(KEY_SELECTIONS, &list->selections, keys, g)) {
 		if (g->position.index == 0)
 			return true;
 	}
@@ -67,7 +67,7 @@ group_list_next(struct group_list *list, const struct keys *keys,
 bool
 group_list_is_done(const struct group_list *list)
 {
-	return list->choices.is_done;
+	return list->selections.is_done;
 }
 
 enum rk_code

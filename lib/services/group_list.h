@@ -17,7 +17,7 @@ struct group {
 /* A walk through the groups, in steps (see keys_walk()). It may miss a group
  * whose records are written meanwhile. */
 struct group_list {
-	struct folder_walk positions, choices;
+	struct folder_walk positions, selections;
 };
 
 /* Begin a walk. It skips groups that have not changed after the entry `since`.

@@ -17,7 +17,7 @@
 /* The work to allocate, sort or look up a name, in the same unit. */
 #define NAME_COST 4
 
-/* ---- records and shelves ---- */
+/* ---- records and folders ---- */
 
 static void
 clear_record(struct work_record *r)
@@ -28,16 +28,16 @@ clear_record(struct work_record *r)
 }
 
 static void
-shelf_close(struct shelf *s)
+folder_close(struct folder *s)
 {
 	while (s->count > 0)
 		clear_record(&s->records[--s->count]);
 	mem_free(s->records);
-	*s = (struct shelf){.count = 0};
+	*s = (struct folder){.count = 0};
 }
 
 size_t
-shelf_seek(const struct shelf *s, const char *name)
+folder_seek(const struct folder *s, const char *name)
 {
 	size_t low = 0, high = s->count, middle;
 
@@ -69,7 +69,7 @@ compare_newest_first(const void *a, const void *b)
 
 /* Keep only the newest records. */
 static void
-shelf_trim(struct shelf *s)
+folder_trim(struct folder *s)
 {
 	if (s->count <= LIMIT_WORK_RECORDS)
 		return;
@@ -81,7 +81,7 @@ shelf_trim(struct shelf *s)
 
 /* A walk gets a key twice if it is deleted and written again meanwhile. */
 static void
-shelf_sort(struct shelf *s)
+folder_sort(struct folder *s)
 {
 	size_t count = 0, i;
 
@@ -100,7 +100,7 @@ shelf_sort(struct shelf *s)
 
 /* Move what `old` has read of the same entries to `s`. */
 static void
-shelf_reuse(struct shelf *s, struct shelf *old)
+folder_reuse(struct folder *s, struct folder *old)
 {
 	struct work_record *r, *was;
 	size_t i, j = 0;
@@ -120,20 +120,21 @@ shelf_reuse(struct shelf *s, struct shelf *old)
 	}
 }
 
-/* ---- the stages of a shelf ---- */
+/* ---- the stages of a folder ---- */
 
 /* Workers come before positions. Otherwise one that ends in between would seem
  * to have left its claims undone. */
-static const char *const folders[SURVEY_SHELVES] = {
-	KEY_LOCKS, KEY_WORKERS, KEY_POSITIONS, KEY_CHOICES, KEY_JOBS};
+static const char *const folder_names[SURVEY_FOLDERS] = {
+	KEY_LOCKS, KEY_WORKERS, KEY_POSITIONS, KEY_SELECTIONS, KEY_JOBS};
 
-struct shelf *
-survey_shelf(struct survey *s, size_t i)
+struct folder *
+survey_folder(struct survey *s, size_t i)
 {
-	struct shelf *const shelves[SURVEY_SHELVES] = {
-		&s->locks, &s->workers, &s->positions, &s->choices, &s->jobs};
+	struct folder *const folders[SURVEY_FOLDERS] = {
+		&s->locks, &s->workers, &s->positions, &s->selections,
+		&s->jobs};
 
-	return shelves[i];
+	return folders[i];
 }
 
 static void
@@ -154,15 +155,15 @@ walk(struct listing *l, const struct keys *keys, const char *folder,
 	return has_key;
 }
 
-/* Go to the next shelf whose folder has changed. */
+/* Go to the next folder whose folder has changed. */
 static void
-choose_shelf(struct listing *l, struct survey *s, const struct keys *keys)
+choose_folder(struct listing *l, struct survey *s, const struct keys *keys)
 {
-	for (; l->shelf_number < SURVEY_SHELVES; l->shelf_number++) {
-		l->shelf.version =
-			keys_folder_version(keys, folders[l->shelf_number]);
-		if (l->shelf.version !=
-		    survey_shelf(s, l->shelf_number)->version) {
+	for (; l->folder_number < SURVEY_FOLDERS; l->folder_number++) {
+		l->folder.version = keys_folder_version(
+			keys, folder_names[l->folder_number]);
+		if (l->folder.version !=
+		    survey_folder(s, l->folder_number)->version) {
 			begin_walk(l, LISTING_NEWEST);
 			return;
 		}
@@ -176,12 +177,12 @@ find_newest(struct listing *l, const struct keys *keys)
 	struct key_entry entry;
 	struct slice key;
 
-	while (walk(l, keys, folders[l->shelf_number], &key, &entry))
-		l->shelf.is_truncated |=
+	while (walk(l, keys, folder_names[l->folder_number], &key, &entry))
+		l->folder.is_truncated |=
 			!key_list_offer(&l->newest, entry, LIMIT_WORK_RECORDS);
 	if (!l->walk.is_done)
 		return;
-	l->oldest = l->shelf.is_truncated ? l->newest.entries[0].index : 0;
+	l->oldest = l->folder.is_truncated ? l->newest.entries[0].index : 0;
 	key_list_close(&l->newest);
 	begin_walk(l, LISTING_NAMES);
 }
@@ -189,18 +190,18 @@ find_newest(struct listing *l, const struct keys *keys)
 static void
 copy_names(struct listing *l, const struct keys *keys)
 {
-	const size_t skip = strlen(folders[l->shelf_number]);
-	struct shelf *s = &l->shelf;
+	const size_t skip = strlen(folder_names[l->folder_number]);
+	struct folder *s = &l->folder;
 	struct key_entry entry;
 	struct work_record *r;
 	struct slice key;
 
-	while (walk(l, keys, folders[l->shelf_number], &key, &entry)) {
+	while (walk(l, keys, folder_names[l->folder_number], &key, &entry)) {
 		if (entry.index < l->oldest)
 			continue;
 		/* Older keys may have been written again since. */
 		if (s->count == 2 * LIMIT_WORK_RECORDS)
-			shelf_trim(s);
+			folder_trim(s);
 		s->records = mem_grow(s->records, &s->cap, s->count + 1,
 				      sizeof *s->records);
 		r = &s->records[s->count++];
@@ -215,18 +216,18 @@ copy_names(struct listing *l, const struct keys *keys)
 }
 
 static void
-replace_shelf(struct listing *l, struct survey *s)
+replace_folder(struct listing *l, struct survey *s)
 {
-	struct shelf *old = survey_shelf(s, l->shelf_number++);
+	struct folder *old = survey_folder(s, l->folder_number++);
 
-	shelf_trim(&l->shelf);
-	shelf_sort(&l->shelf);
-	shelf_reuse(&l->shelf, old);
-	l->cost += NAME_COST * l->shelf.count + old->count;
-	shelf_close(old);
-	*old = l->shelf;
-	l->shelf = (struct shelf){.count = 0};
-	l->stage = LISTING_SHELF;
+	folder_trim(&l->folder);
+	folder_sort(&l->folder);
+	folder_reuse(&l->folder, old);
+	l->cost += NAME_COST * l->folder.count + old->count;
+	folder_close(old);
+	*old = l->folder;
+	l->folder = (struct folder){.count = 0};
+	l->stage = LISTING_FOLDER;
 }
 
 /* ---- jobs ---- */
@@ -253,7 +254,7 @@ check_job(struct listing *l, struct survey *s, const struct keys *keys)
 		l->cost += NAME_COST;
 		return;
 	}
-	l->queues = mem_alloc(s->positions.count + s->choices.count,
+	l->queues = mem_alloc(s->positions.count + s->selections.count,
 			      sizeof *l->queues);
 	l->stage = LISTING_QUEUE;
 }
@@ -274,7 +275,7 @@ queues_close(struct queue *queues, size_t count)
 }
 
 static const struct work_record *
-record_at(const struct shelf *s, size_t i)
+record_at(const struct folder *s, size_t i)
 {
 	return i < s->count ? &s->records[i] : NULL;
 }
@@ -282,15 +283,15 @@ record_at(const struct shelf *s, size_t i)
 /* Whether the records are those of a group, and none of them is left out. */
 static bool
 is_whole_group(const struct survey *s, const struct keys *keys,
-	       const char *name, bool has_position, bool has_choice)
+	       const char *name, bool has_position, bool has_selection)
 {
 	struct key_entry ignored;
 
 	return name[0] != KEY_RESERVED &&
 	       (has_position || !s->positions.is_truncated ||
 		!keys_find_in(keys, KEY_POSITIONS, name, &ignored)) &&
-	       (has_choice || !s->choices.is_truncated ||
-		!keys_find_in(keys, KEY_CHOICES, name, &ignored));
+	       (has_selection || !s->selections.is_truncated ||
+		!keys_find_in(keys, KEY_SELECTIONS, name, &ignored));
 }
 
 /* Take the queue with this name from the last survey, or make one. */
@@ -306,7 +307,7 @@ take_queue(struct listing *l, struct survey *s, const char *name)
 	    strcmp(s->queues[l->old_queue].name, name) != 0)
 		return (struct queue){.name = mem_strdup(name),
 				      .counted_position = UINT64_MAX,
-				      .counted_choice = UINT64_MAX};
+				      .counted_selection = UINT64_MAX};
 	q = s->queues[l->old_queue];
 	s->queues[l->old_queue++] = (struct queue){.name = NULL};
 	return q;
@@ -321,15 +322,17 @@ replace_queues(struct listing *l, struct survey *s)
 	*l = (struct listing){.stage = LISTING_DONE};
 }
 
-/* Add the queue with the next name on the shelves of positions and choices. */
+/* Add the queue with the next name on the folders of positions and selections.
+ */
 static void
 add_queue(struct listing *l, struct survey *s, const struct keys *keys)
 {
 	const struct work_record *position =
 		record_at(&s->positions, l->position);
-	const struct work_record *choice = record_at(&s->choices, l->choice);
-	const int order = position != NULL && choice != NULL
-				  ? compare_records(position, choice)
+	const struct work_record *selection_record =
+		record_at(&s->selections, l->selection_record);
+	const int order = position != NULL && selection_record != NULL
+				  ? compare_records(position, selection_record)
 				  : 0;
 	const char *name;
 	struct queue *q;
@@ -337,21 +340,22 @@ add_queue(struct listing *l, struct survey *s, const struct keys *keys)
 	if (order > 0)
 		position = NULL;
 	else if (order < 0)
-		choice = NULL;
-	if (position == NULL && choice == NULL) {
+		selection_record = NULL;
+	if (position == NULL && selection_record == NULL) {
 		replace_queues(l, s);
 		return;
 	}
 	l->position += position != NULL;
-	l->choice += choice != NULL;
+	l->selection_record += selection_record != NULL;
 	l->cost += 2 * NAME_COST;
-	name = position != NULL ? position->name : choice->name;
-	if (!is_whole_group(s, keys, name, position != NULL, choice != NULL))
+	name = position != NULL ? position->name : selection_record->name;
+	if (!is_whole_group(s, keys, name, position != NULL,
+			    selection_record != NULL))
 		return;
 	q = &l->queues[l->queue_count++];
 	*q = take_queue(l, s, name);
 	q->position = position;
-	q->choice = choice;
+	q->selection_record = selection_record;
 	/* First, so that a job that fails again meanwhile is counted. */
 	begin_walk(l, LISTING_RETRIED);
 }
@@ -414,8 +418,8 @@ survey_list(struct survey *s, struct listing *l, const struct keys *keys)
 		switch (l->stage) {
 		case LISTING_DONE:
 			return;
-		case LISTING_SHELF:
-			choose_shelf(l, s, keys);
+		case LISTING_FOLDER:
+			choose_folder(l, s, keys);
 			break;
 		case LISTING_NEWEST:
 			find_newest(l, keys);
@@ -424,7 +428,7 @@ survey_list(struct survey *s, struct listing *l, const struct keys *keys)
 			copy_names(l, keys);
 			break;
 		case LISTING_SORT:
-			replace_shelf(l, s);
+			replace_folder(l, s);
 			break;
 		case LISTING_RUNNING:
 			check_job(l, s, keys);
@@ -446,7 +450,7 @@ void
 listing_close(struct listing *l)
 {
 	key_list_close(&l->newest);
-	shelf_close(&l->shelf);
+	folder_close(&l->folder);
 	queues_close(l->queues, l->queue_count);
 	*l = (struct listing){.stage = LISTING_DONE};
 }
@@ -459,6 +463,6 @@ survey_close(struct survey *s)
 	queues_close(s->queues, s->queue_count);
 	s->queues = NULL;
 	s->queue_count = 0;
-	for (i = 0; i < SURVEY_SHELVES; i++)
-		shelf_close(survey_shelf(s, i));
+	for (i = 0; i < SURVEY_FOLDERS; i++)
+		folder_close(survey_folder(s, i));
 }

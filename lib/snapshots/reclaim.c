@@ -176,7 +176,7 @@ reclaim_make_room(struct node *n)
 {
 	struct rk_error ignored; /* The snapshot fails, and is retried. */
 
-	if (n->uses_reserve)
+	if (n->is_reserve_spent)
 		(void)!file_unlink(path_join(n->dir, RESERVE).text, &ignored);
 }
 
@@ -202,14 +202,14 @@ reclaim_begin(struct node *n, uint64_t bytes)
 		r->first = history_first(h);
 	}
 	if (r->stage == RECLAIM_SNAPSHOT)
-		n->uses_reserve = space_is_out(n);
+		n->is_reserve_spent = space_is_out(n);
 	r->is_behind = true;
 	r->in_history += bytes;
 	r->in_log += bytes;
 	/* The setting `keep` forgets a little every second. While entries keep
 	 * coming, a snapshot that is merely due may be deferred for a long
 	 * time. */
-	if ((s->keep_bytes != 0 || s->keep_ms != 0) && !n->uses_reserve &&
+	if ((s->keep_bytes != 0 || s->keep_ms != 0) && !n->is_reserve_spent &&
 	    s->core.snapshot_logs_since_last != 0 &&
 	    r->in_history < (history_bytes(h) - history_beginning(h)->offset) /
 				    FORGOTTEN_FRACTION) {
@@ -247,9 +247,9 @@ reclaim_taken(struct node *n, const struct snapshot_header *h,
 	if (!reclaim_needs_snapshot(n))
 		return;
 	if (err->code) {
-		r->retry_ms = n->now_ms + (n->uses_reserve ? RETRY_MS : 0);
+		r->retry_ms = n->now_ms + (n->is_reserve_spent ? RETRY_MS : 0);
 		if (err->code == RK_REJECTED)
-			space_note(n, &n->uses_reserve, true, err->text);
+			space_note(n, &n->is_reserve_spent, true, err->text);
 		else
 			r->retry_ms = n->now_ms + REFILL_MS;
 	} else if (h->begin.index >= r->first) {
@@ -279,7 +279,7 @@ drop_log(struct node *n)
 	size_t i;
 
 	/* Only whole segments can be removed. */
-	if (n->uses_reserve || r->in_log >= n->segment_bytes / 2) {
+	if (n->is_reserve_spent || r->in_log >= n->segment_bytes / 2) {
 		core_status(n->core, &s);
 		for (i = 0; i < s.stream_count && n->now_ms < r->until_ms; i++)
 			if (s.streams[i].match < to.index &&
@@ -311,14 +311,14 @@ reclaim_tick(struct node *n)
 	if (r->stage == RECLAIM_LOG && !r->is_busy &&
 	    (snapshot_has_compacted(n) || n->now_ms >= r->until_ms)) {
 		become(n, RECLAIM_RESERVE);
-		if (n->uses_reserve)
+		if (n->is_reserve_spent)
 			r->reserved = r->refill_ms = 0;
 	}
-	if (r->stage == RECLAIM_RESERVE || !n->uses_reserve)
+	if (r->stage == RECLAIM_RESERVE || !n->is_reserve_spent)
 		refill(n);
 	if (r->stage == RECLAIM_RESERVE && !r->is_busy) {
 		become(n, RECLAIM_NOTHING);
-		space_note(n, &n->uses_reserve, false, NULL);
+		space_note(n, &n->is_reserve_spent, false, NULL);
 		if (r->is_behind)
 			reclaim_begin(n, 0);
 	}
@@ -344,7 +344,7 @@ reclaim_waits_for(const struct node *n)
 		return "old files to be removed";
 	if (history_is_unread(machine_history(n->machine)))
 		return "its history to be verified after startup";
-	return n->uses_reserve && n->reclaim->retry_ms != 0
+	return n->is_reserve_spent && n->reclaim->retry_ms != 0
 		       ? "free space for a snapshot"
 		       : "its next snapshot";
 }

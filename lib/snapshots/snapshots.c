@@ -210,7 +210,7 @@ snapshot_clear_forgotten(struct node *n)
 
 struct take_job {
 	struct snapshot_header header;
-	struct parts parts;  /* The files that are not synced yet. */
+	struct history_files parts; /* The files that are not synced yet. */
 	const bool *is_lost; /* Some of the history could not be written. */
 	uint64_t synced_before;
 	struct sums sums;
@@ -304,7 +304,7 @@ done_take(struct node *n, void *job, struct rk_error *err)
 			node_fail(n, err);
 		else if (!err->code)
 			note_taken(n, t);
-		else if (!n->uses_reserve) /* Else it is retried often. */
+		else if (!n->is_reserve_spent) /* Else it is retried often. */
 			trace_line(n->trace, TRACE_ERROR, "%s", err->text);
 		reclaim_taken(n, &t->header, err->code ? err : &t->prune_err);
 		for (i = 0; i < t->request_count; i++)

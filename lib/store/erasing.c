@@ -108,8 +108,8 @@ erasing_adapt(const char *dir, struct snapshot_header *h, struct rk_error *err)
 /* Adjust `*crc`, the checksum up to `end`, by the difference that erasing `e`
  * would make. */
 static enum rk_code
-adjust_checksum(const struct parts *p, const struct erased *e, uint64_t end,
-		uint32_t *crc, struct rk_error *err)
+adjust_checksum(const struct history_files *p, const struct erased *e,
+		uint64_t end, uint32_t *crc, struct rk_error *err)
 {
 	size_t len = e->data + e->len;
 	uint8_t *line = mem_resize(NULL, len, 1);
@@ -127,7 +127,7 @@ adjust_checksum(const struct parts *p, const struct erased *e, uint64_t end,
 }
 
 enum rk_code
-erasing_adapt_to_files(const char *dir, const struct parts *p,
+erasing_adapt_to_files(const char *dir, const struct history_files *p,
 		       struct snapshot_header *h, struct rk_error *err)
 {
 	struct erased_list list = {.count = 0};
@@ -143,7 +143,8 @@ erasing_adapt_to_files(const char *dir, const struct parts *p,
 }
 
 static enum rk_code
-erase_one(const struct parts *p, const struct erased *e, struct rk_error *err)
+erase_one(const struct history_files *p, const struct erased *e,
+	  struct rk_error *err)
 {
 	size_t len = e->data + e->len;
 	uint8_t *line = mem_resize(NULL, len, 1);
@@ -167,7 +168,7 @@ static enum rk_code
 erase_in(const char *dir, const struct snapshot_header *h,
 	 const struct erased_list *list, struct rk_error *err)
 {
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	enum rk_code rc = RK_OK;
 	size_t i;
 

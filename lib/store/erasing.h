@@ -33,7 +33,7 @@ erasing_adapt(const char *dir, struct snapshot_header *h, struct rk_error *err);
 /* For read-only users: set the checksum of an adjusted header to that of the
  * payload in `p` as it is, including data that are not yet overwritten. */
 RK_CHECKED enum rk_code erasing_adapt_to_files(const char *dir,
-					       const struct parts *p,
+					       const struct history_files *p,
 					       struct snapshot_header *h,
 					       struct rk_error *err);
 

@@ -146,7 +146,7 @@ find(const struct files *files, uint64_t from, uint64_t end, size_t *first,
 /* Open one file, which must reach up to `end`, unless that is UINT64_MAX. */
 static enum rk_code
 open_one(const struct files *files, size_t i, enum file_mode mode, uint64_t end,
-	 struct parts *parts, struct rk_error *err)
+	 struct history_files *parts, struct rk_error *err)
 {
 	const struct file *f = &files->items[i];
 	struct path path = path_of(files, i);
@@ -167,7 +167,7 @@ open_one(const struct files *files, size_t i, enum file_mode mode, uint64_t end,
 
 static enum rk_code
 open_range(const struct files *files, const struct beginning *begin,
-	   enum file_mode mode, uint64_t end, struct parts *parts,
+	   enum file_mode mode, uint64_t end, struct history_files *parts,
 	   struct rk_error *err)
 {
 	enum rk_code rc = RK_OK;
@@ -189,7 +189,7 @@ open_range(const struct files *files, const struct beginning *begin,
 
 enum rk_code
 history_files_open(const char *dir, const struct beginning *begin, uint64_t end,
-		   enum file_mode mode, struct parts *parts,
+		   enum file_mode mode, struct history_files *parts,
 		   struct rk_error *err)
 {
 	struct files files;
@@ -204,7 +204,7 @@ history_files_open(const char *dir, const struct beginning *begin, uint64_t end,
 
 enum rk_code
 history_files_find(const char *dir, const struct beginning *begin,
-		   struct parts *parts, struct path *where,
+		   struct history_files *parts, struct path *where,
 		   struct rk_error *err)
 {
 	enum rk_code rc = history_files_open(dir, begin, UINT64_MAX, FILE_READ,
@@ -224,7 +224,7 @@ history_files_find(const char *dir, const struct beginning *begin,
 
 enum rk_code
 history_files_read(const char *dir, const struct beginning *begin,
-		   struct parts *parts, struct rk_error *err)
+		   struct history_files *parts, struct rk_error *err)
 {
 	struct path ignored;
 
@@ -250,8 +250,8 @@ clear_machine_dir(const char *dir, bool syncs, struct rk_error *err)
 }
 
 enum rk_code
-history_files_renew(const char *dir, const char *payload, struct parts *parts,
-		    struct rk_error *err)
+history_files_renew(const char *dir, const char *payload,
+		    struct history_files *parts, struct rk_error *err)
 {
 	struct path path = history_first_path(dir);
 	int fd;
@@ -269,7 +269,8 @@ history_files_renew(const char *dir, const char *payload, struct parts *parts,
 
 enum rk_code
 history_files_resume(const char *dir, const struct beginning *begin,
-		     uint64_t end, struct parts *parts, struct rk_error *err)
+		     uint64_t end, struct history_files *parts,
+		     struct rk_error *err)
 {
 	struct files files;
 	enum rk_code rc;

@@ -30,21 +30,21 @@ struct path history_dir_path(const char *dir);
 RK_CHECKED enum rk_code history_files_open(const char *dir,
 					   const struct beginning *begin,
 					   uint64_t end, enum file_mode mode,
-					   struct parts *parts,
+					   struct history_files *parts,
 					   struct rk_error *err);
 
 /* Open the whole history for reading: DIR/history from `begin` on, or else the
  * single file. `*where` is its path, for messages. */
 RK_CHECKED enum rk_code history_files_find(const char *dir,
 					   const struct beginning *begin,
-					   struct parts *parts,
+					   struct history_files *parts,
 					   struct path *where,
 					   struct rk_error *err);
 
 /* The same, but `begin` also applies to the single file. */
 RK_CHECKED enum rk_code history_files_read(const char *dir,
 					   const struct beginning *begin,
-					   struct parts *parts,
+					   struct history_files *parts,
 					   struct rk_error *err);
 
 /* At startup, if nothing is forgotten: recreate the single file as a hard link
@@ -52,14 +52,15 @@ RK_CHECKED enum rk_code history_files_read(const char *dir,
  * overwritten. */
 RK_CHECKED enum rk_code history_files_renew(const char *dir,
 					    const char *payload,
-					    struct parts *parts,
+					    struct history_files *parts,
 					    struct rk_error *err);
 
 /* At any other startup: like history_files_open(), but for appending at `end`.
  * Removes the files after `end`, and the single file. */
 RK_CHECKED enum rk_code history_files_resume(const char *dir,
 					     const struct beginning *begin,
-					     uint64_t end, struct parts *parts,
+					     uint64_t end,
+					     struct history_files *parts,
 					     struct rk_error *err);
 
 /* Extend the file `path` with zeros if it is shorter than `bytes`. */

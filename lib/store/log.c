@@ -43,7 +43,7 @@ log_writer_new(const char *dir, const struct identity *id,
 /* ---- encoding ---- */
 
 static uint64_t
-add_record(struct encoding *e, struct record r)
+add_record(struct encoding *e, struct segment_record r)
 {
 	struct bytes *buffer = &e->log->buffer;
 	uint64_t offset = e->start + buffer->len;
@@ -111,12 +111,12 @@ add_lines(struct encoding *e, struct slice lines)
 	assert(first.term >= e->last.term);
 	assert(last.index >= first.index);
 	assert(last.term >= first.term);
-	part.offset =
-		add_record(e, (struct record){.kind = RECORD_ENTRIES,
-					      .type = record_type(first.type),
-					      .index = first.index,
-					      .term = first.term,
-					      .payload = lines});
+	part.offset = add_record(
+		e, (struct segment_record){.kind = RECORD_ENTRIES,
+					   .type = record_type(first.type),
+					   .index = first.index,
+					   .term = first.term,
+					   .payload = lines});
 	part.end = e->start + e->log->buffer.len;
 	part.index = first.index;
 	part.count = last.index - first.index + 1;
@@ -145,9 +145,9 @@ add_hard_state(struct encoding *e, struct hard_state hard_state)
 
 	assert(hard_state.term >= e->hard_state.term);
 	bytes_put_u64(vote, hard_state.vote);
-	add_record(e, (struct record){.kind = RECORD_HARD_STATE,
-				      .term = hard_state.term,
-				      .payload = {vote, sizeof vote}});
+	add_record(e, (struct segment_record){.kind = RECORD_HARD_STATE,
+					      .term = hard_state.term,
+					      .payload = {vote, sizeof vote}});
 	e->hard_state = hard_state;
 }
 
@@ -165,16 +165,18 @@ add_op(struct encoding *e, const struct log_op *op)
 	if (op->has_hard_state)
 		add_hard_state(e, op->hard_state);
 	if (op->reset) {
-		add_record(e, (struct record){.kind = RECORD_RESET,
-					      .index = op->reset_to.index,
-					      .term = op->reset_to.term});
+		add_record(e,
+			   (struct segment_record){.kind = RECORD_RESET,
+						   .index = op->reset_to.index,
+						   .term = op->reset_to.term});
 		add_part(e, LOG_PART_RESET, op->reset_to.index);
 		e->last = op->reset_to;
 	}
 	if (op->truncate_from != 0) {
 		assert(op->truncate_from <= e->last.index + 1);
-		add_record(e, (struct record){.kind = RECORD_TRUNCATE,
-					      .index = op->truncate_from});
+		add_record(e,
+			   (struct segment_record){.kind = RECORD_TRUNCATE,
+						   .index = op->truncate_from});
 		add_part(e, LOG_PART_TRUNCATE, op->truncate_from);
 		e->last = (struct log_end){op->truncate_from - 1, 0};
 	}
@@ -190,8 +192,9 @@ add_batch_end(struct encoding *e, rk_index commit)
 	bytes_put_u64(payload, commit);
 	bytes_put_u32(payload + 8, e->records);
 	bytes_put_u32(payload + 12, e->crc32c);
-	add_record(e, (struct record){.kind = RECORD_BATCH_END,
-				      .payload = {payload, sizeof payload}});
+	add_record(e, (struct segment_record){
+			      .kind = RECORD_BATCH_END,
+			      .payload = {payload, sizeof payload}});
 }
 
 /* ---- disk space ---- */

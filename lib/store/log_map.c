@@ -351,7 +351,7 @@ damaged(const struct log_map *map, const struct log_mark *at,
 /* Find the record that contains the entry `at->index`, from `at->offset` on. */
 static enum rk_code
 find_record(struct log_map *map, struct log_mark *at, uint64_t end,
-	    struct record *record, struct rk_error *err)
+	    struct segment_record *record, struct rk_error *err)
 {
 	uint32_t seed = file_of(map, at->file)->seed;
 	bool valid;
@@ -371,7 +371,8 @@ find_record(struct log_map *map, struct log_mark *at, uint64_t end,
 /* Append the wanted lines of a record. After its last line, advance to the next
  * record. */
 static void
-copy_lines(struct reading *r, const struct record *record, rk_index stop)
+copy_lines(struct reading *r, const struct segment_record *record,
+	   rk_index stop)
 {
 	const uint8_t *line = record->payload.data;
 	const uint8_t *end = line + record->payload.len;
@@ -432,7 +433,7 @@ read_extents(struct log_map *map, struct reading *r, struct rk_error *err)
 {
 	size_t i = find_extent(map, r->from);
 	const struct log_extent *e = &map->extents[i];
-	struct record record;
+	struct segment_record record;
 
 	r->at = starting_point(map, e, r->from);
 	if (select_file(map, r, i, err))

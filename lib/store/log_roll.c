@@ -210,7 +210,7 @@ enum rk_code
 log_seal(struct log *log, int fd, uint32_t seed, uint64_t at,
 	 const struct segment_head *next, struct rk_error *err)
 {
-	struct record seal = {
+	struct segment_record seal = {
 		.kind = RECORD_SEAL,
 		.batch = next->first_batch,
 		.payload = {next->id, SEGMENT_ID_BYTES},

@@ -174,8 +174,9 @@ static enum rk_code
 read_span(struct log_salvage *s, const struct span *span, rk_index from,
 	  struct bytes *out, struct rk_error *err)
 {
-	struct record r = {.index = span->first,
-			   .payload = {span->lines.data, span->lines.len}};
+	struct segment_record r = {
+		.index = span->first,
+		.payload = {span->lines.data, span->lines.len}};
 	struct slice lines;
 	uint64_t count;
 
@@ -468,7 +469,7 @@ void
 log_salvage_history_read(const struct log_salvage *s, uint8_t *data, size_t len,
 			 uint64_t offset)
 {
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	struct rk_error ignored;
 
 	if (history_files_read(s->dir, &(struct beginning){.offset = offset},

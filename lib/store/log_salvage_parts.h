@@ -70,7 +70,8 @@ RK_CHECKED enum rk_code salvage_enter_file(struct log_salvage *s, size_t file,
 
 /* Read a record of the current file that was valid before. */
 RK_CHECKED enum rk_code salvage_read_again(struct log_salvage *s,
-					   uint64_t offset, struct record *r,
+					   uint64_t offset,
+					   struct segment_record *r,
 					   struct rk_error *err);
 
 /* ---- spans ---- */

@@ -59,8 +59,8 @@ salvage_enter_file(struct log_salvage *s, size_t file, size_t chunk,
 }
 
 enum rk_code
-salvage_read_again(struct log_salvage *s, uint64_t offset, struct record *r,
-		   struct rk_error *err)
+salvage_read_again(struct log_salvage *s, uint64_t offset,
+		   struct segment_record *r, struct rk_error *err)
 {
 	const struct log_file *file = &s->files.files[s->reading];
 	bool valid;
@@ -90,7 +90,7 @@ find_pair(struct log_salvage *s, uint64_t at, struct pair *p,
 {
 	const uint8_t *data;
 	uint8_t place[8];
-	struct record r;
+	struct segment_record r;
 	uint64_t size;
 	size_t got;
 	bool valid = false;
@@ -245,7 +245,7 @@ end_at(struct scan *c, struct log_end last)
 }
 
 static void
-apply_entries(struct scan *c, const struct record *r, uint64_t offset)
+apply_entries(struct scan *c, const struct segment_record *r, uint64_t offset)
 {
 	struct log_salvage *s = c->s;
 	struct slice rest = r->payload;
@@ -288,7 +288,7 @@ note_vote(struct log_salvage *s, struct hard_state hard_state)
 }
 
 static void
-apply_record(struct scan *c, const struct record *r, struct pending p)
+apply_record(struct scan *c, const struct segment_record *r, struct pending p)
 {
 	bool is_empty = r->kind == RECORD_BATCH_END && r->records == 0;
 
@@ -320,7 +320,7 @@ apply_record(struct scan *c, const struct record *r, struct pending p)
 static enum rk_code
 apply_batch(struct scan *c, struct rk_error *err)
 {
-	struct record r;
+	struct segment_record r;
 	size_t i;
 
 	if (c->pending_count == 0)
@@ -352,7 +352,7 @@ continue_with(struct scan *c, uint64_t batch)
 }
 
 static enum rk_code
-take_record(struct scan *c, const struct record *r, uint64_t offset,
+take_record(struct scan *c, const struct segment_record *r, uint64_t offset,
 	    struct rk_error *err)
 {
 	struct pending p = {offset, offset - c->next_at};
@@ -389,7 +389,7 @@ take_record(struct scan *c, const struct record *r, uint64_t offset,
 /* A write that failed on a full disk leaves records behind the end of their
  * batch, and a copy of a segment repeats batches. */
 static bool
-is_stale(const struct scan *c, const struct record *r)
+is_stale(const struct scan *c, const struct segment_record *r)
 {
 	return r->batch <= c->s->batch ||
 	       (c->pending_count > 0 &&
@@ -402,7 +402,7 @@ scan_file(struct scan *c, size_t i, struct rk_error *err)
 	struct log_salvage *s = c->s;
 	const struct log_file *file = &s->files.files[i];
 	uint64_t at = SEGMENT_HEAD_BYTES;
-	struct record r;
+	struct segment_record r;
 	uint64_t size;
 	bool valid;
 
@@ -459,7 +459,7 @@ is_end_unreadable(const struct scan *c)
 	struct segment_reader again;
 	struct rk_error ignored;
 	bool is_hidden, valid;
-	struct record r;
+	struct segment_record r;
 
 	if (!s->reader.is_unreadable || c->pending_count > 0)
 		return s->reader.is_unreadable;

@@ -183,7 +183,7 @@ apply(struct walk *w, const struct pending *p)
 /* Add a record, which is at `offset`: each of its entries, up to the first line
  * that is not valid, or else the record itself. */
 static void
-add_record(struct batch *b, const struct record *r, uint64_t offset)
+add_record(struct batch *b, const struct segment_record *r, uint64_t offset)
 {
 	struct pending p = {
 		.kind = r->kind,
@@ -385,7 +385,8 @@ head_continues(const struct log_recovered *now, const struct segment_head *head)
 }
 
 static enum rk_code
-apply_batch(struct walk *w, const struct record *end, struct rk_error *err)
+apply_batch(struct walk *w, const struct segment_record *end,
+	    struct rk_error *err)
 {
 	size_t i;
 
@@ -409,7 +410,7 @@ apply_batch(struct walk *w, const struct record *end, struct rk_error *err)
 static enum rk_code
 scan_records(struct walk *w, struct rk_error *err)
 {
-	struct record r;
+	struct segment_record r;
 	bool valid;
 
 	for (;; w->at += r.size) {
@@ -505,7 +506,7 @@ recheck_seal(struct walk *w, struct rk_error *err)
 {
 	const struct log_file *newest = file_at(w);
 	struct segment_reader reader;
-	struct record r;
+	struct segment_record r;
 	enum rk_code rc;
 	bool sealed;
 

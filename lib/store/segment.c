@@ -136,7 +136,7 @@ record_size(uint64_t payload)
 }
 
 uint32_t
-record_append(struct bytes *out, const struct record *r, uint32_t seed,
+record_append(struct bytes *out, const struct segment_record *r, uint32_t seed,
 	      uint64_t offset)
 {
 	uint64_t size = record_size(r->payload.len);
@@ -186,7 +186,7 @@ record_claimed_size(const uint8_t *data)
 
 bool
 record_check(const uint8_t *data, size_t len, uint32_t seed, uint64_t offset,
-	     struct record *r)
+	     struct segment_record *r)
 {
 	uint64_t size;
 	const uint8_t *payload = data + RECORD_HEAD_BYTES;
@@ -197,7 +197,7 @@ record_check(const uint8_t *data, size_t len, uint32_t seed, uint64_t offset,
 	size = record_claimed_size(data);
 	if (size == 0 || size > len)
 		return false;
-	*r = (struct record){
+	*r = (struct segment_record){
 		.kind = (enum record_kind)data[8],
 		.type = (enum rk_entry_type)data[9],
 		.index = bytes_get_u64(data + 16),
@@ -266,7 +266,8 @@ segment_reader_get(struct segment_reader *r, uint64_t offset, size_t need,
 
 enum rk_code
 segment_reader_record(struct segment_reader *r, uint64_t offset, uint32_t seed,
-		      struct record *record, bool *valid, struct rk_error *err)
+		      struct segment_record *record, bool *valid,
+		      struct rk_error *err)
 {
 	const uint8_t *data;
 	uint64_t size;
@@ -310,7 +311,7 @@ segment_search(struct segment_reader *r, uint64_t from, uint32_t seed,
 	       struct rk_error *err)
 {
 	const uint8_t *data;
-	struct record record;
+	struct segment_record record;
 	uint64_t at = from;
 	size_t got;
 	size_t step;

@@ -103,7 +103,7 @@ struct segment_head {
 
 /* For `index` and `term`, see the table above. The last members are only valid
  * for the kind of record that their comment names. */
-struct record {
+struct segment_record {
 	enum record_kind kind;
 	/* Of the first entry; data if from a client. */
 	enum rk_entry_type type;
@@ -134,8 +134,8 @@ uint32_t segment_seed(const uint8_t id[SEGMENT_ID_BYTES]);
 /* Append a record to `out`; `offset` is its position in the file. Of `r`, only
  * `kind`, `type`, `index`, `term`, `batch` and `payload` are used. Returns the
  * record's checksum. */
-uint32_t record_append(struct bytes *out, const struct record *r, uint32_t seed,
-		       uint64_t offset);
+uint32_t record_append(struct bytes *out, const struct segment_record *r,
+		       uint32_t seed, uint64_t offset);
 
 /* Extend a batch's checksum (see the batch end) by that of one record. */
 uint32_t record_add_checksum(uint32_t batch_crc32c, uint32_t record_crc32c);
@@ -150,7 +150,7 @@ uint64_t record_claimed_size(const uint8_t *data);
 /* Read the record at `data`, which are `len` bytes of the segment from `offset`
  * on. False if the record is damaged or incomplete. */
 bool record_check(const uint8_t *data, size_t len, uint32_t seed,
-		  uint64_t offset, struct record *r);
+		  uint64_t offset, struct segment_record *r);
 
 /* ---- a buffered reader for a segment ---- */
 
@@ -180,9 +180,11 @@ RK_CHECKED enum rk_code segment_reader_get(struct segment_reader *r,
 
 /* Read the record at `offset`; its payload is valid until the next call.
  * `*valid` is false if there is no valid record. */
-RK_CHECKED enum rk_code
-segment_reader_record(struct segment_reader *r, uint64_t offset, uint32_t seed,
-		      struct record *record, bool *valid, struct rk_error *err);
+RK_CHECKED enum rk_code segment_reader_record(struct segment_reader *r,
+					      uint64_t offset, uint32_t seed,
+					      struct segment_record *record,
+					      bool *valid,
+					      struct rk_error *err);
 
 /* The result of segment_search(). */
 struct segment_found {

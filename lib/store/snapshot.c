@@ -54,7 +54,7 @@ list_ends(const char *dir, const char *suffix, struct log_end **ends,
 /* Verify the payload, reading only the part that `sums` does not cover. If the
  * checksum is then wrong, `sums` may be stale, so read all of it. */
 static enum rk_code
-verify(const struct parts *p, const struct snapshot_header *h,
+verify(const struct history_files *p, const struct snapshot_header *h,
        struct sums *sums, struct rk_error *err)
 {
 	uint64_t end = snapshot_end(h);
@@ -78,7 +78,8 @@ verify(const struct parts *p, const struct snapshot_header *h,
 
 enum rk_code
 snapshot_open(const char *dir, const struct snapshot_header *h,
-	      enum file_mode mode, struct parts *parts, struct rk_error *err)
+	      enum file_mode mode, struct history_files *parts,
+	      struct rk_error *err)
 {
 	struct path path = snapshot_data_path(dir, h->meta.last);
 	uint64_t size;
@@ -117,7 +118,7 @@ set_before(struct snapshot_header *h, uint32_t before)
 }
 
 bool
-snapshot_sum_forgotten(const struct parts *p, uint32_t *crc)
+snapshot_sum_forgotten(const struct history_files *p, uint32_t *crc)
 {
 	struct rk_error ignored;
 	uint8_t first;
@@ -152,7 +153,7 @@ snapshot_amend_all(const char *dir, uint64_t offset, uint32_t before)
 /* Also accept a payload whose only fault is the checksum of the forgotten
  * prefix. */
 static enum rk_code
-verify_or_amend(const char *dir, const struct parts *p,
+verify_or_amend(const char *dir, const struct history_files *p,
 		struct snapshot_header *h, struct sums *sums, bool at_startup,
 		struct rk_error *err)
 {
@@ -183,7 +184,7 @@ static enum rk_code
 check_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
 	      bool at_startup, struct rk_error *err)
 {
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	enum rk_code rc = snapshot_open(dir, h, FILE_READ, &parts, err);
 
 	if (!rc && sums != NULL &&
@@ -231,7 +232,7 @@ use_unverified(const char *dir, const struct snapshot_header *h,
 	       const struct sums *known, struct sums *sums,
 	       struct rk_error *err)
 {
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	enum rk_code rc = complete_files(dir, h, err);
 
 	if (!rc)
@@ -536,7 +537,7 @@ remove_others(const char *dir, struct log_end last, struct rk_error *err)
 
 enum rk_code
 snapshot_to_history(const char *dir, const struct snapshot_header *h,
-		    struct parts *parts, struct path *where,
+		    struct history_files *parts, struct path *where,
 		    struct rk_error *err)
 {
 	struct path data = snapshot_data_path(dir, h->meta.last);
@@ -571,7 +572,7 @@ trim(const char *dir, struct snapshot_header *h, const struct beginning *begin,
      struct rk_error *err)
 {
 	uint64_t end = snapshot_end(h);
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	enum rk_code rc;
 
 	rc = history_files_open(dir, begin, end, FILE_READ, &parts, err);

@@ -144,7 +144,7 @@ bool snapshot_restore_header(const char *dir);
 
 /* Compute the checksum of the lines before p->begin. False unless all of them
  * are still in these files. Slow; any thread. */
-bool snapshot_sum_forgotten(const struct parts *p, uint32_t *crc);
+bool snapshot_sum_forgotten(const struct history_files *p, uint32_t *crc);
 
 /* Correct the headers of the snapshots that start at `offset`: `before` is the
  * checksum of the bytes up to there. Errors are ignored. Slow; any thread. */
@@ -164,7 +164,8 @@ struct path snapshot_data_path(const char *dir, struct log_end last);
  * empty. */
 RK_CHECKED enum rk_code snapshot_open(const char *dir,
 				      const struct snapshot_header *h,
-				      enum file_mode mode, struct parts *parts,
+				      enum file_mode mode,
+				      struct history_files *parts,
 				      struct rk_error *err);
 
 /* Take a snapshot: hard-link `payload_path`, which the caller has synced, as
@@ -201,7 +202,7 @@ RK_CHECKED enum rk_code snapshot_free_trimmed(const char *dir, uint64_t begin,
  * failure. Slow; any thread. */
 RK_CHECKED enum rk_code snapshot_to_history(const char *dir,
 					    const struct snapshot_header *h,
-					    struct parts *parts,
+					    struct history_files *parts,
 					    struct path *where,
 					    struct rk_error *err);
 
@@ -238,7 +239,7 @@ RK_CHECKED enum rk_code snapshot_source_read(struct snapshot_source *source,
  * remaining bytes. */
 struct snapshot_history {
 	const char *path; /* NULL: the files are in DIR/history. */
-	struct parts parts;
+	struct history_files parts;
 	uint64_t bytes;
 	uint32_t crc32c;
 	struct sums sums; /* Of the prefix; also taken by the sink. */
@@ -284,7 +285,8 @@ bool snapshot_sink_is_history(const struct snapshot_sink *sink);
 const struct snapshot_header *
 snapshot_sink_header(const struct snapshot_sink *sink);
 /* The payload so far, and its end. Valid even before the header has arrived. */
-const struct parts *snapshot_sink_parts(const struct snapshot_sink *sink);
+const struct history_files *
+snapshot_sink_parts(const struct snapshot_sink *sink);
 uint64_t snapshot_sink_end(const struct snapshot_sink *sink);
 RK_CHECKED enum rk_code snapshot_sink_write(struct snapshot_sink *sink,
 					    uint64_t offset, struct slice data,

@@ -117,8 +117,8 @@ snapshot_trailer(const struct bytes *head, const struct snapshot_header *h,
 }
 
 enum rk_code
-snapshot_read(const struct parts *p, void *data, size_t len, uint64_t offset,
-	      struct rk_error *err)
+snapshot_read(const struct history_files *p, void *data, size_t len,
+	      uint64_t offset, struct rk_error *err)
 {
 	const struct part *part;
 	uint8_t *to = data;
@@ -147,7 +147,7 @@ snapshot_read(const struct parts *p, void *data, size_t len, uint64_t offset,
 }
 
 enum rk_code
-snapshot_sync(const struct parts *p, bool drops, struct rk_error *err)
+snapshot_sync(const struct history_files *p, bool drops, struct rk_error *err)
 {
 	enum rk_code rc = RK_OK;
 	size_t i;
@@ -159,7 +159,7 @@ snapshot_sync(const struct parts *p, bool drops, struct rk_error *err)
 }
 
 enum rk_code
-snapshot_sum(const struct parts *p, uint64_t end, struct sums *sums,
+snapshot_sum(const struct history_files *p, uint64_t end, struct sums *sums,
 	     struct rk_error *err)
 {
 	uint8_t *data = mem_alloc(SNAPSHOT_CHUNK, 1);
@@ -179,8 +179,8 @@ snapshot_sum(const struct parts *p, uint64_t end, struct sums *sums,
 }
 
 enum rk_code
-snapshot_checksum(const struct parts *p, uint64_t offset, uint64_t bytes,
-		  uint32_t *crc, struct rk_error *err)
+snapshot_checksum(const struct history_files *p, uint64_t offset,
+		  uint64_t bytes, uint32_t *crc, struct rk_error *err)
 {
 	struct sums sums = {.bytes = offset, .crc32c = *crc};
 	enum rk_code rc = snapshot_sum(p, offset + bytes, &sums, err);
@@ -192,11 +192,11 @@ snapshot_checksum(const struct parts *p, uint64_t offset, uint64_t bytes,
 
 struct snapshot_source {
 	struct snapshot_header header;
-	struct bytes head;    /* The header line. */
-	struct bytes trailer; /* The trailer line. */
-	uint32_t crc32c;      /* Of the whole stream. */
-	struct parts parts;   /* The payload. */
-	struct parts state;   /* One file, or none. */
+	struct bytes head;          /* The header line. */
+	struct bytes trailer;       /* The trailer line. */
+	uint32_t crc32c;            /* Of the whole stream. */
+	struct history_files parts; /* The payload. */
+	struct history_files state; /* One file, or none. */
 };
 
 enum rk_code

@@ -41,22 +41,23 @@ uint32_t snapshot_trailer(const struct bytes *head,
 
 /* Read exactly the bytes [offset, offset + len) of the history. RK_CORRUPT if
  * the files are too short or unreadable. */
-RK_CHECKED enum rk_code snapshot_read(const struct parts *p, void *data,
+RK_CHECKED enum rk_code snapshot_read(const struct history_files *p, void *data,
 				      size_t len, uint64_t offset,
 				      struct rk_error *err);
 
 /* Sync the files. With `drops`, also drop them from the page cache, which may
  * hold data that are not on disk. */
-RK_CHECKED enum rk_code snapshot_sync(const struct parts *p, bool drops,
+RK_CHECKED enum rk_code snapshot_sync(const struct history_files *p, bool drops,
 				      struct rk_error *err);
 
 /* Extend `sums` up to `end`. Errors as for snapshot_read(). */
-RK_CHECKED enum rk_code snapshot_sum(const struct parts *p, uint64_t end,
-				     struct sums *sums, struct rk_error *err);
+RK_CHECKED enum rk_code snapshot_sum(const struct history_files *p,
+				     uint64_t end, struct sums *sums,
+				     struct rk_error *err);
 
 /* Extend the checksum `*crc` by `bytes` bytes from `offset` on. Errors as for
  * snapshot_read(). */
-RK_CHECKED enum rk_code snapshot_checksum(const struct parts *p,
+RK_CHECKED enum rk_code snapshot_checksum(const struct history_files *p,
 					  uint64_t offset, uint64_t bytes,
 					  uint32_t *crc, struct rk_error *err);
 

@@ -53,8 +53,8 @@ struct snapshot_sink {
 	struct log_end last;
 	uint64_t total;
 	uint32_t crc32c;
-	struct parts parts; /* New bytes go to the last file. */
-	uint64_t end;       /* The offset of the next byte... */
+	struct history_files parts; /* New bytes go to the last file. */
+	uint64_t end;               /* The offset of the next byte... */
 	uint64_t found;     /* ...and its value when the sink was opened. */
 	uint32_t added_crc; /* Of the bytes in between. */
 	/* Block checksums. If they cover the whole payload, they need not be
@@ -179,7 +179,7 @@ open_history(struct snapshot_sink *s, struct snapshot_history *history,
 	s->parts = history->parts;
 	s->sums = history->sums;
 	s->sums.time_count = 0; /* The last block's times will change. */
-	history->parts = (struct parts){.count = 0};
+	history->parts = (struct history_files){.count = 0};
 	history->sums = (struct sums){.bytes = 0};
 	if (find_end(s, err))
 		return err->code;
@@ -285,7 +285,7 @@ snapshot_sink_header(const struct snapshot_sink *sink)
 	return sink->has_header ? &sink->header : NULL;
 }
 
-const struct parts *
+const struct history_files *
 snapshot_sink_parts(const struct snapshot_sink *sink)
 {
 	return &sink->parts;

@@ -182,7 +182,7 @@ care_like(struct slice lines, struct slice log)
 /* ---- mending ---- */
 
 static enum rk_code
-lose_byte(struct work *w, const struct parts *parts, uint64_t offset,
+lose_byte(struct work *w, const struct history_files *parts, uint64_t offset,
 	  uint8_t was)
 {
 	uint8_t is = was ^ 1;
@@ -203,7 +203,7 @@ care_mend(struct work *w, const struct model *next)
 	uint64_t at = next->lost;
 	uint64_t from = sums_block(at);
 	uint64_t to = sums_block_end(at);
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	struct slice text;
 	enum rk_code rc = history_flush(history, &w->err);
 

@@ -192,7 +192,7 @@ mark_hard_states(const uint8_t *bytes, size_t size, uint8_t *marks)
 {
 	struct segment_head head;
 	struct rk_error err;
-	struct record record;
+	struct segment_record record;
 	uint64_t at;
 
 	if (segment_head_decode(bytes, &head, &err) != RK_OK)

@@ -123,7 +123,8 @@ open_machine(struct work *w, struct sums *sums)
 
 /* Get the piece from another member, and read it once more. */
 static enum rk_code
-repair(struct work *w, const struct parts *parts, const struct piece *piece)
+repair(struct work *w, const struct history_files *parts,
+       const struct piece *piece)
 {
 	const struct bytes *lines = &w->other->lines;
 	struct sums_times times;
@@ -147,7 +148,7 @@ static enum rk_code
 read_back(struct work *w)
 {
 	struct history *history = machine_history(w->machine);
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	struct sums_times times;
 	enum rk_code rc = RK_OK;
 	struct piece piece;
@@ -348,7 +349,7 @@ compact(struct work *w, rk_index to)
 static enum rk_code
 sync_history(struct work *w, const struct history *history)
 {
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	enum rk_code rc;
 
 	if (!history_copy_parts(history, 0, UINT64_MAX, &parts))

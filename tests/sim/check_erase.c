@@ -140,7 +140,8 @@ check_erase(struct checks *c, const struct line *line)
 static const uint8_t *
 peek(const struct host *h, const struct fact *fact)
 {
-	const struct parts *p = &machine_history(h->node->machine)->parts;
+	const struct history_files *p =
+		&machine_history(h->node->machine)->parts;
 	const uint8_t *seen;
 	size_t i = p->count, from, size;
 

@@ -278,7 +278,8 @@ static void
 look_at_files(struct checks *c, const struct host *h, size_t from, size_t to,
 	      look_part *look)
 {
-	const struct parts *p = &machine_history(h->node->machine)->parts;
+	const struct history_files *p =
+		&machine_history(h->node->machine)->parts;
 	const uint8_t *seen;
 	size_t size, begin, end, i;
 

@@ -39,8 +39,8 @@ write_steal(struct bytes *line)
 }
 
 enum rk_code
-record_open(const char *path, const struct trace *trace, struct record **record,
-	    struct rk_error *err)
+record_open(const char *path, const struct trace *trace,
+	    struct event_log **record, struct rk_error *err)
 {
 	(void)path;
 	(void)trace;
@@ -51,13 +51,13 @@ record_open(const char *path, const struct trace *trace, struct record **record,
 }
 
 void
-record_close(struct record *r)
+record_close(struct event_log *r)
 {
 	(void)r;
 }
 
 void
-record_start(struct record *r, const struct core_settings *settings,
+record_start(struct event_log *r, const struct core_settings *settings,
 	     const struct core_start *start)
 {
 	const struct host *h = world_now()->running;
@@ -72,7 +72,7 @@ record_start(struct record *r, const struct core_settings *settings,
 }
 
 void
-record_event(struct record *r, rk_id id, const struct event *ev)
+record_event(struct event_log *r, rk_id id, const struct event *ev)
 {
 	struct bytes line = {0};
 

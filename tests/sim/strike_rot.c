@@ -45,7 +45,7 @@ static bool
 find_stretch(const struct history *h, size_t i, uint64_t from, uint64_t to,
 	     struct stretch *s)
 {
-	const struct parts *p = &h->parts;
+	const struct history_files *p = &h->parts;
 	uint64_t begin, end;
 
 	if (i >= p->count)

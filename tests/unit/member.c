@@ -130,7 +130,7 @@ member_snapshot(struct member *m, rk_term term)
 	};
 	struct configuration *c = &h.meta.configuration.configuration;
 	struct addresses a = {.count = 0};
-	struct parts parts;
+	struct history_files parts;
 	struct rk_error err;
 
 	memcpy(h.cluster, m->identity.cluster, sizeof h.cluster);

@@ -128,7 +128,7 @@ open_history(const char *dir, const char *from, struct sums *sums,
 	     bool has_sums, rk_index last, struct history **h,
 	     struct rk_error *err)
 {
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	enum rk_code rc = history_files_renew(dir, from, &parts, err);
 
 	assert(rc == RK_OK);
@@ -184,10 +184,10 @@ sample_history(struct history *h)
 	return history_path(h);
 }
 
-struct parts
+struct history_files
 sample_parts(const char *path)
 {
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	int fd = open(path, O_RDWR | O_CLOEXEC);
 
 	assert(fd >= 0);
@@ -195,10 +195,10 @@ sample_parts(const char *path)
 	return parts;
 }
 
-struct parts
+struct history_files
 sample_all_parts(const struct history *h)
 {
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	bool is_copied = history_copy_parts(h, 0, UINT64_MAX, &parts);
 
 	assert(is_copied);
@@ -209,7 +209,7 @@ sample_all_parts(const struct history *h)
 uint64_t
 sample_read_back(struct history *h)
 {
-	struct parts parts = sample_all_parts(h);
+	struct history_files parts = sample_all_parts(h);
 	struct sums_times times;
 	uint64_t damaged = 0;
 	struct piece piece;

@@ -56,10 +56,10 @@ const char *sample_history(struct history *h);
 
 /* Open a file of lines as the only one of a history; parts_close() closes it.
  */
-struct parts sample_parts(const char *path);
+struct history_files sample_parts(const char *path);
 
 /* All files of a history, likewise. */
-struct parts sample_all_parts(const struct history *h);
+struct history_files sample_all_parts(const struct history *h);
 
 /* Read back what the start took over, as the janitor does. Returns 0, or the
  * end of the first block that is damaged. */

@@ -423,7 +423,7 @@ reader_stops_at_a_gap_between_the_files(void **state)
 	char *dir = sample_dir();
 	char *one = sample_path(dir, "1");
 	char *other = sample_path(dir, "2");
-	struct parts parts, newer;
+	struct history_files parts, newer;
 	struct archive a;
 	struct rk_error err;
 	size_t len;
@@ -457,7 +457,7 @@ static void
 line_is_found_without_the_files_before(void **state)
 {
 	struct bytes lines = {.data = NULL};
-	struct parts parts = {.count = 0}, some = {.count = 0}, file;
+	struct history_files parts = {.count = 0}, some = {.count = 0}, file;
 	char *dir = sample_dir();
 	char *path = sample_path(dir, "part");
 	struct rk_error err;
@@ -498,7 +498,7 @@ files_of_the_history_in_use_stay(void **state)
 	const struct beginning used = {.index = 5, .offset = 500};
 	char *dir = sample_dir();
 	char *files = mem_strdup(history_dir_path(dir).text);
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	struct rk_error err;
 	uint64_t i;
 	int fd;

@@ -45,9 +45,9 @@ bool __wrap_node_is_leader(const struct node *n);
 int __wrap_node_step(struct node *n, struct event *ev,
 		     struct step_extra *given);
 void __wrap_node_fail(struct node *n, const struct rk_error *err);
-void __wrap_append_applied(struct node *n, rk_index first, uint64_t count,
-			   const struct machine_reply *replies);
-void __wrap_followers_applied(struct node *n);
+void __wrap_proposals_applied(struct node *n, rk_index first, uint64_t count,
+			      const struct machine_reply *replies);
+void __wrap_watchers_applied(struct node *n);
 void __wrap_snapshot_applied(struct node *n);
 void __wrap_meters_applied(struct meters *m,
 			   const struct machine_reply *replies, uint64_t count,
@@ -119,8 +119,8 @@ __wrap_node_fail(struct node *n, const struct rk_error *err)
 }
 
 void
-__wrap_append_applied(struct node *n, rk_index first, uint64_t count,
-		      const struct machine_reply *replies)
+__wrap_proposals_applied(struct node *n, rk_index first, uint64_t count,
+			 const struct machine_reply *replies)
 {
 	uint64_t i;
 
@@ -130,7 +130,7 @@ __wrap_append_applied(struct node *n, rk_index first, uint64_t count,
 }
 
 void
-__wrap_followers_applied(struct node *n)
+__wrap_watchers_applied(struct node *n)
 {
 	(void)n;
 }

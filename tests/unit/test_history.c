@@ -106,7 +106,7 @@ file_grows_beyond_4_gib(void **state)
 	char *dir = sample_dir();
 	char *path = sample_path(dir, "history");
 	int fd = open(path, O_RDWR | O_CREAT, 0600);
-	struct parts parts = {.begin = begin};
+	struct history_files parts = {.begin = begin};
 	struct bytes lines = {.data = NULL};
 	struct sums sums = {.bytes = 0};
 	struct rk_error err;
@@ -560,7 +560,7 @@ seek_finds_each_line(void **state)
 	uint64_t offset;
 	rk_index index;
 	size_t start;
-	struct parts parts;
+	struct history_files parts;
 
 	(void)state;
 	bytes_append_text(&text, "{\"a header\":1}\n");
@@ -595,7 +595,7 @@ seek_over_what_is_no_line_is_corrupt(void **state)
 	char *text = mem_alloc(200000, 1);
 	struct rk_error err;
 	uint64_t offset;
-	struct parts parts;
+	struct history_files parts;
 
 	(void)state;
 	memset(text, '\n', 200000);

@@ -304,7 +304,7 @@ damaged_block_does_not_prevent_opening(void **state)
 {
 	struct fixture *f = *state;
 	const uint64_t places[] = {100, f->lines.len - 100};
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	struct sums sums = {.bytes = 0};
 	struct history *h;
 	uint64_t damaged;

@@ -75,7 +75,7 @@ append(struct history *h, rk_index from, rk_index to)
 static enum rk_code
 sync_all(struct history *h, uint64_t from, struct rk_error *err)
 {
-	struct parts parts = sample_parts(sample_history(h));
+	struct history_files parts = sample_parts(sample_history(h));
 	enum rk_code rc = history_sync(&parts, from, err);
 
 	parts_close(&parts);
@@ -146,8 +146,8 @@ files_are_synced_that_are_left(void **state)
 {
 	char *dir = sample_dir();
 	struct history *h = open_some(dir);
-	struct parts all = sample_parts(sample_history(h));
-	struct parts left = {.count = 0};
+	struct history_files all = sample_parts(sample_history(h));
+	struct history_files left = {.count = 0};
 	struct rk_error err;
 
 	(void)state;
@@ -177,7 +177,7 @@ what_comes_meanwhile_is_written_gently(void **state)
 		{piece, 16 + 16}, /* As fast as the disk: no use. */
 	};
 	char *dir = sample_dir();
-	struct parts parts;
+	struct history_files parts;
 	struct rk_error err;
 	size_t i;
 
@@ -202,7 +202,7 @@ what_comes_meanwhile_is_written_gently(void **state)
 static void
 only_what_is_on_the_disk_leaves_the_cache(void **state)
 {
-	struct parts parts = {.count = 0};
+	struct history_files parts = {.count = 0};
 	struct rk_error err;
 
 	(void)state;

@@ -224,7 +224,7 @@ d1_batch_of_two_attempts_is_cut(void **state)
 	uint8_t *data = c->after.data + c->from;
 	uint32_t seed = segment_seed(c->after.data + 16);
 	struct bytes other = {0};
-	struct record r;
+	struct segment_record r;
 	uint8_t *line;
 
 	assert_true(record_check(data, (size_t)(c->to - c->from), seed, c->from,
@@ -253,19 +253,19 @@ batch_that_does_not_follow_in_number_is_none(void **state)
 	struct bytes old = {0};
 	uint8_t crc[4];
 	uint8_t end[16] = {[8] = 1};
-	struct record r = {.kind = RECORD_ENTRIES,
-			   .type = RK_ENTRY_DATA,
-			   .index = c->last_before + 5,
-			   .term = 2,
-			   .batch = 1};
+	struct segment_record r = {.kind = RECORD_ENTRIES,
+				   .type = RK_ENTRY_DATA,
+				   .index = c->last_before + 5,
+				   .term = 2,
+				   .batch = 1};
 
 	store_line(&line, r.index, 2, 10);
 	r.payload = (struct slice){line.data, line.len};
 	bytes_put_u32(crc, record_append(&old, &r, seed, c->to));
 	bytes_put_u32(end + 12, crc32c(0, crc, sizeof crc));
-	r = (struct record){.kind = RECORD_BATCH_END,
-			    .batch = 1,
-			    .payload = {end, sizeof end}};
+	r = (struct segment_record){.kind = RECORD_BATCH_END,
+				    .batch = 1,
+				    .payload = {end, sizeof end}};
 	record_append(&old, &r, seed, c->to + old.len);
 	assert_true(c->to + old.len <= c->after.len);
 	memcpy(c->after.data + c->to, old.data, old.len);

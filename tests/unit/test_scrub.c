@@ -61,9 +61,9 @@ ssize_t __real_pread(int fd, void *data, size_t len, off_t at);
 ssize_t __wrap_pwrite(int fd, const void *data, size_t len, off_t at);
 ssize_t __real_pwrite(int fd, const void *data, size_t len, off_t at);
 bool __wrap_history_copy_parts(const struct history *h, uint64_t from,
-			       uint64_t end, struct parts *parts);
+			       uint64_t end, struct history_files *parts);
 bool __real_history_copy_parts(const struct history *h, uint64_t from,
-			       uint64_t end, struct parts *parts);
+			       uint64_t end, struct history_files *parts);
 enum rk_code __wrap_linefile_write(int fd, struct slice data, uint64_t offset,
 				   struct rk_error *err);
 enum rk_code __real_linefile_write(int fd, struct slice data, uint64_t offset,
@@ -130,7 +130,7 @@ __wrap_pwrite(int fd, const void *data, size_t len, off_t at)
 
 bool
 __wrap_history_copy_parts(const struct history *h, uint64_t from, uint64_t end,
-			  struct parts *parts)
+			  struct history_files *parts)
 {
 	if (!world.refused_files)
 		return __real_history_copy_parts(h, from, end, parts);
@@ -333,7 +333,8 @@ steps(struct fixture *f, unsigned count)
 static void
 write_byte(struct fixture *f, uint64_t offset, char byte)
 {
-	struct parts parts = sample_all_parts(machine_history(f->node.machine));
+	struct history_files parts =
+		sample_all_parts(machine_history(f->node.machine));
 
 	assert_int_equal(pwrite(parts.items[0].fd, &byte, 1, (off_t)offset), 1);
 	parts_close(&parts);
@@ -538,7 +539,8 @@ unreadable_page_is_mended_although_only_a_part_is_written(void **state)
 static void
 rewrite_in_vain(struct fixture *f, size_t len, unsigned reads)
 {
-	struct parts parts = sample_all_parts(machine_history(f->node.machine));
+	struct history_files parts =
+		sample_all_parts(machine_history(f->node.machine));
 	struct slice text = {f->lines.data + PAGE, len};
 	struct rk_error err;
 
@@ -794,7 +796,8 @@ failed_sync_ends_the_member_and_its_snapshots(void **state)
 {
 	struct fixture *f = *state;
 	struct node *n = &f->node;
-	struct parts parts = sample_all_parts(machine_history(n->machine));
+	struct history_files parts =
+		sample_all_parts(machine_history(n->machine));
 	struct rk_error err;
 
 	damage(f, 5);

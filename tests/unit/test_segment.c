@@ -122,7 +122,8 @@ static uint32_t
 append_sample(struct bytes *out, enum record_kind kind, uint64_t offset)
 {
 	static const char line[] = "{\"index\":7}\n";
-	struct record r = {.kind = kind, .index = 7, .term = 2, .batch = 9};
+	struct segment_record r = {
+		.kind = kind, .index = 7, .term = 2, .batch = 9};
 
 	if (kind == RECORD_ENTRIES)
 		r.payload =
@@ -140,7 +141,7 @@ static void
 record_comes_back_as_it_was(void **state)
 {
 	struct bytes data = {0};
-	struct record r;
+	struct segment_record r;
 	uint32_t crc;
 	int kind;
 
@@ -164,7 +165,7 @@ static void
 f9_every_flipped_bit_of_every_kind_is_noticed(void **state)
 {
 	struct bytes data = {0};
-	struct record r;
+	struct segment_record r;
 	size_t bit;
 	int kind;
 
@@ -187,7 +188,7 @@ f17_record_at_another_place_is_none(void **state)
 {
 	uint8_t other[SEGMENT_ID_BYTES] = {1};
 	struct bytes data = {0};
-	struct record r;
+	struct segment_record r;
 
 	(void)state;
 	append_sample(&data, RECORD_ENTRIES, 128);
@@ -202,7 +203,7 @@ static void
 record_cut_short_is_none(void **state)
 {
 	struct bytes data = {0};
-	struct record r;
+	struct segment_record r;
 	size_t len;
 
 	(void)state;
@@ -217,7 +218,7 @@ static void
 zeros_are_no_record(void **state)
 {
 	uint8_t zeros[256] = {0};
-	struct record r;
+	struct segment_record r;
 
 	(void)state;
 	assert_int_equal(record_claimed_size(zeros), 0);
@@ -228,7 +229,7 @@ zeros_are_no_record(void **state)
 static void
 record_behind_any_zeros_is_found(void **state)
 {
-	const struct record r = {
+	const struct segment_record r = {
 		.kind = RECORD_BATCH_END,
 		.batch = 9,
 		.payload = {(const uint8_t *)"sixteen bytes in", 16}};

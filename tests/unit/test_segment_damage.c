@@ -530,7 +530,7 @@ static void
 d2_other_records_in_an_entrys_place_are_noticed_by_the_read(void **state)
 {
 	static const uint8_t line[] = "{}\n";
-	static const struct record others[] = {
+	static const struct segment_record others[] = {
 		{.kind = RECORD_ENTRIES, .index = 2, .payload = {line, 3}},
 		{.kind = RECORD_TRUNCATE, .index = 1},
 	};

@@ -22,7 +22,7 @@ struct forged {
 };
 
 static void
-add(struct forged *s, struct record r)
+add(struct forged *s, struct segment_record r)
 {
 	uint8_t crc[4];
 
@@ -37,11 +37,11 @@ add(struct forged *s, struct record r)
 static void
 add_lines(struct forged *s, rk_index index, const struct bytes *lines)
 {
-	add(s, (struct record){.kind = RECORD_ENTRIES,
-			       .type = RK_ENTRY_DATA,
-			       .index = index,
-			       .term = 3,
-			       .payload = {lines->data, lines->len}});
+	add(s, (struct segment_record){.kind = RECORD_ENTRIES,
+				       .type = RK_ENTRY_DATA,
+				       .index = index,
+				       .term = 3,
+				       .payload = {lines->data, lines->len}});
 }
 
 static void
@@ -59,9 +59,9 @@ add_hard_state(struct forged *s, rk_term term)
 {
 	static const uint8_t nobody[8];
 
-	add(s, (struct record){.kind = RECORD_HARD_STATE,
-			       .term = term,
-			       .payload = {nobody, sizeof nobody}});
+	add(s, (struct segment_record){.kind = RECORD_HARD_STATE,
+				       .term = term,
+				       .payload = {nobody, sizeof nobody}});
 }
 
 static void
@@ -71,8 +71,8 @@ end_batch(struct forged *s, uint32_t records)
 
 	bytes_put_u32(payload + 8, records);
 	bytes_put_u32(payload + 12, s->crc32c);
-	add(s, (struct record){.kind = RECORD_BATCH_END,
-			       .payload = {payload, sizeof payload}});
+	add(s, (struct segment_record){.kind = RECORD_BATCH_END,
+				       .payload = {payload, sizeof payload}});
 	s->batch++;
 	s->records = 0;
 	s->crc32c = 0;
@@ -158,7 +158,7 @@ what_is_made_here_is_sound(void **state)
 static void
 records_that_contradict_the_log_are_refused(void **state)
 {
-	static const struct record odd[] = {
+	static const struct segment_record odd[] = {
 		{.kind = RECORD_TRUNCATE, .index = 0},
 		{.kind = RECORD_TRUNCATE, .index = 4},
 	};
@@ -268,8 +268,8 @@ seal_within_a_batch_is_damage(void **state)
 	struct forged *s = *state;
 
 	add_hard_state(s, 4);
-	add(s,
-	    (struct record){.kind = RECORD_SEAL, .payload = {id, sizeof id}});
+	add(s, (struct segment_record){.kind = RECORD_SEAL,
+				       .payload = {id, sizeof id}});
 	s->batch++;
 	add_hard_state(s, 5);
 	expect(s, RK_CORRUPT, 2, "bad checksum");
@@ -282,7 +282,7 @@ damage_is_told_by_the_index_that_it_hit(void **state)
 	static const char third[] = "{\"index\":3,\"term\":3,\"type\":\"noop\","
 				    "\"time\":\"2026-11-23T07:12:13.794Z\"}\n";
 	const struct {
-		struct record before;
+		struct segment_record before;
 		const char *said;
 	} cases[] = {
 		{{.kind = RECORD_RESET, .index = 100, .term = 3},

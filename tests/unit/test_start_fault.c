@@ -404,7 +404,7 @@ d8_only_the_seal_for_the_next_segment_is_one(void **state)
 	struct bytes older = {0};
 	struct bytes newest = {0};
 	struct bytes forged = {0};
-	struct record r;
+	struct segment_record r;
 	char path[256];
 	enum rk_code code = RK_FAILED;
 	uint64_t next; /* The number of the next segment's first batch. */
@@ -423,7 +423,7 @@ d8_only_the_seal_for_the_next_segment_is_one(void **state)
 	store_crash(f);
 	for (i = 0; i < LEN(cases); i++) {
 		newest.data[16] ^= cases[i].id;
-		r = (struct record){
+		r = (struct segment_record){
 			.kind = cases[i].kind,
 			.batch = next + cases[i].batches,
 			.payload = {newest.data + 16, SEGMENT_ID_BYTES}};

@@ -273,7 +273,7 @@ lost_newline_hides_no_entry(void **state)
 	struct fixture *f = *state;
 	uint64_t offset, bytes = f->lines.len;
 	rk_index i = 1, found;
-	struct parts parts;
+	struct history_files parts;
 
 	open_empty(f);
 	append_all(f, 1, LINES + 1);

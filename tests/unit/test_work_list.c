@@ -64,7 +64,7 @@ static bool
 step(struct fixture *f)
 {
 	if (f->listing.stage == LISTING_DONE)
-		f->listing = (struct listing){.stage = LISTING_SHELF};
+		f->listing = (struct listing){.stage = LISTING_FOLDER};
 	survey_list(&f->survey, &f->listing, f->keys);
 	return f->listing.stage != LISTING_DONE;
 }
@@ -97,10 +97,10 @@ usual_numbers_take_one_step(void **state)
 }
 
 static void
-shelf_has_the_newest_records_by_name(void **state)
+folder_has_the_newest_records_by_name(void **state)
 {
 	struct fixture *f = *state;
-	const struct shelf *jobs = &f->survey.jobs;
+	const struct folder *jobs = &f->survey.jobs;
 
 	put_all(f, KEY_JOBS, 0, MANY);
 	put_all(f, KEY_JOBS, 5, 6);
@@ -117,7 +117,7 @@ static void
 newest_record_stays_while_old_ones_are_written_again(void **state)
 {
 	struct fixture *f = *state;
-	const struct shelf *jobs = &f->survey.jobs;
+	const struct folder *jobs = &f->survey.jobs;
 	unsigned steps = 0;
 
 	put_all(f, KEY_JOBS, 0, MANY);
@@ -129,10 +129,10 @@ newest_record_stays_while_old_ones_are_written_again(void **state)
 }
 
 static void
-shelf_has_the_newest_if_all_are_written_again(void **state)
+folder_has_the_newest_if_all_are_written_again(void **state)
 {
 	struct fixture *f = *state;
-	const struct shelf *jobs = &f->survey.jobs;
+	const struct folder *jobs = &f->survey.jobs;
 
 	put_all(f, KEY_JOBS, 0, MANY);
 	while (step(f))
@@ -167,7 +167,7 @@ jobs_of_a_group_are_counted_while_other_keys_change(void **state)
 	unsigned steps = 0;
 
 	put_all(f, KEY_POSITIONS, 1, 2);
-	put_all(f, KEY_CHOICES, 0, 3);
+	put_all(f, KEY_SELECTIONS, 0, 3);
 	put_all(f, "other/", 0, 100);
 	put_all(f, KEY_RETRIES "000001/", 0, MANY);
 	put_all(f, "000001" KEY_FAILED, 0, MANY + 1);
@@ -178,7 +178,7 @@ jobs_of_a_group_are_counted_while_other_keys_change(void **state)
 	assert_true(steps > 2);
 	assert_int_equal(f->survey.queue_count, 3);
 	q = &f->survey.queues[1];
-	assert_string_equal(q->position->name, q->choice->name);
+	assert_string_equal(q->position->name, q->selection_record->name);
 	assert_null(f->survey.queues[2].position);
 	assert_int_equal(q->retried.count, MANY);
 	assert_int_equal(q->retried.shown.entry.index, 105);
@@ -194,7 +194,7 @@ group_whose_position_is_left_out_has_no_queue(void **state)
 	struct fixture *f = *state;
 
 	put_all(f, KEY_POSITIONS, 0, LIMIT_WORK_RECORDS + 1);
-	put_all(f, KEY_CHOICES, 0, 2);
+	put_all(f, KEY_SELECTIONS, 0, 2);
 	assert_true(count_steps(f) > 1);
 	assert_int_equal(f->survey.queue_count, LIMIT_WORK_RECORDS);
 	assert_string_equal(f->survey.queues[0].name, "000001");
@@ -205,7 +205,7 @@ static void
 run_that_ends_between_steps_is_not_lost(void **state)
 {
 	struct fixture *f = *state;
-	const struct shelf *jobs = &f->survey.jobs;
+	const struct folder *jobs = &f->survey.jobs;
 	const unsigned count = LIMIT_WORK_RECORDS;
 	unsigned ended = 1, began = 0, i;
 
@@ -229,7 +229,7 @@ static void
 key_that_moves_during_a_walk_is_listed_once(void **state)
 {
 	struct fixture *f = *state;
-	const struct shelf *locks = &f->survey.locks;
+	const struct folder *locks = &f->survey.locks;
 	unsigned moves = 0;
 	size_t i;
 
@@ -271,9 +271,9 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		TEST(usual_numbers_take_one_step),
-		TEST(shelf_has_the_newest_records_by_name),
+		TEST(folder_has_the_newest_records_by_name),
 		TEST(newest_record_stays_while_old_ones_are_written_again),
-		TEST(shelf_has_the_newest_if_all_are_written_again),
+		TEST(folder_has_the_newest_if_all_are_written_again),
 		TEST(job_that_fails_again_between_steps_is_counted),
 		TEST(jobs_of_a_group_are_counted_while_other_keys_change),
 		TEST(group_whose_position_is_left_out_has_no_queue),

@@ -189,7 +189,8 @@ static void
 no_snapshot_is_taken_of_a_history_that_was_lost(void **state)
 {
 	struct fixture *f = *state;
-	struct parts parts = sample_all_parts(machine_history(f->node.machine));
+	struct history_files parts =
+		sample_all_parts(machine_history(f->node.machine));
 	const bool *is_lost = &f->node.writeback.is_lost;
 	struct rk_error err;
 
