@@ -10,7 +10,7 @@
 #include "base/lazy.h"
 
 /* The macros of libcurl that check the types of options cannot make indirect
- * calls. tests/lint/curl.sh compiles with them. */
+ * calls. tests/tools/lint/curl.sh compiles with them. */
 #ifndef LINT_CURL_TYPES
 
 #undef curl_easy_getinfo

@@ -4,7 +4,7 @@
 # usage: rows.sh [FILE]
 #
 # A test holds a row if its name begins with the row's id; a name may begin
-# with several. Names are those of the tests in tests/unit and tests/bats (there
+# with several. Names are those of the tests in tests/unit and tests/programs (there
 # perhaps behind a "word: ") and of the files in tests/scenario. Prints a line a row:
 #
 #	id | what it is about | tests
@@ -32,7 +32,7 @@ rows=${1:-tests/rows.txt}
 		sub(/^@test "([a-z-]*: )?/, "") && sub(/" \{$/, "") {
 			gsub(/[^A-Za-z0-9]+/, "_")
 			print place, tolower($0)
-		}' tests/unit/test_*.c tests/bats/*.bats
+		}' tests/unit/*/test_*.c tests/programs/*.bats
 } | awk '
 	# The id that the name begins with, or nothing.
 	function id_of(name) {

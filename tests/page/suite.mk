@@ -1,9 +1,0 @@
-# suite.mk - the page at GET / in a real browser
-check-page:
-	@sh tests/tools/deps.sh build test page
-	@$(MAKE) --no-print-directory check-page-now
-
-check-page-now: all
-	@prove --exec 'sh tests/tools/run-test.sh' tests/page/page.bats
-
-.PHONY: check-page check-page-now

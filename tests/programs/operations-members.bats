@@ -1,0 +1,72 @@
+#!/usr/bin/env bats
+#
+# What raftkit-operations(7) tells to type when members or addresses change; see
+# operations.bats.
+
+load helpers
+load ../system/operations/on_hosts
+
+@test "operations: a new host takes the place of a lost one" {
+	on_hosts host1 host2 host3 host4 <<-'end'
+		follow 'Run members without systemd'
+		load_begin
+		lose host3
+		follow 'Replace a host'
+		on host4 'until raft-member list | grep -F " host4:7400"; do sleep 1; done'
+		on host4 '! raft-member list | grep host3'
+		load_end
+	end
+}
+
+@test "operations: a member with a new disk joins again" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Run members without systemd'
+		load_begin
+		on host3 'kill -9 %raft-node; wait %raft-node; rm -rf /srv/raft'
+		follow 'When a disk is lost'
+		# Once more, and the certificate was on that disk, too.
+		lose host3
+		furnish host3 3
+		follow 'When a disk is lost'
+		load_end
+		on host3 'until raft-dump --raw /srv/raft | cmp - /mnt/lines; do sleep 0.1; done'
+	end
+}
+
+@test "operations: a host that the new one cannot reach is not replaced" {
+	on_hosts host1 host2 host3 host4 <<-'end'
+		follow 'Run members without systemd'
+		on host4 'ip route add unreachable "$(
+			getent hosts host3 | cut -d " " -f 1)"'
+		on host1 'raft-member invite 4 host4:7400 >/mnt/invitation'
+		on host4 'raft-cert join /etc/raft-tls </mnt/invitation'
+		replace='raft-node serve -D /srv/raft --id=4 --tls=/etc/raft-tls \
+			-l 0.0.0.0:7400 --join=host1:7400 --replace=3'
+		# On a busy machine another may lead by then.
+		refused_while_leading() { # ID STATUS REASON
+			for _ in {1..9}; do
+				on host1 "until raft-member transfer $1; do sleep 1; done"
+				! on host4 "$replace; [ \$? = $2 ] && [ ! -e /srv/raft ]" || {
+					tail -n 3 host4.err | grep "$3"
+					return
+				}
+			done
+			return 1
+		}
+		refused_while_leading 2 7 'the leader reaches it, though this machine does not'
+		# Nor if it leads, and nobody else can tell.
+		refused_while_leading 3 5 'the leader does not answer here'
+	end
+}
+
+@test "operations: all members move to other addresses" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Run members without systemd'
+		load_begin
+		sleep 1
+		follow 'Move to other addresses'
+		on host1 'until [ "$(raft-member list | grep -c :7500)" = 3 ]
+			do sleep 0.1; done'
+		load_end
+	end
+}

@@ -1,0 +1,129 @@
+#!/usr/bin/env bats
+#
+# What raftkit-operations(7) tells to type when something is lost or full; see
+# operations.bats.
+
+load helpers
+load ../system/operations/on_hosts
+
+@test "operations: a new cluster begins with a backup" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Run members without systemd'
+		# What was sent to the old cluster has no outcome.
+		on client 'export RAFT_TIMEOUT=30s'
+		load_begin
+		on client 'until [ "$(raft-dump --raw | wc -l)" -gt 100 ]
+			do sleep 0.1; done
+			raft-dump --raw >/srv/before'
+		follow 'Back up and restore'
+		touch mnt/enough
+		on client '! wait $load' # The cluster is another one.
+		on client 'raft-dump --raw >/srv/after && raft-append more'
+		# It has what was there before, and nothing but what came then.
+		on client 'cmp /srv/before <(head -n "$(wc -l </srv/before)" /srv/after)'
+		on client 'cmp /srv/after <(head -n "$(wc -l </srv/after)" /srv/lines)'
+	end
+}
+
+@test "operations: cron saves one backup a night, though no majority was up" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Run members without systemd'
+		follow 'Back up and restore' host1 2
+		on host2 'kill -9 %raft-node; wait %raft-node; true'
+		on host3 'kill -9 %raft-node; wait %raft-node; true'
+		cron_runs host1 /etc/cron.d/raft-backup >job 2>&1 &
+		sleep 12 # Longer than programs wait unless told.
+		on host2 'raft-node serve --config=/etc/raft.conf &'
+		on host3 'raft-node serve --config=/etc/raft.conf &'
+		wait $! || { cat job; false; }
+		cron_runs host2 /etc/cron.d/raft-backup
+		cron_runs host3 /etc/cron.d/raft-backup
+		[ "$(ls mnt/raft-*.snap | wc -l)" -eq 1 ]
+	end
+}
+
+@test "operations: the survivor's entries go on after a majority is lost" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Run members without systemd'
+		load_begin
+		sleep 1
+		load_end
+		on host1 'until raft-dump --raw /srv/raft | cmp - /mnt/lines
+			do sleep 0.1; done'
+		lose host2
+		lose host3
+		on client '! raft-append -t 1s x'
+		furnish host2 2
+		furnish host3 3
+		follow 'Recover after a majority is lost'
+		on client 'raft-append more'
+		on client 'raft-dump --raw | grep -v x | cmp - <(cat /srv/lines; echo more)'
+	end
+}
+
+@test "operations: entries that two hosts lost are appended again" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Run members without systemd'
+		for name in host2 host3; do
+			on "$name" 'kill -STOP %raft-node; cp -a /srv/raft /srv/yesterday
+				kill -CONT %raft-node'
+		done
+		on host1 'seq 500 | raft-append --print=index >/mnt/indexes
+			until [ "$(raft-dump --raw --stale -e host1:7400 | wc -l)" = 500 ]
+			do sleep 0.1; done'
+		for name in host1 host2 host3; do
+			on "$name" 'pkill -x raft-node; while pgrep -x raft-node; do sleep 0.1; done'
+		done
+		for name in host2 host3; do
+			on "$name" 'rm -r /srv/raft && mv /srv/yesterday /srv/raft'
+			on "$name" 'raft-node serve --config=/etc/raft.conf &'
+		done
+		# Their term must not be behind that of host1.
+		on host1 'raft-append other
+			term=$(raft-dump --meta -J /srv/raft | jq .term)
+			until [ "$(raft-dump -n 1 --all --format=%t)" -gt "$term" ]
+			do raft-member transfer; done'
+		on host1 'raft-node serve --config=/etc/raft.conf &'
+		on host1 'until raft-status | grep "the leader lacks entries"
+			do sleep 0.1; done'
+		commands_of 'Entries that others lost' |
+			sed "s/7:506/$(head -n 1 mnt/indexes):$(tail -n 1 mnt/indexes)/" >commands
+		run_commands host1
+		on host1 'raft-status --wait=healthy'
+		on host1 'raft-dump --raw | cmp - <(echo other; seq 500)'
+	end
+}
+
+@test "operations: a full disk gets room again" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Run members without systemd'
+		load_begin
+		on host1 'mkdir /srv/other && ! cat /dev/zero >/srv/other/large'
+		on host1 'until raft-status | grep "disk full"; do sleep 0.1; done'
+		on host2 'raft-append "still taken in"'
+		follow 'Make room on a full disk'
+		load_end still
+	end
+}
+
+@test "operations: every line of a file that is rotated is in the log once" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Run members without systemd'
+		load_begin
+		on host1 'seq -f "app %g" 100 >/var/log/app.log'
+		follow 'Append a log file that is rotated'
+		# The program may be in the middle of a line.
+		on host1 'printf "app 1" >>/var/log/app.log && feed'
+		on host1 'touch -d "1 hour ago" /var/log/app.log && feed'
+		on host1 'echo 01 >>/var/log/app.log
+			seq -f "app %g" 102 150 >>/var/log/app.log
+			mv /var/log/app.log /var/log/app.log.1
+			seq -f "app %g" 151 200 >/var/log/app.log'
+		on host1 'feed && feed'
+		on host1 'rm /var/log/app.log.1
+			mv /var/log/app.log /var/log/app.log.1
+			seq -f "app %g" 201 250 >/var/log/app.log; feed'
+		on host1 'raft-dump --raw | grep app | cmp - <(seq -f "app %g" 250)'
+		load_end app
+	end
+}

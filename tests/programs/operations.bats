@@ -1,0 +1,44 @@
+#!/usr/bin/env bats
+#
+# What raftkit-operations(7) tells to type, on hosts in namespaces, with the
+# installed programs, while entries come.
+
+load helpers
+load ../system/operations/on_hosts
+
+@test "operations: three hosts begin a cluster" {
+	on_hosts host1 host2 host3 <<-'end'
+		"$RAFTKIT_TESTS/sniff" >captured 2>captured.err & sniffer=$!
+		follow 'Run members without systemd'
+		on host2 'RAFT_CONFIG= raft-append -e localhost:7400 open; [ $? = 8 ]'
+		load_begin
+		on client 'raft-append "a word on its way"'
+		sleep 1
+		load_end word
+		kill "$sniffer"
+		[ -s captured ]
+		[ "$(grep -ac 'a word on its way' captured)" -eq 0 ]
+	end
+}
+
+@test "operations: all hosts are upgraded, one by one" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Run members without systemd'
+		load_begin
+		for name in host1 host2 host3; do follow Upgrade "$name"; done
+		load_end
+	end
+}
+
+@test "operations: a client is let in, and out" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Run members without systemd'
+		follow 'Give a client access, and take it away' host1 1
+		on client 'cp -r /mnt/alice /srv && export RAFT_TLS=/srv/alice \
+			RAFT_ENDPOINTS=host1:7400,host2:7400,host3:7400'
+		on client 'raft-append x && ! raft-member transfer'
+		follow 'Give a client access, and take it away' host1 2
+		on client 'until raft-append y; [ $? = 8 ]; do sleep 0.1; done'
+		grep 'the certificate was revoked' client.err
+	end
+}

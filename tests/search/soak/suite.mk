@@ -1,0 +1,22 @@
+# suite.mk - going on for as long as one likes, and the page made of it
+#
+#   make soak MINUTES=150    add to the ledger; SUITES= names some of them
+#   make scoreboard          make the page from the ledger
+
+# What the suites need, so that several can run at a time.
+suites: postgresql-deps
+	@sh tests/tools/deps.sh build test released lint proof net page alerts recipes deb \
+		system install
+	@$(MAKE) --no-print-directory suites-now
+
+suites-now: all tools net released work damage $B/tests/sim-run $(CRASH_MEM) \
+	$B/tests/crash-drive $B/tests/crash-kill.so
+
+soak: suites
+	@$(MAKE) --no-print-directory fuzz sanitize
+	@B=$B sh tests/search/soak/soak.sh $(or $(MINUTES),10) $(SUITES)
+
+scoreboard:
+	@sh tests/search/soak/page.sh >tests/search/soak/SCOREBOARD.md
+
+.PHONY: suites suites-now soak scoreboard

@@ -1,0 +1,56 @@
+# Hosts h1 and h2 report the jobs of cluster a.
+rule_files: [../../../cmd/share/raftkit/alerts.yml]
+evaluation_interval: 1m
+
+tests:
+  - name: a job has failed, and the hosts take turns at being the newest
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0 0 120 120 240 240 360 360}
+      - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 0 60 60 180 180 300 300 420}
+      - {series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}', values: 0 1x6}
+      - {series: 'raftkit_job_failed{instance="h2",cluster="a",name="sync"}', values: 0 1x6}
+      - {series: 'raftkit_job_overdue{instance="h2",cluster="a",name="sync"}', values: 0 1x6}
+      - {series: 'raftkit_job_failed{instance="h2",cluster="a",name="backup"}', values: 0x7}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: RaftkitJobFailed}
+      - &fires
+        eval_time: 6m
+        alertname: RaftkitJobFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: a, name: sync}
+            exp_annotations:
+              summary: Job sync of cluster a has failed or is overdue.
+              description: >-
+                Run raft-status --work: it shows the host, the time and the exit status.
+                The job's output is in cron's mail or the journal of that host. Correct
+                the cause, then run the job with raft-once --force.
+
+  - name: a job has not run
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x7}
+      - {series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}', values: 0x7}
+      - {series: 'raftkit_job_overdue{instance="h1",cluster="a",name="sync"}', values: 1x7}
+    alert_rule_test:
+      - *fires
+
+  - name: the job was repaired, and the file of h2 is old
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x7}
+      - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 0x7}
+      - {series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}', values: 1 0x6}
+      - {series: 'raftkit_job_failed{instance="h2",cluster="a",name="sync"}', values: 1x7}
+    alert_rule_test:
+      - {eval_time: 7m, alertname: RaftkitJobFailed}
+
+  - name: the file of h2 is from the future, and does not hide the failure
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x7}
+      - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 31536000x7}
+      - {series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}', values: 1x7}
+      - {series: 'raftkit_job_failed{instance="h2",cluster="a",name="sync"}', values: 0x7}
+    alert_rule_test:
+      - *fires

@@ -1,0 +1,19 @@
+# on_hosts.bash - run commands of the manual on hosts in namespaces
+
+# Run the commands of standard input with these hosts and a client.
+on_hosts() { # NAME...
+	needs_namespaces
+	SOURCES=$(cd "${BASH_SOURCE[0]%/*}/../../.." && pwd)
+	export SOURCES HERE=$SOURCES/tests/system/operations
+	cd "$BATS_TEST_TMPDIR" || return
+	unshare --map-root-user --net --mount --pid --fork --kill-child \
+		--mount-proc bash -euc "
+			. '$HERE/hosts.bash'
+			hosts_open client $*
+			on client 'make -s -o all install &&
+				tar -C /usr/local -cf \$shared/installed.tar .'
+			for name in $*; do
+				on \"\$name\" 'tar -C /usr/local -xf \$shared/installed.tar'
+			done
+			$(cat)" 3>&-
+}

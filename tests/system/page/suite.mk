@@ -1,0 +1,9 @@
+# suite.mk - the page at GET / in a real browser
+check-page:
+	@sh tests/tools/deps.sh build test page
+	@$(MAKE) --no-print-directory check-page-now
+
+check-page-now: all
+	@prove --exec 'sh tests/tools/run-test.sh' tests/system/page/page.bats
+
+.PHONY: check-page check-page-now

@@ -1,0 +1,13 @@
+# suite.mk - the recipes of raftkit-recipes(7), as printed, on hosts in namespaces
+# That of PostgreSQL belongs to check-postgresql.
+RECIPES = $(filter-out %/postgresql.bats,$(wildcard tests/system/recipes/*.bats))
+
+check-recipes:
+	@sh tests/tools/deps.sh build test alerts recipes
+	@$(MAKE) --no-print-directory check-recipes-now
+
+# The hosts have a network of their own; the test itself may have to install a program.
+check-recipes-now: all
+	@KEEP_NETWORK=1 prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(RECIPES)
+
+.PHONY: check-recipes check-recipes-now

@@ -1,0 +1,214 @@
+#!/usr/bin/env bats
+
+# What commits 458e4b4 and 3a34355c offered: interface.txt has a fact on each line, and
+# each must still be true; there may be more. Of replies, only the names of the fields
+# are compared. exits.txt has exit statuses. interface-5.txt and exits-5.txt have those
+# of a cluster with a witness, jobs, a queue and locks.
+
+load ../../programs/helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	unset RAFT_TLS
+}
+
+# Print the facts of these KINDS that standard input lacks, and fail if there are
+# any.
+has_all() { # KINDS [FILE]
+	local -x LC_ALL=C
+	grep -E "^($1) " "$BATS_TEST_DIRNAME/${2:-interface.txt}" | sort >was
+	[ -s was ]
+	sort -u | comm -23 was - >missing
+	cat missing
+	[ ! -s missing ]
+}
+
+# The options in a program's --help, with their arguments as they stand there.
+options_of() { # PROGRAM
+	"$1" --help | sed '/^[Ee]xamples:/,$d' | grep -oE -- \
+		'(^|[][ ,|(])(--[a-z][a-z-]+(\[?=)?|-[A-Za-z0-9]( [A-Z]+)?)' |
+		sed "s/^[][ ,|(]*/option $1 /"
+}
+
+@test "interface: all options, commands and settings are there" {
+	local program word
+	for program in append backup bench cert cluster dump each forget lock \
+		member node once snapshot status; do
+		options_of "raft-$program"
+		[ "$program" = cluster ] || "raft-$program" --help |
+			sed -nE "/^Examples/q; s/^  ([a-z]+)( .*)?  .*/command raft-$program \1/p"
+	done >facts
+	for word in up down env status kill pause resume restart run; do
+		raft-cluster --help | grep -qw "$word"
+		echo "command raft-cluster $word"
+	done >>facts
+	# With the default of each.
+	raft-node serve --print-config | sed -E 's/ *= *(.*[^ ])? *# default$/ = \1/
+		s/ *= *$/ =/; s/^/setting /' >>facts
+	has_all 'option|command|setting' <facts
+}
+
+# Ask the leader, which has certificates.
+ask() { # METHOD PATH [CURL-OPTION...]
+	curl -sS --cacert "$RAFT_TLS/ca.pem" --cert "$RAFT_TLS/cert.pem" \
+		--key "$RAFT_TLS/key.pem" -X "$1" "${@:3}" "$leader$2"
+}
+
+# The status of a reply, and the names of all its fields; ids count as one name.
+say_route() { # METHOD PATH [CURL-OPTION...]
+	local where="$1 ${2%%\?*}"
+	echo "route $where $(ask "$@" -o reply -w '%{http_code}')"
+	jq -r 'paths | map(if type == "number" or test("^[0-9]+$")
+		then "*" else . end) | join(".")' reply 2>/dev/null |
+		sed "s|^|field $where |"
+}
+
+# The routes, in the words of say_route.
+say_routes() {
+	local members
+	members=$(ask GET /v1/members | jq -c '{members: .addresses}')
+	say_route POST /v1/log -d x -H 'Accept: application/json'
+	say_route GET '/v1/log?limit=1'
+	say_route GET /v1/log/2
+	say_route GET '/v1/keys?limit=1'
+	say_route GET /v1/keys/a
+	say_route PUT /v1/keys/b -d y -H 'Accept: application/json'
+	say_route DELETE /v1/keys/b -H 'Accept: application/json'
+	say_route POST '/v1/keys?key=c' -d z -H 'Accept: application/json'
+	say_route POST '/v1/keys/a?renew' -H 'If-Match: "1"'
+	say_route GET '/v1/query?q=x'
+	say_route POST /v1/query -d x
+	say_route POST '/v1/members?dry_run=1' \
+		-d '{"id":4,"url":"http://127.0.0.1:1","role":"learner"}'
+	say_route PUT '/v1/members?dry_run=1' -d "$members"
+	say_route PUT '/v1/members/2?dry_run=1' -d '{"role":"voter"}'
+	say_route DELETE '/v1/members/2?dry_run=1'
+	say_route POST '/v1/leader/transfer?dry_run=1' -d '{"to":2}'
+	say_route POST '/v1/forget?dry_run=1' -d '{"before_index":2}'
+	say_route POST /v1/snapshots
+	say_route GET /v1/snapshots/latest -H 'Range: bytes=0-0'
+	say_route POST /v1/invitations -d '{"id":9,"address":"127.0.0.1:1"}'
+	say_route POST /v1/join -d '{}'
+	say_route POST /v1/certificate -d '{}'
+	for path in /v1/status /v1/cluster /v1/leader /v1/recent /v1/members \
+		/v1/snapshots /v1/snapshots/1-1 /livez /readyz /leaderz \
+		/metrics /; do
+		say_route GET "$path"
+	done
+}
+
+say_header_names() {
+	sed -nE 's/^(Raft-[A-Za-z-]+|ETag|Idempotency-Replayed):.*/header \1/p'
+}
+
+# With the names of their labels.
+say_metric_names() {
+	sed -nE 's/^(raftkit_[a-z_]+)(\{(.*)\})? [^ ]+$/\1 \3/p' |
+		sed -E 's/="[^"]*"//g; s/^/metric /; s/ $//'
+}
+
+say_headers() {
+	{
+		ask GET /v1/log/1 -D - -o /dev/null
+		ask PUT '/v1/keys/d?ttl=1h' -d x -D - -o /dev/null
+		ask GET /v1/keys/d -D - -o /dev/null
+		ask GET '/v1/log?limit=1' -D - -o /dev/null
+		for _ in 1 2; do
+			ask POST /v1/log -H 'Idempotency-Key: s/1' -d x -D - \
+				-o /dev/null
+		done
+	} | say_header_names
+}
+
+@test "interface: all routes, fields, headers and metrics are there" {
+	SAFE=1 cluster_start 3 "$STEADY"
+	raft-status --wait=healthy
+	raft-append --print=none one two three
+	raft-append --print=none -k a -- x
+	leader=$(raft-status --leader)
+	leader=https://${leader#*://}
+	say_routes >facts
+	say_headers >>facts
+	ask GET /metrics | say_metric_names >>facts
+	has_all 'route|field|header|metric' <facts
+}
+
+# Run the commands of FILE, and fail if any has another exit status.
+exit_as_they_did() { # FILE
+	local wanted command got tries differs=
+	while read -r wanted command <&8; do
+		[[ $wanted == [0-9]* ]] || continue
+		# On a busy machine a member may lag for a moment.
+		for tries in 1 2 3; do
+			got=0
+			timeout 60 bash -c "$command" </dev/null >said 2>&1 || got=$?
+			[ "$got" -ne "$wanted" ] || continue 2
+			sleep 1
+		done
+		printf 'exits %s, not %s, %d times: %s\n' "$got" "$wanted" \
+			"$tries" "$command"
+		tail -n 3 said
+		differs=1
+	done 8<"$BATS_TEST_DIRNAME/$1"
+	[ -z "$differs" ]
+}
+
+@test "interface: exit statuses are as they were" {
+	SAFE=1 cluster_start 3 "$STEADY"
+	raft-status --wait=healthy
+	raft-append --print=none -k a -- x
+	raft-lock held -- sh -c 'touch locked
+		while [ -e locked ] && [ ! -e released ]; do sleep 0.1; done' 3>&- &
+	wait_for test -e locked
+	unset RAFT_TIMEOUT
+	exit_as_they_did exits.txt
+}
+
+# The names of the fields that each command of interface-5.txt prints.
+say_json() {
+	local command
+	sed -n 's/^json \(.*\): .*/\1/p' "$BATS_TEST_DIRNAME/interface-5.txt" | uniq |
+		while read -r command; do
+			RAFT_TIMEOUT='' bash -c "$command" </dev/null |
+				jq -r --arg command "$command" '"json \($command): \(keys[])"'
+		done
+}
+
+say_work_routes() {
+	local path
+	say_route GET /v1/work
+	say_route GET /v1/sessions/s
+	say_route POST '/v1/later?in=1h&key=a' -d x -H 'Accept: application/json'
+	say_route LOCK /v1/keys/state -d '{"ID":"1"}'
+	say_route POST '/v1/keys/state?ID=1' -d x
+	say_route POST '/v1/keys/state?ID=2' -d x
+	say_route UNLOCK /v1/keys/state -d '{"ID":"1"}'
+	say_route POST /v1/access -d '{"revoked":"","tokens":""}'
+	for path in /v1/revoked /v1/status /v1/cluster /v1/members; do
+		say_route GET "$path"
+	done
+}
+
+@test "interface: all that tells of a witness, jobs, queues and locks is there" {
+	local exports
+	exports=$(raft-cluster up -s --witness -o "--sign-head=1d $STEADY")
+	eval "$exports"
+	raft-status --wait=healthy
+	wait_for raft-dump --print-head
+	RAFT_TIMEOUT='' exit_as_they_did exits-5.txt
+	leader=$(raft-status --leader)
+	leader=https://${leader#*://}
+	{
+		say_json
+		say_work_routes
+		ask GET /v1/keys/q -D - -o /dev/null | say_header_names
+		ask GET /metrics | cat - raftkit-work-*.prom | say_metric_names
+		raft-each -g env -k q --drain -- env |
+			sed -nE 's/^(RAFT_[A-Z]+)=.*/variable raft-each \1/p'
+		leader=$(url_of 3) # Ask the witness.
+		leader=https://${leader#*://}
+		say_route GET /v1/status
+		say_route GET /v1/log/1
+	} >facts
+	has_all '[a-z]+' interface-5.txt <facts
+}

@@ -1,0 +1,20 @@
+# suite.mk - what was released goes on working: data, library, members, programs
+
+# These have samples of the released versions, and are part of `make check'.
+RELEASED = $(patsubst %,tests/system/released/%,$(if $(SANITIZE),,abi.sh) interface.bats \
+	abbreviations.bats format.bats format-2.bats version-5.bats kept.bats wrong_sums.bats)
+
+# These run the released programs, which they build from this repository's history.
+MIXED = $(patsubst %,tests/system/released/%.bats,upgrade encrypt programs workers witness \
+	authors rights version-5-mixed keep restore downgrade)
+
+check-released check-mixed:
+	@sh tests/tools/deps.sh build test released
+	@$(MAKE) --no-print-directory $@-now
+
+check-released-now: TESTS = $(MIXED) $(RELEASED)
+check-mixed-now: TESTS = $(MIXED)
+check-released-now check-mixed-now: all
+	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(TESTS)
+
+.PHONY: check-released check-released-now check-mixed check-mixed-now

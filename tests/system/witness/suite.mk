@@ -1,0 +1,11 @@
+# suite.mk - two data members and a witness, as real processes
+WITNESS = $(wildcard tests/system/witness/*.bats)
+
+check-witness:
+	@sh tests/tools/deps.sh build test
+	@$(MAKE) --no-print-directory check-witness-now
+
+check-witness-now: all
+	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(WITNESS)
+
+.PHONY: check-witness check-witness-now

@@ -1,0 +1,17 @@
+# wrap.mk - the functions that these tests replace
+
+# Its requests are only flags.
+WRAP_test_tickets = -Wl,--wrap=inbound_has_left
+WRAP_test_append_keyed = $(WRAP_ALONE)
+WRAP_test_reads_searches = $(WRAP_ALONE)
+WRAP_test_status_page = -Wl,--wrap=status_write,--wrap=outbound_start \
+	-Wl,--wrap=inbound_header,--wrap=inbound_add_header \
+	-Wl,--wrap=reply_send,--wrap=view_write
+WRAP_test_proxy = -Wl,--wrap=node_is_leader,--wrap=members_leader_url \
+	-Wl,--wrap=members_standing,--wrap=core_leader,--wrap=core_term \
+	-Wl,--wrap=inbound_method,--wrap=inbound_url,--wrap=inbound_header \
+	-Wl,--wrap=inbound_body,--wrap=inbound_is_gone,--wrap=reply_problem \
+	-Wl,--wrap=inbound_scope,--wrap=inbound_client,--wrap=reply_charge \
+	-Wl,--wrap=outbound_start,--wrap=outbound_cancel,--wrap=outbound_was_sent \
+	-Wl,--wrap=outbound_reply_header,--wrap=inbound_add_number \
+	-Wl,--wrap=reply_send

@@ -1,0 +1,8 @@
+# wrap.mk - the functions that these tests replace
+
+WRAP_test_read_index = -Wl,--wrap=node_step,--wrap=node_is_leader \
+	-Wl,--wrap=members_leader_url \
+	-Wl,--wrap=clock_boot_ms,--wrap=machine_applied
+WRAP_test_bootstrap_campaign = -Wl,--wrap=node_step
+WRAP_test_standing_unsure = -Wl,--wrap=outbound_start
+WRAP_test_incarnations = -Wl,--wrap=node_is_leader,--wrap=node_entry_time_ms
