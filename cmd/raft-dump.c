@@ -239,7 +239,8 @@ read_entries(struct dump *d, struct rk_client *client, struct rk_reader *reader,
 	return rc;
 }
 
-/* Also reports which part is half written or not known to be committed. */
+/* Read the entries of a directory or file, and report which part is half
+ * written or not known to be committed. */
 static enum rk_code
 read_files(struct dump *d, const char *path, struct rk_error *err)
 {

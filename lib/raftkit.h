@@ -304,9 +304,9 @@ RK_API void rk_cluster_tolerance_text(const struct rk_cluster_status *status,
  * or too few to tell whether there is a quorum. */
 RK_CALL rk_client_status(struct rk_client *c, struct rk_cluster_status **status,
 			 struct rk_error *err);
-/* The same, repeated until `is_final` accepts the status; if that is NULL,
- * until no member is silent. Slow members get as long as they need. At the
- * timeout the result is the last status, or the last error. */
+/* Like rk_client_status(), repeated until `is_final` accepts the status; if
+ * that is NULL, until no member is silent. Slow members get as long as they
+ * need. At the timeout the result is the last status, or the last error. */
 RK_CALL rk_client_status_wait(
 	struct rk_client *c,
 	bool (*is_final)(void *user, const struct rk_cluster_status *status),
@@ -386,9 +386,9 @@ struct rk_forgotten {
 RK_CALL rk_client_forget(struct rk_client *c, const struct rk_forget *what,
 			 struct rk_forgotten *done, struct rk_error *err);
 
-/* The same, but also forget damaged entries that no member can repair, although
- * keys may be lost with them. `*lost` says which, or is NULL; it is valid until
- * the next call with `c`. `lost` may be NULL. */
+/* Like rk_client_forget(), but also forget damaged entries that no member can
+ * repair, although keys may be lost with them. `*lost` says which, or is NULL;
+ * it is valid until the next call with `c`. `lost` may be NULL. */
 RK_CALL rk_client_forget_damaged(struct rk_client *c,
 				 const struct rk_forget *what,
 				 struct rk_forgotten *done, const char **lost,

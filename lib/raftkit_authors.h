@@ -22,8 +22,8 @@ extern "C" {
 RK_API bool rk_entry_author(const struct rk_entry *entry,
 			    char author[RK_AUTHOR_BYTES + 1]);
 
-/* The same for the entry whose data rk_client_key_get() has just returned. Call
- * it before the client's next call. */
+/* Like rk_entry_author(), for the entry whose data rk_client_key_get() has just
+ * returned. Call it before the client's next call. */
 RK_API bool rk_client_key_author(const struct rk_client *c,
 				 char author[RK_AUTHOR_BYTES + 1]);
 

@@ -70,9 +70,9 @@ RK_CALL rk_client_append_keyed(struct rk_client *c,
 			       struct rk_appended *done, rk_index *there,
 			       struct rk_error *err);
 
-/* The same in a single request of up to 65,536 entries and 16 MiB. If one entry
- * is refused, none is appended. With a separator, the entries may contain
- * newlines or NULs, but not both. */
+/* Like rk_client_append_keyed(), in a single request of up to 65,536 entries
+ * and 16 MiB. If one entry is refused, none is appended. With a separator, the
+ * entries may contain newlines or NULs, but not both. */
 RK_CALL rk_client_append_whole(struct rk_client *c,
 			       const struct rk_batch *batch,
 			       const struct rk_keyed *keyed,
@@ -109,8 +109,9 @@ RK_API void rk_client_ignore_wrong_keys(struct rk_client *c,
 							const char *why),
 					void *user);
 
-/* The same for only a `key` that is null, or valid but reserved. So all lines
- * of a log can be appended to another, and no client's key is dropped. */
+/* Like rk_client_ignore_wrong_keys(), for only a `key` that is null, or valid
+ * but reserved. So all lines of a log can be appended to another, and no
+ * client's key is dropped. */
 RK_API void rk_client_ignore_reserved_keys(struct rk_client *c,
 					   void (*ignored)(void *user,
 							   const char *why),

@@ -53,8 +53,9 @@ RK_CALL rk_lock_take(struct rk_client *c, const char *name,
 		     const struct rk_lock_options *options, rk_index *holder,
 		     struct rk_lock **lock, struct rk_error *err);
 
-/* The same, but if `entry` holds the lock, replace that entry, so that nobody
- * gets the lock in between. Its holder must have stopped using the lock. */
+/* Like rk_lock_take(), but if `entry` holds the lock, replace that entry, so
+ * that nobody gets the lock in between. Its holder must have stopped using the
+ * lock. */
 RK_CALL rk_lock_retake(struct rk_client *c, const char *name, rk_index entry,
 		       const struct rk_lock_options *options, rk_index *holder,
 		       struct rk_lock **lock, struct rk_error *err);

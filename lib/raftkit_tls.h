@@ -62,9 +62,10 @@ RK_CALL rk_cert_client(const char *dir, const char *name, enum rk_scope scope,
 RK_CALL rk_cert_token(const char *dir, const char *name, enum rk_scope scope,
 		      char token[68], struct rk_error *err);
 
-/* The same for a client that may use only some keys; see raft-cert(1). `keys`
- * is a NULL-terminated list of one or more patterns: a key, or a prefix and
- * `*`. NULL: it is not limited. RK_USAGE for RK_SCOPE_ADMIN. */
+/* Like rk_cert_client() and rk_cert_token(), for a client that may use only
+ * some keys; see raft-cert(1). `keys` is a NULL-terminated list of one or more
+ * patterns: a key, or a prefix and `*`. NULL: it is not limited. RK_USAGE for
+ * RK_SCOPE_ADMIN. */
 RK_CALL rk_cert_client_keys(const char *dir, const char *name,
 			    enum rk_scope scope, const char *const *keys,
 			    uint64_t valid_ms, struct rk_error *err);

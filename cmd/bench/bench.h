@@ -33,7 +33,7 @@ uint64_t histogram_at(const struct histogram *h, double part);
 /* Print a row for each range of latencies; with bars on a terminal. */
 void histogram_print(const struct histogram *h);
 
-/* The same as a JSON array of [upper bound in ms, count]. */
+/* Print the histogram as a JSON array of [upper bound in ms, count]. */
 void histogram_print_json(const struct histogram *h);
 
 /* ---- Certificates and token, shared by all loads ---- */

@@ -57,7 +57,8 @@ add_to_table(struct table *t, const struct rk_entry *entry, const char *key)
 
 /* ---- fixed columns ---- */
 
-/* Also escape blanks, so that the key is one field. Returns the width. */
+/* Print a key, and escape even its blanks, so that the key is one field.
+ * Returns the width. */
 static size_t
 print_key(FILE *to, const char *key)
 {

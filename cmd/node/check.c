@@ -198,7 +198,7 @@ look_up(const struct rk_program *program)
 	return k;
 }
 
-/* Entries that such a program understands; the last is NULL. */
+/* Entries that a program that needs a remedy understands; the last is NULL. */
 static const char *const *
 remedy_entries(const struct rk_program *program)
 {

@@ -151,7 +151,7 @@ local_time(char text[WHEN_BYTES], uint64_t time_ms)
 	strftime(text, WHEN_BYTES, "%F %R", &tm);
 }
 
-/* The same without today's date; returns a part of `text`. */
+/* Like local_time(), without today's date; returns a part of `text`. */
 static const char *
 when(char text[WHEN_BYTES], uint64_t time_ms)
 {

@@ -9,10 +9,11 @@
 /* POST /v1/keys and /v1/later; and all writes of /v1/keys/KEY. */
 void keyed_handle(struct node *n, struct inbound_request *r);
 
-/* Whether such a request uses only the keys of `client`, which is limited. If
- * not, or if it is not valid, it is answered. A large request is held, and the
- * result is false, too. It goes to `restart` when its body is decoded, and to
- * `proceed` when all its keys are allowed. This works on any member. */
+/* Whether a request for keyed_handle() uses only the keys of `client`, which is
+ * limited. If not, or if it is not valid, it is answered. A large request is
+ * held, and the result is false, too. It goes to `restart` when its body is
+ * decoded, and to `proceed` when all its keys are allowed. This works on any
+ * member. */
 bool keyed_check(struct node *n, struct inbound_request *r,
 		 const struct who *client,
 		 void (*restart)(struct node *n, struct inbound_request *r),

@@ -197,7 +197,7 @@ key_request_is_parsed(struct node *n, struct inbound_request *r,
 	       parsing_is_done(n, r, true, resume);
 }
 
-/* Also for a struct rights_request. */
+/* Free a struct key_request, or a struct rights_request. */
 void
 key_request_free(struct node *n, struct waiter *held)
 {

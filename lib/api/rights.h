@@ -29,12 +29,12 @@ RK_CHECKED enum rk_code rights_allow_line(struct node *n, const char *patterns,
 bool rights_check_key(struct node *n, struct inbound_request *r,
 		      const struct who *client, struct slice key);
 
-/* The same for a read of one entry. */
+/* Like rights_check_key(), for a read of one entry. */
 bool rights_check_entry(struct node *n, struct inbound_request *r,
 			const char *patterns, const struct line *line);
 
-/* The same for a read of the keys `wanted`: it must have some of them, or with
- * `needs_all` all. */
+/* Like rights_check_key(), for a read of the keys `wanted`: it must have some
+ * of them, or with `needs_all` all. */
 bool rights_check_pattern(struct node *n, struct inbound_request *r,
 			  const struct who *client,
 			  const struct key_pattern *wanted, bool needs_all);

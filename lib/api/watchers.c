@@ -111,8 +111,8 @@ note_level(struct watcher *f)
 			history_bytes(machine_history(f->reader.node->machine));
 }
 
-/* So a client that keeps up with the log does not wait for those that do not.
- */
+/* Whether the stream has little to send. So a client that keeps up with the log
+ * does not wait for those that do not. */
 static bool
 watcher_is_small(const void *user)
 {

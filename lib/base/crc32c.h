@@ -14,7 +14,7 @@
  * start. */
 uint32_t crc32c(uint32_t crc, const void *data, size_t len);
 
-/* The same without special instructions, and slower. */
+/* Like crc32c(), without special instructions, and slower. */
 uint32_t crc32c_portable(uint32_t crc, const void *data, size_t len);
 
 /* Compute the checksum of two concatenated pieces from the checksum of each,

@@ -18,11 +18,11 @@
 RK_CHECKED enum rk_code json_read(struct slice text, size_t max, json_t **root,
 				  struct rk_error *err);
 
-/* The same for JSON from users' programs. It may have at most `values` values,
- * because the parser needs seconds for millions of them. A byte order mark is
- * skipped, and strings may hold NULs (see json_get_data()). Numbers may have
- * any size: all are read as real numbers, so json_get_u64() does not accept
- * them. */
+/* Like json_read(), for JSON from users' programs. It may have at most `values`
+ * values, because the parser needs seconds for millions of them. A byte order
+ * mark is skipped, and strings may hold NULs (see json_get_data()). Numbers may
+ * have any size: all are read as real numbers, so json_get_u64() does not
+ * accept them. */
 RK_CHECKED enum rk_code json_read_few(struct slice text, size_t max,
 				      size_t values, json_t **root,
 				      struct rk_error *err);

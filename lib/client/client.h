@@ -221,7 +221,8 @@ RK_CHECKED enum rk_code client_call(struct client *c,
 				    struct client_deadline *deadline,
 				    struct rk_error *err);
 
-/* The same for a reply in JSON, which is parsed into c->reply.json. */
+/* Like client_call(), for a reply in JSON, which is parsed into c->reply.json.
+ */
 RK_CHECKED enum rk_code client_call_json(struct client *c,
 					 const struct client_request *request,
 					 struct client_deadline *deadline,
@@ -259,8 +260,8 @@ const char *client_level_name(enum rk_level level);
 /* Ask once for the leader and the members' addresses; errors are ignored. */
 void client_discover(struct client *c);
 
-/* The same, if the last refresh was a while ago. A long-lived client should
- * know the other members in case its endpoint fails. */
+/* Like client_discover(), if the last refresh was a while ago. A long-lived
+ * client should know the other members in case its endpoint fails. */
 void client_rediscover(struct client *c);
 
 /* Wait for `pause_ms`, but at most until the deadline. */
@@ -324,7 +325,8 @@ bool keys_are_unsupported(const struct client *c,
 			  const struct client_request *q,
 			  const struct rk_error *err);
 
-/* If so, replace `err` with an RK_REJECTED that says so. Returns err->code. */
+/* If keys_are_unsupported(), replace `err` with an RK_REJECTED that says so.
+ * Returns err->code. */
 enum rk_code keys_explain(struct client *c, const struct client_request *q,
 			  struct rk_error *err);
 

@@ -148,7 +148,7 @@ change_members(struct client *c, struct admin_request *d,
 	return RK_OK;
 }
 
-/* The same as a complete public call. */
+/* Like change_members(), as a complete public call. */
 static enum rk_code
 call_change(struct rk_client *client, struct admin_request *d,
 	    struct rk_member_change *change, struct rk_error *err)

@@ -599,8 +599,9 @@ is_from_stranger(const struct client *c)
 	       (status / 100 == 2 || !problem_is_any(client_body(c)));
 }
 
-/* Such a reply says nothing about the data: the endpoint counts as unreachable.
- * But with a 2xx or a 5xx, the request may have been passed on. */
+/* A reply that is_from_stranger() says nothing about the data: the endpoint
+ * counts as unreachable. But with a 2xx or a 5xx, the request may have been
+ * passed on. */
 static enum step
 after_stranger(struct tries *t, const struct attempt *a)
 {
@@ -910,7 +911,7 @@ note_attempt(struct tries *t, const struct attempt *a, uint64_t took_ms)
 		t->attempt_ms *= 2;
 }
 
-/* The same for a call that was answered, with all its attempts. */
+/* Like note_attempt(), for a call that was answered, with all its attempts. */
 static void
 note_call(struct client *c, const struct client_request *q, uint64_t begun_ms)
 {

@@ -432,8 +432,9 @@ download(struct client *c, const char *id, bool no_failover, struct download *d,
 	return resume_download(c, d, path, err);
 }
 
-/* The same, and verify it. RK_ABSENT also if it ends before the entry `least`,
- * or is incomplete. With `least`, the member at c->at has just taken it. */
+/* Like download(), and verify it. RK_ABSENT also if it ends before the entry
+ * `least`, or is incomplete. With `least`, the member at c->at has just taken
+ * it. */
 static enum rk_code
 fetch(struct client *c, const char *id, rk_index least, struct download *d,
       struct rk_error *err)

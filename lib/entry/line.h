@@ -65,14 +65,14 @@ struct line_keyed {
 	rk_index was;     /* 0: not a copy. */
 	struct slice by;  /* Empty: none. */
 };
-/* The same with these fields; `keyed` may be NULL. */
+/* Like line_encode(), with the fields of `keyed`; `keyed` may be NULL. */
 void line_encode_keyed(struct bytes *out, const struct rk_entry *entry,
 		       const struct line_keyed *keyed);
 
-/* The same for `count` entries. Index and seq start at those of `first` and
- * increase by one, `data` holds each entry's data, and the other fields are
- * those of `first`. All have the author `by`, which may be empty. `sizes`
- * receives the length of each line. */
+/* Like line_encode(), for `count` entries. Index and seq start at those of
+ * `first` and increase by one, `data` holds each entry's data, and the other
+ * fields are those of `first`. All have the author `by`, which may be empty.
+ * `sizes` receives the length of each line. */
 void line_encode_all(struct bytes *out, const struct rk_entry *first,
 		     struct slice by, const struct slice *data, uint64_t count,
 		     uint32_t *sizes);
@@ -82,9 +82,9 @@ void line_encode_all(struct bytes *out, const struct rk_entry *first,
 bool line_scan(const void *text, size_t len, bool may_repeat,
 	       struct line *line);
 
-/* The same for successive lines, but faster. Zero `*line` before the first
- * call, and leave it unchanged between calls. Its pointers may point to an
- * earlier line that has the same bytes. */
+/* Like line_scan(), for successive lines, but faster. Zero `*line` before the
+ * first call, and leave it unchanged between calls. Its pointers may point to
+ * an earlier line that has the same bytes. */
 bool line_scan_next(const void *text, size_t len, bool may_repeat,
 		    struct line *line);
 

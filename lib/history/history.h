@@ -120,9 +120,10 @@ RK_CHECKED enum rk_code history_find_beginning(struct history *h,
 					       struct beginning *b,
 					       struct rk_error *err);
 
-/* The same for a beginning that another member computed; `*b` is the correct
- * one for this history. If the block is corrupt, `remote` is accepted if it
- * matches the part before or after it; otherwise RK_CORRUPT. */
+/* Like history_find_beginning(), for a beginning that another member computed;
+ * `*b` is the correct one for this history. If the block is corrupt, `remote`
+ * is accepted if it matches the part before or after it; otherwise RK_CORRUPT.
+ */
 RK_CHECKED enum rk_code
 history_confirm_beginning(struct history *h, const struct beginning *remote,
 			  struct beginning *b, struct rk_error *err);
@@ -207,7 +208,8 @@ RK_CHECKED enum rk_code history_line_at(const struct history_files *p,
 					uint64_t at, uint64_t *start,
 					rk_index *index, struct rk_error *err);
 
-/* The same in an open history. Only bytes before `at` are read. */
+/* Like history_line_at(), in an open history. Only bytes before `at` are read.
+ */
 RK_CHECKED enum rk_code history_line_before(const struct history *h,
 					    uint64_t at, uint64_t *start,
 					    rk_index *index,
@@ -248,7 +250,8 @@ RK_CHECKED enum rk_code history_seek(const struct history_files *p,
 				     uint64_t end, rk_index index,
 				     uint64_t *offset, struct rk_error *err);
 
-/* The same for the first line that starts at or after the offset `from`. */
+/* Like history_seek(), for the first line that starts at or after the offset
+ * `from`. */
 RK_CHECKED enum rk_code history_next(const struct history_files *p,
 				     uint64_t from, uint64_t end,
 				     uint64_t *offset, rk_index *index,

@@ -17,8 +17,8 @@ RK_CHECKED enum rk_code linefile_peek(const struct history_files *p, void *data,
 				      size_t len, uint64_t offset,
 				      struct rk_error *err);
 
-/* The same, but also RK_CORRUPT if p->checked finds a wrong checksum. The
- * functions below read in this way. */
+/* Like linefile_peek(), but also RK_CORRUPT if p->checked finds a wrong
+ * checksum. The functions below read in this way. */
 RK_CHECKED enum rk_code linefile_read(const struct history_files *p, void *data,
 				      size_t len, uint64_t offset,
 				      struct rk_error *err);

@@ -31,7 +31,8 @@ struct selection {
 /* `key` is as for raft-each -k; NULL: all entries. False if it is invalid. */
 bool selection_init(struct selection *s, const char *group, const char *key);
 
-/* The same from the group's record below KEY_SELECTIONS; NULL: it has none. */
+/* Like selection_init(), from the group's record below KEY_SELECTIONS; NULL: it
+ * has none. */
 bool selection_read(struct selection *s, const char *group, const char *text);
 
 /* `is_repeat`: the history marks the line as a repeat, or as a copy. */

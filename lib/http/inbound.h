@@ -136,8 +136,9 @@ void inbound_run(struct inbound *in); /* Must not be called by `handle`. */
  * them, too. */
 void inbound_flush(struct inbound *in);
 
-/* The same, but only if the replies have waited long enough since an earlier
- * call. For a caller that answers many requests in a row; not for `handle`. */
+/* Like inbound_flush(), but only if the replies have waited long enough since
+ * an earlier call. For a caller that answers many requests in a row; not for
+ * `handle`. */
 void inbound_pace(struct inbound *in);
 
 struct inbound_counts {
@@ -215,7 +216,8 @@ void inbound_add_header(struct inbound_request *r, const char *name,
 			const char *value);
 void inbound_add_number(struct inbound_request *r, const char *name,
 			uint64_t value);
-/* The same for several headers, as lines of "Name: value", CR, LF. */
+/* Like inbound_add_number(), for several headers, as lines of "Name: value",
+ * CR, LF. */
 void inbound_add_lines(struct inbound_request *r, const struct bytes *lines);
 
 /* Answer `r`, which is not valid afterwards. `type` is the Content-Type; NULL:

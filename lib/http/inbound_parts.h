@@ -195,7 +195,8 @@ struct link *evict_victim(struct inbound *in, size_t waiting);
 void account_update(struct link *l);
 /* Whether its request may hold `more`. This may evict other links. */
 bool account_admits(struct link *l, size_t more);
-/* The same for a stream's next piece. If not, the link is scheduled later. */
+/* Like account_admits(), for a stream's next piece. If not, the link is
+ * scheduled later. */
 bool account_admits_piece(struct link *l);
 /* Schedule a stream that waits for memory; call this at in->starved_ms. */
 void account_retry(struct inbound *in);

@@ -98,9 +98,9 @@ size_t keys_delayed(const struct keys *k); /* How many wait. */
 void keys_select(const struct keys *k, const struct key_pattern *p,
 		 struct key_list *list);
 
-/* The same in steps, between which the table may change. Matching a key is the
- * costly part, so rows are marked first. Initialize the first four fields, and
- * the others with zeros. */
+/* A keys_select() in steps, between which the table may change. Matching a key
+ * is the costly part, so rows are marked first. Initialize the first four
+ * fields, and the others with zeros. */
 struct key_marks {
 	const struct key_pattern *pattern;
 	/* If not NULL, it must accept the key, too. */
@@ -133,7 +133,8 @@ void keys_take_marked(const struct keys *k, struct key_marks *m,
  * they must be replayed after the rows are loaded. */
 size_t keys_encode(const struct keys *k, size_t from, size_t bytes,
 		   struct bytes *out);
-/* Read such rows into an empty table. False if they are damaged. */
+/* Read the rows of keys_encode() into an empty table. False if they are
+ * damaged. */
 bool keys_decode(struct keys *k, struct slice text);
 
 #endif /* MACHINE_KEYS_H */

@@ -89,7 +89,8 @@ RK_CHECKED enum rk_code sessions_decode(struct slice text,
 					struct sessions **sessions,
 					struct rk_error *err);
 
-/* The same for the text in a snapshot's header, which may be empty. */
+/* Like sessions_decode(), for the text in a snapshot's header, which may be
+ * empty. */
 RK_CHECKED enum rk_code sessions_restore(struct slice text,
 					 struct sessions **sessions,
 					 struct rk_error *err);

@@ -18,8 +18,9 @@ bool members_have_another_entry(struct node *n, const struct peer_message *pm);
  * more. */
 void members_reject_leader(struct node *n, const char *leader);
 
-/* The same for the sender of `pm`, which has another entry. If the entry is
- * committed here, the divergence is recorded: see below. */
+/* Like members_reject_leader(), for the sender of `pm`, which has another
+ * entry. If the entry is committed here, the divergence is recorded: see below.
+ */
 void members_note_other_entry(struct node *n, const struct peer_message *pm);
 
 /* Whether that has happened since the last call. */

@@ -12,7 +12,8 @@
 #define PREFIX "overwritten-"
 #define SUFFIX ".ndjson"
 
-/* Whether the name is such a file's. Others could not stand in a status. */
+/* Whether the name is that of a file with saved entries. Others could not stand
+ * in a status. */
 static bool
 is_saved(const char *name, size_t most)
 {

@@ -12,7 +12,7 @@
 
 #include "node/node.h"
 
-/* Look for such files. Call this at the start. */
+/* Look for files with saved entries. Call this at the start. */
 void overwritten_open(struct node *n);
 
 /* Call this before the core gets the request `m`. True: the entries that it

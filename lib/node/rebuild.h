@@ -43,7 +43,8 @@ void rebuild_entries(const struct rebuild *r, rk_index *first, rk_index *last);
 /* GET /v1/peer/history?from=&to=: answer a member that repairs its history. */
 void rebuild_handle(struct node *n, struct inbound_request *r);
 
-/* The range that such a request asks for; false if it is not valid. */
+/* The range that a request for rebuild_handle() asks for; false if it is not
+ * valid. */
 bool rebuild_read_range(struct inbound_request *r, uint64_t *from,
 			uint64_t *to);
 

@@ -27,10 +27,10 @@ void reply_send_long(struct node *n, struct inbound_request *r,
 void reply_problem(struct node *n, struct inbound_request *r,
 		   enum problem_kind kind, const char *hint, const char *format,
 		   ...) __attribute__((format(printf, 5, 6)));
-/* The same with the text and the hint of `err`. */
+/* Like reply_problem(), with the text and the hint of `err`. */
 void reply_error(struct node *n, struct inbound_request *r,
 		 enum problem_kind kind, const struct rk_error *err);
-/* The same, for a request of which only a part was done. */
+/* Like reply_problem(), for a request of which only a part was done. */
 void reply_problem_partial(struct node *n, struct inbound_request *r,
 			   enum problem_kind kind, const char *hint,
 			   const char *detail);

@@ -13,7 +13,7 @@ struct unused_values {
 	char texts[16][768];
 };
 
-/* Those of the settings `s`. */
+/* The unused values of the settings `s`. */
 struct unused_values *settings_unused(const struct rk_settings *s);
 
 /* Note that the value `lost` is not used, as the same setting has the value

@@ -287,7 +287,7 @@ space_tick(struct node *n)
 
 #define MEASURE_MS 5000
 
-/* So that an operator can act before the disk is full. */
+/* Warn this long before the disk is full, so that an operator can act. */
 #define LOW_MS (UINT64_C(24) * 3600000)
 /* One of 20 is 5 %, as much as ext4 keeps for root. */
 #define LOW_PART 20

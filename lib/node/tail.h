@@ -67,8 +67,8 @@ rk_index tail_last(const struct tail *t);
 rk_index tail_read(const struct tail *t, rk_index from, rk_index to,
 		   size_t max_bytes, struct bytes *out);
 
-/* The same without a copy. Only lines of one chunk are returned, so there may
- * be more. They are valid as long as `from` is in the tail. */
+/* Like tail_read(), without a copy. Only lines of one chunk are returned, so
+ * there may be more. They are valid as long as `from` is in the tail. */
 struct slice tail_look(const struct tail *t, rk_index from, rk_index to,
 		       size_t max_bytes, rk_index *end);
 

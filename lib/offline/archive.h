@@ -36,13 +36,14 @@ struct archive {
 RK_CHECKED enum rk_code archive_open(const char *path, uint64_t start,
 				     uint64_t end, struct archive *a,
 				     struct rk_error *err);
-/* The same for files that are open. `path` is for messages. */
+/* Like archive_open(), for files that are open. `path` is for messages. */
 RK_CHECKED enum rk_code archive_open_parts(const char *path,
 					   const struct history_files *parts,
 					   uint64_t end, struct archive *a,
 					   struct rk_error *err);
-/* The same, with the lines up to the entry `last` only. All of them are
- * checked, and damage after them is ignored. Takes ownership of `parts`. */
+/* Like archive_open_parts(), with the lines up to the entry `last` only. All of
+ * them are checked, and damage after them is ignored. Takes ownership of
+ * `parts`. */
 RK_CHECKED enum rk_code archive_open_until(const char *path,
 					   struct history_files *parts,
 					   rk_index last, struct archive *a,

@@ -20,7 +20,7 @@ struct view {
 /* Append the whole page. */
 void view_write(struct bytes *out, const struct view *v);
 
-/* The same for terminals: the verdict, and where to read on. */
+/* Like view_write(), for terminals: the verdict, and where to read on. */
 void view_write_text(struct bytes *out, const struct view *v);
 
 /* The value of Content-Security-Policy that the page needs. */

@@ -23,7 +23,7 @@
 /* Time between two requests to the service manager for more time. */
 #define MORE_TIME_MS 5000
 
-/* The same for a program that shows the status on a terminal. */
+/* Time between two reports to a program that shows the status on a terminal. */
 #define SHOW_MS 1000
 
 struct service {

@@ -397,7 +397,7 @@ try_log(struct node *n, struct recovery *r, struct rk_error *err)
 			&r->writer_log, &n->map, &r->log, err);
 }
 
-/* The same, but repair the log if it is damaged. If that takes the other
+/* Like try_log(), but repair the log if it is damaged. If that takes the other
  * members, n->repair is set, and the log is not open. */
 static enum rk_code
 try_repaired_log(struct node *n, struct recovery *r, struct rk_error *err)

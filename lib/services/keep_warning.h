@@ -10,7 +10,8 @@
 /* Whether the setting is held up; `text` then says by what. */
 bool keep_waits(const struct node *n, char text[KEEP_WARNING_BYTES]);
 
-/* The same, or else whether some members' settings cannot be compared. */
+/* Whether keep_waits(), or else whether some members' settings cannot be
+ * compared. */
 bool keep_warning(const struct node *n, char text[KEEP_WARNING_BYTES]);
 
 #endif /* SERVICES_KEEP_WARNING_H */

@@ -18,7 +18,7 @@
 RK_CHECKED enum rk_code refill(struct node *n, rk_index base,
 			       struct rk_error *err);
 
-/* The same, but ask only the member at `url`, and only once. */
+/* Like refill(), but ask only the member at `url`, and only once. */
 RK_CHECKED enum rk_code refill_once(struct node *n, const char *url,
 				    rk_index base, struct rk_error *err);
 

@@ -17,7 +17,7 @@
 /* If the file is missing, the list is empty. The caller closes the list. */
 RK_CHECKED enum rk_code erasing_read(const char *dir, struct erased_list *list,
 				     struct rk_error *err);
-/* The same; `*found` tells whether the file exists. */
+/* Like erasing_read(); `*found` tells whether the file exists. */
 RK_CHECKED enum rk_code erasing_find(const char *dir, struct erased_list *list,
 				     bool *found, struct rk_error *err);
 RK_CHECKED enum rk_code erasing_write(const char *dir,

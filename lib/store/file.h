@@ -37,8 +37,8 @@ RK_CHECKED enum rk_code file_read_at(int fd, void *data, size_t len,
 				     uint64_t offset, size_t *got,
 				     struct rk_error *err);
 
-/* The same, but each 4 KiB page that the disk cannot read (EIO) is returned as
- * zeros. `*is_damaged` tells whether there was such a page. */
+/* Like file_read_at(), but each 4 KiB page that the disk cannot read (EIO) is
+ * returned as zeros. `*is_damaged` tells whether there was such a page. */
 RK_CHECKED enum rk_code file_read_lenient(int fd, void *data, size_t len,
 					  uint64_t offset, size_t *got,
 					  bool *is_damaged,
@@ -65,7 +65,7 @@ bool file_set_direct(int fd, bool is_direct);
 RK_CHECKED enum rk_code file_allocate(int fd, uint64_t from, uint64_t to,
 				      bool *done, struct rk_error *err);
 
-/* The same, but the size of the file does not change. */
+/* Like file_allocate(), but the size of the file does not change. */
 RK_CHECKED enum rk_code file_set_aside(int fd, uint64_t from, uint64_t to,
 				       bool *done, struct rk_error *err);
 
@@ -126,7 +126,8 @@ RK_CHECKED enum rk_code file_lock(int fd, int64_t *holder,
 /* Release the lock and close `fd`, which may be -1. */
 void file_unlock(int fd);
 
-/* Whether another descriptor holds such a lock; `*holder` is set as above. */
+/* Whether another descriptor holds the lock of file_lock(), which also explains
+ * `*holder`. */
 bool file_is_locked(int fd, int64_t *holder);
 
 /* The bytes available to this user on the file system of `path`, and its total

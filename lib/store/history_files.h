@@ -41,7 +41,7 @@ RK_CHECKED enum rk_code history_files_find(const char *dir,
 					   struct path *where,
 					   struct rk_error *err);
 
-/* The same, but `begin` also applies to the single file. */
+/* Like history_files_find(), but `begin` also applies to the single file. */
 RK_CHECKED enum rk_code history_files_read(const char *dir,
 					   const struct beginning *begin,
 					   struct history_files *parts,
@@ -115,9 +115,9 @@ RK_CHECKED enum rk_code history_files_free(const char *dir, uint64_t offset,
 					   enum history_hole hole,
 					   struct rk_error *err);
 
-/* The same with HOLE_IF_WORTH_IT, but free nothing after `begin`, where the
- * member's history starts: its next snapshot needs the entries from there on.
- */
+/* Like history_files_free(), with HOLE_IF_WORTH_IT, but free nothing after
+ * `begin`, where the member's history starts: its next snapshot needs the
+ * entries from there on. */
 RK_CHECKED enum rk_code history_files_prune(const char *dir, uint64_t offset,
 					    uint64_t begin,
 					    struct rk_error *err);

@@ -67,7 +67,8 @@ bool identity_is_founder(const struct identity *identity);
 RK_CHECKED enum rk_code identity_read(const char *dir, struct identity *found,
 				      struct rk_error *err);
 
-/* The same, but use the copy if identity_repair() would. Changes nothing. */
+/* Like identity_read(), but use the copy if identity_repair() would. Changes
+ * nothing. */
 RK_CHECKED enum rk_code identity_read_either(const char *dir,
 					     struct identity *found,
 					     struct rk_error *err);

@@ -29,7 +29,7 @@ RK_CHECKED enum rk_code key_writer_add(struct key_writer *w, struct slice rows,
 				       struct rk_error *err);
 RK_CHECKED enum rk_code key_writer_finish(struct key_writer *w, rk_index upto,
 					  struct rk_error *err);
-/* Also removes an unfinished file. `w` may be NULL. */
+/* Free the writer, and remove an unfinished file. `w` may be NULL. */
 void key_writer_close(struct key_writer *w);
 
 /* Reads the file. RK_ABSENT if it does not exist. */

@@ -207,9 +207,9 @@ void log_map_compact(struct log_map *map, rk_index index, char ***files,
 RK_CHECKED enum rk_code log_discard(const char *dir, const char *file,
 				    struct rk_error *err);
 
-/* The same without recycling, to erase entries. log_remove_old() removes the
- * prepared files, which may be recycled segments, and the copies of torn
- * writes. */
+/* Like log_discard(), without recycling, to erase entries. log_remove_old()
+ * removes the prepared files, which may be recycled segments, and the copies of
+ * torn writes. */
 RK_CHECKED enum rk_code log_remove(const char *dir, const char *file,
 				   struct rk_error *err);
 RK_CHECKED enum rk_code log_remove_old(const char *dir, struct rk_error *err);
@@ -238,7 +238,7 @@ log_inspect(const char *dir, bool (*visit)(void *context, struct slice line),
 	    void *context, struct log_recovered *recovered,
 	    struct rk_error *err);
 
-/* The same for one segment file. */
+/* Like log_inspect(), for one segment file. */
 RK_CHECKED enum rk_code
 log_inspect_file(const char *path,
 		 bool (*visit)(void *context, struct slice line), void *context,

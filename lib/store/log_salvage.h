@@ -112,7 +112,8 @@ RK_CHECKED enum rk_code log_salvage_read(struct log_salvage *s, rk_index from,
 					 size_t max_bytes, struct bytes *out,
 					 struct rk_error *err);
 
-/* The same, but skip holes, and end before a term later than `term`. */
+/* Like log_salvage_read(), but skip holes, and end before a term later than
+ * `term`. */
 RK_CHECKED enum rk_code log_salvage_read_across(struct log_salvage *s,
 						rk_index from, rk_term term,
 						size_t max_bytes,

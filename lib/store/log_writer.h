@@ -10,7 +10,8 @@
  * batches overwrite existing blocks, and fdatasync has no metadata to write. */
 #define LOG_GROW_BYTES (1U << 20)
 
-/* The same for blocks that are only reserved (LOG_BLOCKS_ALLOCATED). */
+/* Blocks that are only reserved (LOG_BLOCKS_ALLOCATED) are added this many
+ * bytes at a time. */
 #define LOG_ALLOCATE_BYTES (16U << 20)
 
 /* For batches of this size or more, writing zeros first costs more time than it

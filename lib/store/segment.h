@@ -101,8 +101,8 @@ struct segment_head {
 	rk_index commit;
 };
 
-/* For `index` and `term`, see the table above. The last members are only valid
- * for the kind of record that their comment names. */
+/* For `index` and `term`, see the table at the top of this file. The last
+ * members are only valid for the kind of record that their comment names. */
 struct segment_record {
 	enum record_kind kind;
 	/* Of the first entry; data if from a client. */

@@ -76,7 +76,7 @@ uint32_t snapshot_body_crc32c(const struct snapshot_header *h);
 uint64_t snapshot_end(const struct snapshot_header *h);
 uint32_t snapshot_end_crc32c(const struct snapshot_header *h);
 
-/* Write the header as one line with a newline, and read such a line. RK_CORRUPT
+/* Write the header as one line with a newline, and read that line. RK_CORRUPT
  * if its checksum is wrong or it is not a header. */
 void snapshot_header_encode(const struct snapshot_header *h, struct bytes *out);
 RK_CHECKED enum rk_code snapshot_header_decode(struct slice line,
@@ -212,7 +212,8 @@ RK_CHECKED enum rk_code snapshot_source_open(const char *dir,
 					     struct log_end last,
 					     struct snapshot_source **source,
 					     struct rk_error *err);
-/* The same for `h`, which has no payload and is in no file. Takes `h`. */
+/* Like snapshot_source_open(), for `h`, which has no payload and is in no file.
+ * Takes `h`. */
 struct snapshot_source *snapshot_source_take(struct snapshot_header *h);
 void snapshot_source_free(struct snapshot_source *source);
 uint64_t snapshot_source_bytes(const struct snapshot_source *source);

@@ -87,8 +87,8 @@ part_path(const char *dir, uint64_t offset)
 			   snapshots.text, offset);
 }
 
-/* Whether `name` is such a file; if so, `*offset` is where its payload
- * starts. */
+/* Whether `name` is that of a part_path(); if so, `*offset` is where its
+ * payload starts. */
 static bool
 parse_part(const char *name, uint64_t *offset)
 {
@@ -104,9 +104,9 @@ parse_part(const char *name, uint64_t *offset)
 				LIMIT_NUMBER, offset));
 }
 
-/* Find such a file, and the offset of its payload. `*part` must be empty, and
- * stays empty if there is none. Remove all other .part files that an earlier
- * process left, such as links to an old history. */
+/* Find a file of part_path(), and the offset of its payload. `*part` must be
+ * empty, and stays empty if there is none. Remove all other .part files that an
+ * earlier process left, such as links to an old history. */
 static enum rk_code
 find_part(const char *dir, struct path *part, uint64_t *offset,
 	  struct rk_error *err)

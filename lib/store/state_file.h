@@ -59,8 +59,8 @@ struct state_copy {
 	uint32_t crc32c;
 };
 
-/* Open and verify DIR/state, or DIR/state.old, with the errors above. The
- * caller closes c->fd. */
+/* Open and verify DIR/state, or DIR/state.old, with the errors of
+ * state_file_open(). The caller closes c->fd. */
 RK_CHECKED enum rk_code state_copy_open(const char *dir, bool is_old,
 					struct state_copy *c,
 					struct rk_error *err);

@@ -74,7 +74,7 @@ bool cert_read(struct slice cert, struct cert_info *facts);
  * CURLOPT_PINNEDPUBLICKEY takes. */
 bool cert_pin(struct slice cert, struct bytes *pin);
 
-/* The same for a file of authorities; "" unless it has exactly one. */
+/* Like cert_pin(), for a file of authorities; "" unless it has exactly one. */
 #define PIN_TEXT 53
 void authority_pin(const struct bytes *authority, char pin[PIN_TEXT]);
 

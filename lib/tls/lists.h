@@ -62,7 +62,7 @@ void lists_digest(const struct lists *l, char digest[LISTS_DIGEST]);
 /* Whether the certificate in the file `authority` has signed the list. */
 bool list_is_signed(enum list_kind kind, const struct bytes *text,
 		    const char *authority);
-/* The same for a certificate in PEM. */
+/* Like list_is_signed(), for a certificate in PEM. */
 bool list_is_signed_by(enum list_kind kind, const struct bytes *text,
 		       const struct bytes *authority);
 

@@ -105,7 +105,7 @@ const struct lists *trust_lists(const struct trust *t);
 /* See lists_digest() and authority_pin(). */
 const char *trust_digest(const struct trust *t);
 const char *trust_authority_pin(const struct trust *t);
-/* Those that are in no file that `t` has read. */
+/* The lists that are in no file that `t` has read. */
 const struct lists *trust_unstored(const struct trust *t);
 const struct revocations *trust_revocations(const struct trust *t);
 size_t trust_revoked_count(const struct trust *t);

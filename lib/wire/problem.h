@@ -55,7 +55,7 @@ enum rk_code problem_code(enum problem_kind kind);
  * "unknown" for PROBLEM_OUTCOME_UNKNOWN, else "none". */
 void problem_encode(struct bytes *out, enum problem_kind kind,
 		    const char *detail, const char *leader, const char *hint);
-/* The same with the outcome "partial". */
+/* Like problem_encode(), with the outcome "partial". */
 void problem_encode_partial(struct bytes *out, enum problem_kind kind,
 			    const char *detail, const char *leader,
 			    const char *hint);

@@ -48,7 +48,8 @@ RK_CHECKED enum rk_code snapshot_check_end(struct snapshot_check *c,
  * it is of use only to its own member, whose log has the rest. */
 RK_CHECKED enum rk_code snapshot_check_beginning(rk_index first, rk_index kept,
 						 struct rk_error *err);
-/* The same for a configuration as in codec_members.h. */
+/* Like snapshot_check_beginning(), for a configuration as in codec_members.h.
+ */
 RK_CHECKED enum rk_code snapshot_check_complete(rk_index first,
 						const struct bytes *members,
 						struct rk_error *err);
