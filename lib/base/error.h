@@ -19,7 +19,11 @@ enum rk_code error_wrap(struct rk_error *err, const char *format, ...)
 enum rk_code error_hint(struct rk_error *err, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* RK_USAGE: the `spare` of a caller's struct `name` is not zero. */
+/* RK_USAGE: the `spare` of a caller's struct `name` is not zero. A public
+ * structure ends with these words, from which later fields take their room;
+ * otherwise a released one never changes. A released handle such as struct
+ * rk_client has no definition, and points to a private structure: abidiff would
+ * take its fields for a part of the interface. */
 RK_CHECKED enum rk_code error_check_spare(const uint64_t spare[8],
 					  const char *name,
 					  struct rk_error *err);

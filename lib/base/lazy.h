@@ -2,7 +2,10 @@
  *
  * libcurl and GnuTLS bring some thirty libraries with them. Loading those takes
  * several times as long as an append, which in clear text needs none of them.
- * A library is never unloaded. Any thread may call these functions. */
+ * A library is never unloaded. Any thread may call these functions.
+ *
+ * Each function that is called needs a line in wire/lazy_curl.h or
+ * tls/lazy_gnutls.h. */
 
 #ifndef BASE_LAZY_H
 #define BASE_LAZY_H

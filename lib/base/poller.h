@@ -1,7 +1,12 @@
 /* poller.h - wait for any of many descriptors. Only this file uses epoll.
  *
  * A poller is a descriptor itself. It is readable while it has events, so one
- * poller can watch another. Release it with close(). */
+ * poller can watch another. Release it with close().
+ *
+ * Most other calls that only Linux has are in base/clock.c, store/file.c,
+ * node/{writer,janitor}.c, history/history_sync.c, machine/program*.c,
+ * server/{serve,reactor,embedded,notify}.c, tls/trust.c and
+ * http/{conn,inbound_listen}.c. */
 
 #ifndef BASE_POLLER_H
 #define BASE_POLLER_H

@@ -1,7 +1,12 @@
 /* client.h - endpoints, calls and waiting, shared by the client's files.
  *
  * Private to lib/client. A client makes one call at a time, on the caller's
- * thread; client_begin() enforces that. */
+ * thread; client_begin() enforces that.
+ *
+ * A new setting of all clients is a row in the table of client_config.c, and an
+ * option in cmd/shared/option.c. A call whose results go to the event loop of
+ * its caller needs a thread with client_copy(), and a descriptor from
+ * base/wakeup.h, as in client_queue.c. */
 
 #ifndef CLIENT_CLIENT_H
 #define CLIENT_CLIENT_H

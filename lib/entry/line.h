@@ -21,7 +21,15 @@
  * 0x20 and 0x7f are escaped (\" \\ \b \f \n \r \t, else \u00xx in lower case);
  * any other data is in `data_base64`. A noop and a delete have no data. Only in
  * a history, may `repeat` come last. The scanner accepts only this form, so
- * equal entries are equal bytes. */
+ * equal entries are equal bytes.
+ *
+ * A new field needs a new version and a new format, as older members refuse
+ * such a line. It also goes into struct rk_entry. It comes in through
+ * client/client_append.c, api/append_request.c and leader/proposals.c, and goes
+ * out through client/client_read.c, offline/reader.c and feed/feed_job.c.
+ * cmd/shared/format.c and cmd/dump/rows.c print it. services/keep_keys.c copies
+ * entries field by field, and offline/diff.c compares them so. The newest entry
+ * of a key passes api/reads_serve.c and client/client_keys.c. */
 
 #ifndef ENTRY_LINE_H
 #define ENTRY_LINE_H

@@ -4,7 +4,10 @@
  * Requests that are malformed, ambiguous or too large are refused here, and
  * slow clients are cut off, with at most one warning a second in the trace. All
  * other requests go to the handler when they are complete, and the handler
- * answers at once or later. */
+ * answers at once or later.
+ *
+ * This header is all that other modules know of the server. The member's
+ * callbacks use struct node, so they must run on the reactor. */
 
 #ifndef HTTP_INBOUND_H
 #define HTTP_INBOUND_H

@@ -1,4 +1,8 @@
-/* versions.h - which version of the cluster's format all members support. */
+/* versions.h - which version of the cluster's format all members support.
+ *
+ * Older members must ignore a new field on disk or between members. Otherwise
+ * it needs a new CLUSTER_VERSION (wire/codec_members.h), and a check with
+ * versions_need(). */
 
 #ifndef MEMBERS_VERSIONS_H
 #define MEMBERS_VERSIONS_H

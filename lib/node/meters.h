@@ -1,7 +1,10 @@
 /* meters.h - the counters and histograms of a member.
  *
  * Values that the core knows, such as the term, are not here. All numbers begin
- * at 0 when the process starts; GET /metrics prints them. */
+ * at 0 when the process starts; GET /metrics prints them.
+ *
+ * A new metric is counted here, written in report/status_metrics.c, and listed
+ * in raft-http(5). */
 
 #ifndef NODE_METERS_H
 #define NODE_METERS_H

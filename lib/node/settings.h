@@ -1,4 +1,7 @@
-/* settings.h - the settings of a member, after all checks. */
+/* settings.h - the settings of a member, after all checks.
+ *
+ * A new setting is a row in the table of settings.c. Its option, its key in the
+ * configuration file and its help come from there. */
 
 #ifndef NODE_SETTINGS_H
 #define NODE_SETTINGS_H

@@ -1,7 +1,9 @@
 /* view.h - the page at GET /: the state of a cluster, for people.
  *
  * The member writes the verdict, what to do and the members; page.js adds the
- * rest from other routes. Text of users and members goes through markup.h. */
+ * rest from other routes. Text of users and members goes through markup.h.
+ *
+ * page.css has the looks. */
 
 #ifndef PAGE_VIEW_H
 #define PAGE_VIEW_H

@@ -7,7 +7,10 @@
  *   (then requests, answers and results of writer and janitor are handled)
  *   server_end       propose the entries of clients, apply committed ones, and
  *                    give the writer its work: once in each pass, not once for
- *                    each request */
+ *                    each request
+ *
+ * struct node is one log, but also has the connections and certificates of the
+ * process. So a process serves one log in each reactor. */
 
 #ifndef SERVER_SERVER_H
 #define SERVER_SERVER_H

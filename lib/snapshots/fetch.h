@@ -3,7 +3,10 @@
  *
  * Headers may be large, as they have the sessions. So the janitor reads them,
  * and then the reactor replies. A snapshot that is incomplete
- * (wire/snapshot_check.h) is neither listed nor sent. */
+ * (wire/snapshot_check.h) is neither listed nor sent.
+ *
+ * client/client_snapshot.c and refill.c read such downloads. A leader sends its
+ * snapshots in another way: transfers.h and installs.h. */
 
 #ifndef SNAPSHOTS_FETCH_H
 #define SNAPSHOTS_FETCH_H

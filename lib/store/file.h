@@ -4,7 +4,10 @@
  * unsynced writes, tears writes, fails the nth call or flips bits. Each
  * function fills `err` itself, with errno and the file name. Files are opened
  * with O_CLOEXEC and O_NOFOLLOW, and get O_NOATIME if that is permitted. New
- * files have mode 0600, new directories 0700. */
+ * files have mode 0600, new directories 0700.
+ *
+ * Only the history uses its descriptors directly, in history/history*.c,
+ * linefile.c and parts.c. */
 
 #ifndef STORE_FILE_H
 #define STORE_FILE_H

@@ -2,7 +2,13 @@
  * DIR/lock.
  *
  * The file is written once, when the directory is new, and checked at every
- * startup, so that no other member and no other cluster uses the directory. */
+ * startup, so that no other member and no other cluster uses the directory.
+ *
+ * Before the first line or file that older versions cannot parse is written,
+ * raise `format` in this file, as a witness does. A CLUSTER_VERSION is not
+ * enough: an old member parses its log before it reads the configuration, and
+ * would report a damaged disk. In a saved snapshot, raise the `format` of the
+ * header, and only in the files that need it. */
 
 #ifndef STORE_IDENTITY_H
 #define STORE_IDENTITY_H

@@ -10,7 +10,11 @@
  * One call of log_write() writes one batch: all its records, including term and
  * vote, with one write and one fdatasync. Raft requires a new term to be on
  * disk before the entries of that term: the order of the records ensures
- * this. */
+ * this.
+ *
+ * server/server_recover.c and members/bootstrap.c open the log, and
+ * node/writer.c writes it. The modules offline and snapshots, members/repair.c,
+ * node/disk.c and node/space.c also know its files. */
 
 #ifndef STORE_LOG_H
 #define STORE_LOG_H

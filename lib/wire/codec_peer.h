@@ -19,7 +19,10 @@
  * which all data members have the log on disk: see node/witness.h. In a
  * heartbeat and its reply, `keep` and `keep_rules` are hashes of the setting
  * `keep`: see node/keep_compare.h. `torn_term` is the newest term in which a
- * member has given up a torn write: see node/torn.h. */
+ * member has given up a torn write: see node/torn.h.
+ *
+ * A new field goes into the table `types` of codec_peer.c. Writing, reading and
+ * recorded events come from there. */
 
 #ifndef WIRE_CODEC_PEER_H
 #define WIRE_CODEC_PEER_H
