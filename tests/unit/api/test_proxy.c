@@ -37,7 +37,7 @@ static struct asked asked[REQUESTS + 1];
 
 bool __wrap_node_is_leader(const struct node *n);
 const char *__wrap_members_leader_url(const struct node *n);
-enum standing __wrap_members_standing(const struct node *n);
+bool __wrap_members_is_outside(const struct node *n);
 rk_id __wrap_core_leader(const struct core *c);
 rk_term __wrap_core_term(const struct core *c);
 enum inbound_method __wrap_inbound_method(const struct inbound_request *r);
@@ -85,11 +85,11 @@ __wrap_members_leader_url(const struct node *n)
 	return "http://127.0.0.1:7402";
 }
 
-enum standing
-__wrap_members_standing(const struct node *n)
+bool
+__wrap_members_is_outside(const struct node *n)
 {
 	(void)n;
-	return STANDING_MEMBER;
+	return false;
 }
 
 rk_id

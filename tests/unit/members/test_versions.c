@@ -2,6 +2,7 @@
 
 #include "unit.h"
 
+#include "members/members.h"
 #include "members/members_parts.h"
 #include "members/versions.h"
 #include "node/node.h"
@@ -21,6 +22,7 @@ leader(void)
 
 	core_settings_init(&settings);
 	settings.id = n->self.id = 1;
+	n->members = members_new();
 	n->core = core_new(&settings, &start);
 	for (id = 1; id <= 5; id++) {
 		assert_true(addresses_set(&n->addresses, id, "http://h:1"));
@@ -34,6 +36,7 @@ static void
 end(struct node *n)
 {
 	core_free(n->core);
+	members_free(n->members);
 	mem_free(n);
 }
 
