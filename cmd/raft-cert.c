@@ -28,7 +28,8 @@ struct cert_cmd {
 	bool is_offline;
 	const char *revoked;             /* The name; NULL in other commands. */
 	struct rk_client_config *config; /* NULL: contact no cluster. */
-	struct rk_error config_error;    /* Why it is NULL without --offline. */
+	/* Why `config` is NULL without --offline. */
+	struct rk_error config_error;
 	/* The members that use the lists, and those that may run without. */
 	char reached[256], unconfirmed[256];
 	bool has_report; /* Of any member or endpoint. */

@@ -42,7 +42,7 @@ struct dump {
 	bool exact;           /* Print nothing after its data. */
 	bool is_probe;        /* Count entries, but do not print them. */
 	uint64_t count;       /* Entries read. */
-	rk_index uncommitted; /* The first such entry; 0: none. */
+	rk_index uncommitted; /* The first uncommitted entry; 0: none. */
 	/* For the progress line: the index before the source's first entry, and
 	 * the number of its entries, which is 0 if unknown. */
 	rk_index before;

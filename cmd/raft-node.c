@@ -92,7 +92,7 @@ show_startup(const struct cmd *c)
 
 /* ---- raft-node skip ---- */
 
-/* This command has the options of a client, so it has its own table. */
+/* `raft-node skip` has the options of a client, so it has its own table. */
 static const struct cmd_option skip_options[] = {{0, NULL, NULL, NULL}};
 
 static const struct cmd_spec skip_spec = {
@@ -201,9 +201,10 @@ skip_main(int argc, char **argv)
 
 /* What polling the cluster has shown. */
 struct watch {
-	rk_term term;      /* Of the last poll... */
-	uint64_t since_ms; /* ...and when it was first seen. */
-	bool was_heard;    /* It may have answered the leader just now. */
+	rk_term term;      /* Of the last poll. */
+	uint64_t since_ms; /* When `term` was first seen. */
+	/* The member to replace may have answered the leader just now. */
+	bool was_heard;
 };
 
 /* Whether the directory has a member already: then the replacement is done. */

@@ -88,7 +88,7 @@ struct once {
 	uint64_t check_ms;
 	/* When the lock was first found to be held, by cmd_boot_ms(); or 0. */
 	uint64_t blocked_ms;
-	uint64_t asked_ms; /* When it was last requested. */
+	uint64_t asked_ms; /* When the lock was last requested. */
 };
 
 /* ---- the record ---- */

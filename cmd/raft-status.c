@@ -81,8 +81,8 @@ on_status(void *user, const struct rk_cluster_status *s)
 	return false;
 }
 
-/* Wait until the cluster is in that state; then, with `prints_leader`, print
- * the leader's URL. Returns the exit status. */
+/* Wait until the cluster is in the state `w->state`; then, with
+ * `prints_leader`, print the leader's URL. Returns the exit status. */
 static int
 wait_for(struct rk_client *client, struct wait *w, bool prints_leader)
 {

@@ -180,12 +180,13 @@ struct rk_run {
 
 struct rk_appended {
 	uint64_t count; /* Number of entries that were appended. */
-	rk_term term;   /* Term of the last of them. */
-	bool replayed;  /* All of them had been applied before. */
+	rk_term term;   /* Term of the last appended entry. */
+	bool replayed;  /* All entries had been applied before. */
 	/* The session has expired, and the rest of the batch was rejected.
 	 * Append it in a new session, starting at number 1. */
 	bool expired;
-	/* Their indexes, in order; valid until the client's next call. */
+	/* The indexes of the appended entries, in order; valid until the
+	 * client's next call. */
 	const struct rk_run *runs;
 	size_t run_count;
 	rk_id node; /* The member that replied last. */
@@ -294,7 +295,7 @@ RK_API const char *rk_verdict_name(enum rk_verdict verdict);
 /* `healthy: leader 1 in term 3, 3 of 3 members up`, truncated to fit. */
 RK_API void rk_cluster_status_text(const struct rk_cluster_status *status,
 				   char *text, size_t size);
-/* `one more member may fail`, or `start member 2 or 3`; likewise. */
+/* `one more member may fail`, or `start member 2 or 3`, truncated to fit. */
 RK_API void rk_cluster_tolerance_text(const struct rk_cluster_status *status,
 				      char *text, size_t size);
 
@@ -365,12 +366,12 @@ RK_CALL rk_client_transfer(struct rk_client *c, rk_id to, bool dry_run,
 
 /* Which entries to forget or erase. Use only one of the criteria. */
 struct rk_forget {
-	rk_index before;              /* Those before this index; */
-	uint64_t before_ms;           /* accepted before this Unix time; */
-	uint64_t keep_bytes, keep_ms; /* or all but the newest. */
+	rk_index before;    /* Forget the entries before this index. */
+	uint64_t before_ms; /* Forget entries accepted before this Unix time. */
+	uint64_t keep_bytes, keep_ms; /* Forget all but the newest. */
 	bool dry_run;                 /* Only report what would be forgotten. */
-	const rk_index *erase;        /* Erase the data of these entries; */
-	size_t erase_count;           /* at most 1000. */
+	const rk_index *erase;        /* Erase the data of these entries. */
+	size_t erase_count;           /* At most 1000. */
 };
 
 struct rk_forgotten {
@@ -403,7 +404,7 @@ enum rk_derived {
 };
 
 /* Like rk_client_forget() for `what->erase`, and call `derived`, which may be
- * NULL, for each such entry. */
+ * NULL, for each entry that raftkit has derived from an erased one. */
 RK_CALL rk_client_erase(struct rk_client *c, const struct rk_forget *what,
 			struct rk_forgotten *done,
 			void (*derived)(void *user, rk_index index,
@@ -507,7 +508,8 @@ RK_API void rk_settings_check(const struct rk_settings *settings,
 /* Get the i-th setting; false if there are fewer. Its strings are borrowed. */
 RK_API bool rk_settings_get(const struct rk_settings *settings, size_t i,
 			    struct rk_setting *setting);
-/* The placeholder for its value: `DUR`, `FILE`, `full|off`, ... Static. */
+/* The placeholder for the value of the i-th setting: `DUR`, `FILE`, `full|off`,
+ * ... Static. */
 RK_API const char *rk_settings_word(size_t i);
 
 /* One member. The strings must stay valid during the call. */
@@ -518,7 +520,8 @@ struct rk_member {
 	 * `cluster`, else 127.0.0.1:7400. */
 	const char *listen;
 	const char *cluster; /* Initial members, `1=URL,...`; NULL: itself. */
-	const char *join;    /* Or join through the member at this URL. */
+	/* In place of `cluster`: join through the member at this URL. */
+	const char *join;
 	bool insecure;       /* Allow an address that is not loopback. */
 	bool verbose;        /* Trace more. */
 	int ready_fd;        /* Receives `ready URL\n`; 0, -1: none. */
@@ -594,8 +597,8 @@ struct rk_meta {
 	const char *incarnation; /* Of a directory; else empty. */
 	rk_id node;              /* 0: not known. */
 	uint64_t format;         /* Of a directory; 0: not known. */
-	rk_term term;            /* The current one; 0: not known. */
-	rk_id vote;              /* In that term; 0: none, or not known. */
+	rk_term term;            /* The current term; 0: not known. */
+	rk_id vote;              /* In `term`; 0: none, or not known. */
 	rk_term last_term;       /* Of the last entry; 0: none. */
 	/* The newest, or the snapshot itself; index 0: none. */
 	struct rk_snapshot snapshot;
@@ -604,7 +607,7 @@ struct rk_meta {
 	const char *members;
 };
 
-/* RK_CORRUPT and RK_FAILED as for rk_reader_read(). */
+/* Get the metadata. RK_CORRUPT and RK_FAILED as for rk_reader_read(). */
 RK_CALL rk_reader_meta(struct rk_reader *r, struct rk_meta *meta,
 		       struct rk_error *err);
 

@@ -38,8 +38,8 @@ struct rk_head_result {
 	rk_index first; /* The entries from here to `last` are as signed. */
 	rk_index last;
 	rk_index source_last;   /* The last entry of the source. */
-	rk_id signer;           /* The member that signed the head, */
-	uint64_t time_ms;       /* and when, by its clock. */
+	rk_id signer;           /* The member that signed the head. */
+	uint64_t time_ms;       /* When `signer` signed it, by its clock. */
 	uint64_t erased_before; /* Entries erased before the head's last. */
 	uint64_t erased_since;
 	uint64_t spare[8];

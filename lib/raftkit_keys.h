@@ -70,9 +70,9 @@ RK_CALL rk_client_append_keyed(struct rk_client *c,
 			       struct rk_appended *done, rk_index *there,
 			       struct rk_error *err);
 
-/* Like rk_client_append_keyed(), in a single request of up to 65,536 entries
- * and 16 MiB. If one entry is refused, none is appended. With a separator, the
- * entries may contain newlines or NULs, but not both. */
+/* Like rk_client_append_keyed(), but in a single request of up to 65,536
+ * entries and 16 MiB. If one entry is refused, none is appended. With a
+ * separator, the entries may contain newlines or NULs, but not both. */
 RK_CALL rk_client_append_whole(struct rk_client *c,
 			       const struct rk_batch *batch,
 			       const struct rk_keyed *keyed,
@@ -109,21 +109,23 @@ RK_API void rk_client_ignore_wrong_keys(struct rk_client *c,
 							const char *why),
 					void *user);
 
-/* Like rk_client_ignore_wrong_keys(), for only a `key` that is null, or valid
- * but reserved. So all lines of a log can be appended to another, and no
+/* Like rk_client_ignore_wrong_keys(), but only for a `key` that is null, or
+ * valid but reserved. So all lines of a log can be appended to another, and no
  * client's key is dropped. */
 RK_API void rk_client_ignore_reserved_keys(struct rk_client *c,
 					   void (*ignored)(void *user,
 							   const char *why),
 					   void *user);
 
-/* Delete `keyed->key`. RK_ABSENT: there is no such key. `there` as above. */
+/* Delete `keyed->key`. RK_ABSENT: there is no such key. `there` is as for
+ * rk_client_append_keyed(). */
 RK_CALL rk_client_key_delete(struct rk_client *c, const struct rk_keyed *keyed,
 			     rk_index *there, struct rk_error *err);
 
 /* Renew the lease of entry `index`, which must be the newest of `key`. The
  * lease then lasts at least its ttl from the start of this call. RK_REJECTED:
- * the key has a different entry, or none. `there` as above. */
+ * the key has a different entry, or none. `there` is as for
+ * rk_client_append_keyed(). */
 RK_CALL rk_client_key_renew(struct rk_client *c, const char *key,
 			    rk_index index, rk_index *there,
 			    struct rk_error *err);

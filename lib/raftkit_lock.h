@@ -64,8 +64,9 @@ RK_CALL rk_lock_retake(struct rk_client *c, const char *name, rk_index entry,
  * machine is suspended. */
 RK_API uint64_t rk_lock_now_ms(void);
 
-/* Until when the lock is surely held, on that clock; 0: it is lost. Each
- * renewal moves this time. Once it has passed, the lock is lost for good. */
+/* Until when the lock is surely held, on the clock of rk_lock_now_ms(); 0: it
+ * is lost. Each renewal moves this time. Once it has passed, the lock is lost
+ * for good. */
 RK_API uint64_t rk_lock_until_ms(struct rk_lock *lock);
 
 struct rk_lock_state {

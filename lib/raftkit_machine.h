@@ -73,7 +73,7 @@ RK_CALL rk_serve_machine_new_cluster(const struct rk_member *member,
 				     const struct rk_machine *machine,
 				     struct rk_error *err);
 
-/* How a program replies; see `reply` below. */
+/* How a program replies; see `reply` in struct rk_program. */
 enum rk_program_reply {
 	RK_REPLY_LINE,
 	RK_REPLY_MARKER,

@@ -54,12 +54,12 @@ RK_CALL rk_member_start(const struct rk_member *member,
 			const struct rk_member_options *options,
 			struct rk_server **s, struct rk_error *err);
 
-/* Its address, for `endpoints` and `join`: `http://HOST:PORT`, or `https://...`
- * with TLS. Valid until rk_member_stop(). */
+/* The member's address, for `endpoints` and `join`: `http://HOST:PORT`, or
+ * `https://...` with TLS. Valid until rk_member_stop(). */
 RK_API const char *rk_member_url(const struct rk_server *s);
 
-/* Whether it considers itself the leader. This may be out of date at once, so
- * use a lock for what only one process may do. */
+/* Whether the member considers itself the leader. This may be out of date at
+ * once, so use a lock for what only one process may do. */
 RK_API bool rk_member_leads(const struct rk_server *s);
 
 /* A descriptor that becomes readable, and stays so, when the member has ended

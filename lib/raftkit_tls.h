@@ -19,9 +19,10 @@ enum rk_scope { RK_SCOPE_READ = 1, RK_SCOPE_APPEND, RK_SCOPE_ADMIN };
 /* A client's credentials and trusted authority. NULL or empty means not set.
  * Copied. */
 struct rk_tls {
-	const char *dir;    /* A certificate directory, */
-	const char *cacert; /* or individual files, which */
-	const char *cert;   /* override those in `dir`. */
+	const char *dir;    /* A certificate directory. */
+	const char *cacert; /* Overrides ca.pem in `dir`. */
+	/* Overrides cert.pem in `dir`, as `key` does key.pem. */
+	const char *cert;
 	const char *key;
 	const char *token_file; /* See rk_token_read(). */
 };
@@ -111,8 +112,9 @@ RK_CALL rk_cert_list_tokens(const char *dir,
 					 const struct rk_cert *token),
 			    void *user, struct rk_error *err);
 
-/* Inside `each`, and only with the pointer that it got: the patterns to which
- * the owner is limited, each followed by a newline; "": it is not limited. */
+/* Inside the `each` of rk_cert_list() or rk_cert_list_tokens(), and only with
+ * the pointer that it got: the patterns to which the owner is limited, each
+ * followed by a newline; "": it is not limited. */
 RK_API const char *rk_cert_keys(const struct rk_cert *cert);
 
 /* Revoke all certificates and tokens with this name, such as `alice` or `member

@@ -28,7 +28,8 @@ struct input {
 	/* Arguments or lines that were used before the last call of
 	 * input_take(). */
 	uint64_t passed;
-	/* Arguments or lines that this last call used, blank lines included. */
+	/* Arguments or lines that the last input_take() used, blank lines
+	 * included. */
 	uint64_t passing;
 	char *data;
 	size_t taken; /* Where the entries of the last call begin. */

@@ -17,10 +17,10 @@ struct resume {
 	char successor[17]; /* With a file and `before`: the session in use. */
 	char cluster[65];   /* Empty: not known yet. */
 	uint64_t acknowledged; /* Entries 1 to this are committed. */
-	uint64_t hash;         /* Hash of these entries; 0: not known. */
+	uint64_t hash; /* Hash of the `acknowledged` entries; 0: not known. */
 	/* Entries that this run has read and that are in the log. */
 	uint64_t seen;
-	uint64_t seen_hash; /* The hash of these. */
+	uint64_t seen_hash; /* The hash of the entries `seen`. */
 	const struct input *input;
 	bool is_cut; /* The last entry of the input is not complete yet. */
 };

@@ -58,9 +58,9 @@ const struct rk_error *load_tls_denial(const struct load_tls *t);
 /* What a request does. */
 enum load_what {
 	LOAD_APPEND,
-	LOAD_ENTRY,  /* Reads one entry, */
-	LOAD_RANGE,  /* or `batch` of them in a row, */
-	LOAD_NEWEST, /* or the last one. */
+	LOAD_ENTRY,  /* Reads one entry. */
+	LOAD_RANGE,  /* Reads `batch` entries in a row. */
+	LOAD_NEWEST, /* Reads the last entry. */
 	LOAD_FOLLOW, /* Reads new entries as they come, without end. */
 };
 
@@ -79,9 +79,9 @@ struct acks {
 struct load_settings {
 	enum load_what what;
 	const char *level; /* Of reads, as in `?level=`. */
-	rk_index first;    /* Reads begin at an index from here on, */
-	uint64_t places;   /* out of this many. */
-	bool spread;       /* Load all targets alike, not only the first. */
+	rk_index first;    /* The lowest index at which a read begins. */
+	uint64_t places; /* At how many indexes from `first` on reads begin. */
+	bool spread;     /* Load all targets alike, not only the first. */
 	size_t clients;
 	size_t size_bytes; /* Of an entry. */
 	size_t batch;      /* Entries in a request. */
@@ -105,7 +105,7 @@ struct load_class {
 struct load_result {
 	size_t batch;      /* Entries in a request. */
 	uint64_t requests; /* Requests that succeeded. */
-	uint64_t bytes;    /* Their replies, with heads. */
+	uint64_t bytes;    /* Of the replies to `requests`, with heads. */
 	uint64_t elapsed_ns;
 	struct histogram latency;
 	struct load_class errors[LOAD_CLASSES];
@@ -169,12 +169,12 @@ void floor_cost(const struct floor *f, uint64_t *cpu_ns, uint64_t *syncs);
 struct limits {
 	/* fdatasync() at the end of a growing file. */
 	struct histogram append_sync;
-	/* The same inside a file written before. */
+	/* fdatasync() inside a file written before. */
 	struct histogram overwrite_sync;
 	/* Over loopback, with an answer of one byte. */
 	struct histogram round_trip;
-	uint64_t written_bytes; /* Bytes written in sequence and synced once, */
-	uint64_t written_ns;    /* and the time for that. */
+	uint64_t written_bytes; /* Bytes written in sequence and synced once. */
+	uint64_t written_ns;    /* The time for `written_bytes`. */
 };
 
 struct limits_probe;
@@ -226,7 +226,7 @@ struct bench {
 	bool is_local;       /* It can reach only its endpoints. */
 	size_t watchers;     /* Readers that follow the load. */
 	size_t writers;      /* Clients that append beside reads. */
-	struct load *beside; /* One of these two; or NULL. */
+	struct load *beside; /* The load of `watchers` or `writers`; or NULL. */
 	struct load *alone;  /* With watchers: the load without. */
 	struct check check;
 	char leader[256]; /* The initial target of the load. */

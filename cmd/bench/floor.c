@@ -54,8 +54,8 @@ struct floor_disk {
 	struct floor_log log;
 	pthread_mutex_t lock;
 	pthread_cond_t work;
-	struct floor_bytes waiting; /* The lock protects this field */
-	uint64_t waiting_last;      /* and the next two. */
+	struct floor_bytes waiting; /* Protected by `lock`. */
+	uint64_t waiting_last;      /* Protected by `lock`, as is `synced`. */
 	uint64_t synced;
 	int done; /* An eventfd. */
 };

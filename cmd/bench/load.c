@@ -290,7 +290,8 @@ follow_begin(struct load *l)
 	}
 }
 
-/* Wait until those readers have all entries, and disconnect them. */
+/* Wait until the readers that follow `l` have all entries, and disconnect
+ * them. */
 static void
 follow_end(struct load *l)
 {

@@ -15,8 +15,8 @@
 struct head {
 	const char *start; /* Up to the number. */
 	size_t digits;     /* Minimum width; 0: there is no number. */
-	char *buffer;      /* Space for the start and a number, */
-	char *rest;        /* and the text that follows them. */
+	char *buffer;      /* Space for `start` and a number. */
+	char *rest;        /* The text that follows the number. */
 	size_t rest_len;
 };
 
@@ -42,8 +42,8 @@ void session_free(struct session *s);
 
 enum handshake {
 	HANDSHAKE_DONE,   /* Its last bytes leave with the first request. */
-	HANDSHAKE_READS,  /* Call again when the socket is readable, */
-	HANDSHAKE_WRITES, /* or writable. */
+	HANDSHAKE_READS,  /* Call again when the socket is readable. */
+	HANDSHAKE_WRITES, /* Call again when the socket is writable. */
 	HANDSHAKE_CUT_OFF,
 	HANDSHAKE_DENIED, /* See load_tls_denial(). */
 };
@@ -63,8 +63,8 @@ bool session_has_more(const struct session *s);
 /* A reader of chunks. A zeroed structure is at the beginning of a body. */
 struct chunks {
 	size_t left;   /* Bytes of this chunk still to be received. */
-	size_t size;   /* Of the next chunk, as far as it was read, */
-	size_t digits; /* and the digits of that. */
+	size_t size;   /* Of the next chunk, as far as it was read. */
+	size_t digits; /* How many digits of `size` were read. */
 	bool is_last;
 	bool ended;
 };
@@ -90,21 +90,22 @@ struct link {
 	bool checks_leader;
 	bool wants_out; /* epoll reports when more can be sent. */
 	uint64_t resume_ns;
-	uint64_t due_ns;   /* When the request was due, */
-	uint64_t began_ns; /* and when it was sent. */
+	uint64_t due_ns;   /* When the request was due. */
+	uint64_t began_ns; /* When the request was sent. */
 	size_t sent;       /* Bytes of the request that were sent. */
 	uint64_t number;   /* In its path. */
 	size_t got;        /* Bytes of the reply in `in`. */
 	size_t head_len; /* Length of the reply's head; 0: not complete yet. */
-	uint64_t reply_bytes; /* Of the reply's body, */
-	uint64_t body_bytes;  /* and those still to be received. */
+	uint64_t reply_bytes; /* Of the reply's body. */
+	/* Bytes of the reply's body still to be received. */
+	uint64_t body_bytes;
 	/* The length is not known; then body_bytes is 1 until the end. */
 	bool is_chunked;
 	struct chunks chunks;
 	/* If it follows the log: what was read of the present line. */
 	size_t line_len;
-	rk_index index;           /* In that line, as far as it was read. */
-	rk_index seen;            /* The last index that was counted. */
+	rk_index index; /* In the present line, as far as it was read. */
+	rk_index seen;  /* The last index that was counted. */
 	char in[LINK_BUFFER + 1]; /* The last byte stays 0. */
 };
 
@@ -147,7 +148,7 @@ void follow_read(struct load *l, struct link *k, const char *data, size_t len);
 /* Begin to connect to the link's target. */
 void link_connect(struct load *l, struct link *k);
 
-/* Whether it has begun to connect, and cannot take a request yet. */
+/* Whether the link has begun to connect, and cannot take a request yet. */
 bool link_is_opening(const struct link *k);
 
 /* Send a request that was due at `due_ns`; 0: now. */

@@ -13,8 +13,9 @@
  * not get. Whoever appended a job has reason to believe that it still waits. */
 struct search {
 	const struct each *each;
-	rk_index kept;   /* The first entry that is not forgotten. */
-	rk_index oldest; /* The oldest such job; 0: there is none. */
+	rk_index kept; /* The first entry that is not forgotten. */
+	/* The oldest job that was replaced by a copy; 0: there is none. */
+	rk_index oldest;
 };
 
 static bool

@@ -9,7 +9,7 @@
 
 enum failed_action { FAILED_LIST, FAILED_RETRY, FAILED_DROP };
 
-/* Do this for the jobs with these indexes; if `count` is 0, for all. */
+/* Do `action` for the jobs with these indexes; if `count` is 0, for all. */
 int failed_run(const struct cmd *c, const char *group,
 	       enum failed_action action, const rk_index *jobs, size_t count);
 

@@ -32,7 +32,7 @@ struct latest {
 	struct each *each;
 	/* For reading keys; the stream has its own. */
 	struct rk_client *client;
-	enum rk_code rc; /* Of the last such read, or of the stream. */
+	enum rk_code rc; /* Of the last read of a key, or of the stream. */
 	struct rk_error err;
 	struct cmd_task task;      /* The environment points to it. */
 	struct cmd_result failure; /* The last one after all tries. */

@@ -78,7 +78,7 @@ struct record_origin {
 		RECORD_FORGOTTEN, /* The key and the time are the record's. */
 	} kind;
 	char key[RK_KEY_BYTES + 1];       /* "": none, or not known. */
-	char author[RK_AUTHOR_BYTES + 1]; /* Likewise. */
+	char author[RK_AUTHOR_BYTES + 1]; /* "": none, or not known. */
 	uint64_t time_ms;                 /* 0: not known. */
 };
 

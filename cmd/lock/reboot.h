@@ -41,8 +41,8 @@ RK_CHECKED enum rk_code reboot_release(const struct reboot *r,
 				       const struct cmd *c, const char *name,
 				       struct rk_error *err);
 
-/* Release those that any host with the name `host` took, in any boot.
- * RK_ABSENT: there are none. */
+/* Release the slots of the lock `name` that any host with the name `host` took,
+ * in any boot. RK_ABSENT: there are none. */
 RK_CHECKED enum rk_code reboot_break(const char *host, const struct cmd *c,
 				     const char *name, struct rk_error *err);
 

@@ -52,7 +52,7 @@ static const struct remedy {
 	 .after = {"-W", "interactive"}},
 	{TROUBLE_ANSWERS, " perl ", "$| = 1 at its beginning helps",
 	 .after = {"-e", "BEGIN { $| = 1 }"}},
-	/* The same for a program in a file, which `-e` would replace. */
+	/* For a Perl program in a file, which `-e` would replace. */
 	{TROUBLE_ANSWERS, " perl ", "$| = 1 at its beginning helps",
 	 .after = {"-M5;$|=1"}},
 	{TROUBLE_ANSWERS, PYTHON, "-u helps", .after = {"-u"}},
@@ -198,14 +198,14 @@ look_up(const struct rk_program *program)
 	return k;
 }
 
-/* Entries that a program that needs a remedy understands; the last is NULL. */
+/* Sample entries that `program` understands; the last is NULL. */
 static const char *const *
 remedy_entries(const struct rk_program *program)
 {
 	return look_up(program)->entries;
 }
 
-/* What to do if it does not answer every line. */
+/* What to do if the program does not answer every line. */
 static const char *
 remedy_advice(const struct rk_program *program)
 {
@@ -311,7 +311,7 @@ describe_probe(const struct probe *probe, const struct harness *h,
 
 enum compared {
 	COMPARED_COPIES, /* Two side by side. */
-	COMPARED_LATER,  /* And one more, a second later. */
+	COMPARED_LATER,  /* A third one starts a second later. */
 	COMPARED_KILLED, /* One is killed halfway and restarted. */
 	COMPARED_LOADED, /* One continues from a saved state. */
 };
@@ -394,7 +394,8 @@ finish(const struct comparison *c, enum compared how, struct instance *b,
 	return instance_apply(b, c->entries, c->count, false, err);
 }
 
-/* This instance gets all entries in one batch. */
+/* Whether `later`, started after a pause, answers like `a`. It gets all entries
+ * in one batch. */
 static bool
 is_same_later(const struct comparison *c, const struct instance *a,
 	      struct instance *later, uint64_t begin_ms, struct rk_error *err)
@@ -454,7 +455,8 @@ struct steps {
 	struct samples samples;
 	/* Odd lines, with normal ones between them. */
 	struct rk_entry odd[2 * ODD_LINES + 1];
-	long lines; /* Written if it gets all samples as a file. */
+	/* Lines that the program writes if it gets all samples as a file. */
+	long lines;
 	bool has_failed;
 };
 
@@ -520,7 +522,8 @@ steps_start(struct steps *t)
 
 /* ---- sample entries ---- */
 
-#define NOTICE_MS 1000 /* Then tell the user that input is expected. */
+/* After this wait, tell the user that input is expected. */
+#define NOTICE_MS 1000
 
 /* Read the first lines of standard input, unless it is a terminal. If there are
  * none, take those of `built_in`, which ends with NULL. */

@@ -149,7 +149,7 @@ instance_load(struct instance *instance, int fd, struct rk_error *err)
 struct script {
 	struct harness *harness;
 	int fd;              /* The output. */
-	size_t bytes, lines; /* Read from it so far. */
+	size_t bytes, lines; /* Read from `fd` so far. */
 	/* The script's command, and the words in it. */
 	char **command;
 	char input[192], output[192], program[PATH_MAX];

@@ -65,7 +65,7 @@ RK_CHECKED bool instance_begin(struct instance *instance, struct harness *h,
 			       struct rk_error *err);
 void instance_end(struct instance *instance);
 
-/* Kill it, and start it again. */
+/* Kill the instance, and start it again. */
 RK_CHECKED bool instance_restart(struct instance *instance,
 				 struct rk_error *err);
 
@@ -74,7 +74,7 @@ RK_CHECKED bool instance_apply(struct instance *instance,
 			       const struct rk_entry *entries, size_t count,
 			       bool at_once, struct rk_error *err);
 
-/* Write its state to a file, or read it from there. */
+/* Write the instance's state to a file, or read it from there. */
 RK_CHECKED bool instance_save(struct instance *instance, int fd,
 			      struct rk_error *err);
 RK_CHECKED bool instance_load(struct instance *instance, int fd,

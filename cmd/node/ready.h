@@ -18,7 +18,7 @@ struct ready {
 /* Returns the descriptor for struct rk_member. `fd` may be -1. */
 int ready_begin(struct ready *r, int fd);
 
-/* Call this after the library has closed that descriptor. */
+/* Call this after the library has closed the descriptor from ready_begin(). */
 void ready_end(struct ready *r);
 
 #endif /* NODE_READY_H */

@@ -53,7 +53,7 @@ struct cmd_spec {
 struct cmd {
 	const struct cmd_spec *spec;
 	struct rk_client_options client; /* Complete after cmd_configure(). */
-	struct rk_tls tls;               /* The same. */
+	struct rk_tls tls;               /* Complete after cmd_configure(). */
 	bool is_configured;
 	bool has_timeout;   /* -t was given. */
 	const char *format; /* NULL: not given. */
@@ -102,8 +102,8 @@ uint64_t cmd_duration_ms(const struct cmd *c, const char *what,
 /* Read a time, and return Unix time in ms: `2026-11-23T07:12:13Z`,
  * `@1795417933`, `yesterday`, `today`, or a duration before now. */
 uint64_t cmd_time_ms(const struct cmd *c, const char *what, const char *text);
-/* The same for a time to come: a date, Unix time, `now`, `tomorrow 03:00`, or
- * `03:00` for the next time that the clock shows this. */
+/* Read a time to come, and return Unix time in ms: a date, Unix time, `now`,
+ * `tomorrow 03:00`, or `03:00` for the next time that the clock shows this. */
 uint64_t cmd_future_ms(const struct cmd *c, const char *what, const char *text);
 uint64_t cmd_size(const struct cmd *c, const char *what, const char *text,
 		  uint64_t min, uint64_t max);
@@ -125,8 +125,9 @@ RK_CHECKED enum rk_code cmd_open_client(const struct rk_client_options *options,
 					struct rk_client **client,
 					struct rk_error *err);
 
-/* The same for a program that was told to exit. Whatever the timeout, its calls
- * fail after a second if all members refuse the connection. */
+/* Like cmd_open_client(), for a program that was told to exit. Whatever the
+ * timeout, its calls fail after a second if all members refuse the
+ * connection. */
 RK_CHECKED enum rk_code
 cmd_open_last_client(const struct rk_client_options *options,
 		     const struct rk_tls *tls, struct rk_client **client,
@@ -250,8 +251,7 @@ void cmd_signals_end_early(void);
 /* End the program by SIGPIPE when the reader of standard output closes the
  * pipe, even while there is nothing to write. */
 void cmd_watch_reader(struct rk_client *client);
-/* Check that once; returns true if the reader is still there. `user` is not
- * used. */
+/* Whether the reader of standard output is still there. `user` is not used. */
 bool cmd_check_reader(void *user);
 
 /* A number in a member's status; `absent` if the status has no such field. */

@@ -16,7 +16,8 @@
 /* The clock of leases, which keeps running while the machine is suspended. */
 uint64_t cmd_boot_ms(void);
 
-/* Create a timerfd on that clock; set it to a time, or to CMD_NEVER. */
+/* Create a timerfd on the clock of cmd_boot_ms(); set it to a time, or to
+ * CMD_NEVER. */
 int cmd_timer_open(void);
 void cmd_timer_set(int fd, uint64_t at_ms);
 

@@ -65,7 +65,7 @@ lease_at_ms(const struct cmd_lease *l, unsigned percent)
 	return l->state.renewed_ms + l->ttl_ms * percent / 100;
 }
 
-/* The same for a kill, which must leave time for the cleanup. */
+/* Like lease_at_ms(), for a kill, which must leave time for the cleanup. */
 static uint64_t
 lease_kill_ms(const struct cmd_lease *l, unsigned percent)
 {

@@ -63,7 +63,8 @@ struct cmd_hold {
 	uint64_t deadline_ms; /* Of the timer. */
 	bool is_late;         /* The deadline has passed. */
 	bool is_running;      /* The command is running. */
-	bool is_ending; /* It has ended: a first signal cancels no request. */
+	/* The command has ended: a first signal cancels no request. */
+	bool is_ending;
 	struct cmd_result result;
 	/* The signal that asked the program to exit while no command was
 	 * running, and the one that did so during the last run; or 0. */

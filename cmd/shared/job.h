@@ -16,7 +16,7 @@
 #define CMD_STATUS_NOT_EXECUTABLE 126
 #define CMD_STATUS_NOT_FOUND      127
 
-/* The last one is for hold.c. */
+/* The number of a task's variables. The last one is for hold.c. */
 #define CMD_TASK_VARIABLES 5
 
 /* The input of a single run of a command. */
@@ -34,10 +34,11 @@ struct cmd_task {
 
 /* How a command ended. */
 struct cmd_result {
-	int status;        /* As from waitpid(2). */
-	int error;         /* The errno if it could not be started; or 0. */
-	bool is_lost;      /* It was not seen to end within its lease. */
-	bool had_terminal; /* So the terminal's signals reached only the job. */
+	int status;   /* As from waitpid(2). */
+	int error;    /* The errno if it could not be started; or 0. */
+	bool is_lost; /* It was not seen to end within its lease. */
+	/* It had the terminal, whose signals reached only the job. */
+	bool had_terminal;
 };
 
 /* The exit status that a shell would report. */
@@ -57,7 +58,7 @@ struct cmd_job {
 	int stopped; /* The signal that has stopped it; or 0. */
 	struct cmd_task task;
 	char *prefix;   /* `RAFT_IF=`, and the lines of outer locks. */
-	char *variable; /* The same, and the current fence. */
+	char *variable; /* `prefix`, and the current fence. */
 };
 
 /* A shell does not announce that it moves a background job to the foreground.

@@ -97,7 +97,7 @@ next_option(const struct cmd *c, const struct option_set *o, int argc,
 /* ---- --help ---- */
 
 #define COLUMN   26 /* Where the descriptions begin. */
-#define SETTINGS 31 /* The same under a heading. */
+#define SETTINGS 31 /* Where the descriptions begin under a heading. */
 #define WIDTH    80
 
 static void

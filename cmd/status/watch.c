@@ -446,7 +446,7 @@ plot(const struct rk_recent *r, size_t columns)
 /* A zeroed structure is empty. */
 struct feed {
 	struct rk_recent *recent; /* NULL: not received yet. */
-	uint64_t recent_ms;       /* When it was received. */
+	uint64_t recent_ms;       /* When `recent` was received. */
 	/* The newest entries, the oldest of them first. */
 	struct feed_entry {
 		rk_index index;
@@ -651,7 +651,8 @@ print_cluster(struct watch *w, const struct rk_cluster_status *s, bool has_feed)
 		print_work_and_feed(w, rows - used, gap);
 }
 
-/* If that fails, as with older members, the dashboard shows no work. */
+/* Get the work, if that is due. If it fails, as with older members, the
+ * dashboard shows no work. */
 static void
 update_work(struct watch *w, const struct rk_cluster_status *s)
 {

@@ -22,8 +22,9 @@ struct key_request {
 	uint64_t ticket;    /* For terms.key (tickets.h); 0: none. */
 	uint64_t defer_ms;  /* It waits for a lower ticket until then; or 0. */
 	bool has_deferred;
-	uint64_t round; /* In read_index.c, for a refusal or a renewal; or 0. */
-	bool was_confirmed; /* That round was done in the last keyed_tick(). */
+	/* In members/read_index.c, for a refusal or a renewal; or 0. */
+	uint64_t round;
+	bool was_confirmed; /* `round` was done in the last keyed_tick(). */
 };
 
 static inline struct slice

@@ -219,7 +219,7 @@ struct answer {
 	struct node *node;
 	struct inbound_request *request;
 	struct bytes body;
-	struct rk_error error; /* Or RK_OK. */
+	struct rk_error error; /* Why there is no answer; or RK_OK. */
 };
 
 static void

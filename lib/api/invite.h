@@ -17,7 +17,7 @@ void invites_close(struct node *n);
  * once. */
 void invite_handle(struct node *n, struct inbound_request *r);
 
-/* POST /v1/join: exchange such a secret for a certificate. */
+/* POST /v1/join: exchange the secret of an invitation for a certificate. */
 void invite_join_handle(struct node *n, struct inbound_request *r);
 
 /* POST /v1/certificate: renew a member's certificate for the same names. */

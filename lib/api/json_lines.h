@@ -20,13 +20,13 @@ struct json_lines {
 	/* Reading ends after a larger entry, and after one entry too many. */
 	uint64_t max_entry_bytes;
 	uint64_t number; /* Of the last line that was read. */
-	/* Why that line is not valid; its code is RK_OK if it is. */
+	/* Why the line `number` is not valid; its code is RK_OK if it is. */
 	struct rk_error error;
 	struct json_entry *entries;
 	size_t count;
 	size_t cap;
 	struct bytes data; /* Of all entries, one after another. */
-	struct bytes keys; /* The same. */
+	struct bytes keys; /* Of all entries, one after another. */
 };
 
 /* Read lines of about `bytes`, and at least one. True: reading has ended. */

@@ -3,9 +3,9 @@
  *   WAITING --the machine has applied `mark`, and a slot is free--> ASKED
  *   ASKED --the machine has answered--> ANSWERED --> the client gets it
  *
- * `mark` is an entry: by default the last one that a round of read_index.c,
- * begun after the query arrived, has found. So the answer reflects everything
- * that was acknowledged before the query.
+ * `mark` is an entry: by default the last one that a round of
+ * members/read_index.c, begun after the query arrived, has found. So the answer
+ * reflects everything that was acknowledged before the query.
  *
  * Each query that is ASKED has a thread. The machine's work on a query cannot
  * be cancelled. So if the client leaves, that thread keeps running, and the
@@ -34,7 +34,7 @@
 /* A state of the machine: it has applied the entries up to `index`. */
 struct mark {
 	rk_index index;  /* 0: not known yet. */
-	uint64_t age_ms; /* Of that state, at `at_ms`; or LIMIT_NUMBER. */
+	uint64_t age_ms; /* Of the state, at `at_ms`; or LIMIT_NUMBER. */
 	uint64_t at_ms;
 };
 
@@ -59,7 +59,7 @@ struct query {
 	enum stage stage;
 	enum level level;
 	struct mark mark;
-	uint64_t round; /* In read_index.c; 0: none yet. */
+	uint64_t round; /* In members/read_index.c; 0: none yet. */
 	size_t thread;
 	bool is_invalid; /* The machine restarted during the query. */
 };

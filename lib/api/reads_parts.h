@@ -31,7 +31,7 @@ struct read {
 	/* When it began to need several passes; 0: it does not. */
 	uint64_t search_ms;
 	size_t charged_bytes; /* For its list of keys. */
-	uint64_t round;       /* Its round in read_index.c. */
+	uint64_t round;       /* Its round in members/read_index.c. */
 	rk_index index;       /* Answer when entries up to here are applied. */
 	uint64_t repair_ms;   /* The entries are damaged: try again then. */
 	struct ticket_place place; /* With a ticket, it waits for a deletion. */

@@ -11,8 +11,8 @@
 #include "entry/line.h"
 #include "node/node.h"
 
-/* Whether the patterns match. The other calls also keep a client from the jobs
- * of a group that is not its own. */
+/* Whether the patterns match `key`. Unlike the other functions here, this does
+ * not keep a client from the jobs of a group that is not its own. */
 bool rights_have_key(const char *patterns, struct slice key);
 
 /* False if rights_allow_line() denies every entry of this key. */
@@ -29,12 +29,13 @@ RK_CHECKED enum rk_code rights_allow_line(struct node *n, const char *patterns,
 bool rights_check_key(struct node *n, struct inbound_request *r,
 		      const struct who *client, struct slice key);
 
-/* Like rights_check_key(), for a read of one entry. */
+/* Whether rights_allow_line() lets the client read this entry. If not, answer
+ * `r`. */
 bool rights_check_entry(struct node *n, struct inbound_request *r,
 			const char *patterns, const struct line *line);
 
-/* Like rights_check_key(), for a read of the keys `wanted`: it must have some
- * of them, or with `needs_all` all. */
+/* Like rights_check_key(), for a read of the keys `wanted`: the client must
+ * have some of them, or with `needs_all` all. */
 bool rights_check_pattern(struct node *n, struct inbound_request *r,
 			  const struct who *client,
 			  const struct key_pattern *wanted, bool needs_all);

@@ -48,16 +48,17 @@ struct waiter_list {
 	struct waiter_queue waiting; /* In the order of their arrival. */
 	struct waiter_queue working; /* The next in turn is first. */
 	struct portion portion;      /* Of the budget, in this pass. */
-	bool is_spent;               /* That is over. */
+	bool is_spent;               /* `portion` is over. */
 };
 
 /* Append `w` to `list`, which owns it from now on. */
 void waiter_add(struct node *n, struct waiter_list *list, struct waiter *w);
 
-/* Whether it must be answered now: its time is up, or the member stops. */
+/* Whether `w` must be answered now: its time is up, or the member stops. */
 bool waiter_is_expired(const struct node *n, const struct waiter *w);
 
-/* Whether its client has left. Checks only at w->check_ms, and moves that. */
+/* Whether the client of `w` has left. Checks only at w->check_ms, and moves
+ * that. */
 bool waiter_has_left(const struct node *n, struct waiter *w);
 
 /* Call this after a costly step of a waiter that goes on waiting. */

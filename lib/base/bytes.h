@@ -41,7 +41,7 @@ bytes_reserve(struct bytes *b, size_t more)
 	return b->data + b->len;
 }
 
-/* These are inline, as most lengths are small constants. */
+/* The appends are inline, as most lengths are small constants. */
 static inline void
 bytes_append(struct bytes *b, const void *data, size_t len)
 {

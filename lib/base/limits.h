@@ -77,7 +77,7 @@
 #define LIMIT_LOCKS_SEARCHED  64
 
 /* The key of a delayed entry, which is part of a longer key while the entry
- * waits (later.h); and the longest delay, almost 35 years. */
+ * waits (entry/later.h); and the longest delay, almost 35 years. */
 #define LIMIT_LATER_KEY_BYTES 200
 #define LIMIT_LATER_MS        (UINT64_C(1) << 40)
 

@@ -1,7 +1,7 @@
 /* line_text.h - escape and read the text in the `data` of a line.
  *
- * For `base` only. Text is valid UTF-8 without NUL, and has exactly one
- * escaped form, which line.h describes. */
+ * Text is valid UTF-8 without NUL, and has exactly one escaped form, which
+ * entry/line.h describes. */
 
 #ifndef BASE_LINE_TEXT_H
 #define BASE_LINE_TEXT_H

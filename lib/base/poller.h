@@ -17,7 +17,7 @@
 #define POLLER_IN   0x01U /* Readable. */
 #define POLLER_OUT  0x02U /* Writable. */
 #define POLLER_SHUT 0x04U /* The peer has shut down its sending side. */
-/* These two are always reported. */
+/* POLLER_HUNG and POLLER_ERROR are always reported. */
 #define POLLER_HUNG  0x08U /* Both directions are closed. */
 #define POLLER_ERROR 0x10U
 /* Edge-triggered: report a state only when it begins. */
@@ -31,7 +31,7 @@ struct poller_event {
 	unsigned what;
 };
 
-/* These three set errno if they fail. */
+/* poller_open(), poller_add() and poller_change() set errno if they fail. */
 int poller_open(void);
 bool poller_add(int poller, int fd, unsigned what, uint64_t tag);
 bool poller_change(int poller, int fd, unsigned what, uint64_t tag);

@@ -97,9 +97,9 @@ struct client {
 	struct outbound *out;
 	bool is_tls;
 	struct tls_files files; /* As they were given. */
-	struct bytes revoked;   /* The revocation list in use, */
-	uint64_t revoked_count; /* and the number of its certificates. */
-	uint64_t revoked_tried; /* The number in the last one asked for. */
+	struct bytes revoked;   /* The revocation list in use. */
+	uint64_t revoked_count; /* The list_size() of `revoked`. */
+	uint64_t revoked_tried; /* The size of the last list asked for. */
 	struct endpoint endpoints[CLIENT_ENDPOINTS];
 	size_t endpoint_count;
 	size_t at; /* The endpoint to try first: the leader, if known. */
@@ -111,7 +111,8 @@ struct client {
 	atomic_bool has_cluster; /* `cluster` is set, and will not change. */
 	bool was_reached; /* An endpoint has replied to this client before. */
 	uint64_t discover_ms; /* When to refresh the list of members. */
-	/* After a slow reply, calls wait this long for theirs, until then. */
+	/* After a slow reply, calls wait `patience_ms` for theirs, until
+	 * `patient_until_ms`. */
 	uint64_t patience_ms, patient_until_ms;
 	struct own_session session; /* For locks and deletions. */
 	atomic_bool is_cancelled;
@@ -125,7 +126,7 @@ struct client {
 	/* The machine's replies to the last append: strings of any bytes, or
 	 * null where a reply is unavailable. */
 	json_t *answers;
-	struct client *appended; /* Holds them: this client or a clone. */
+	struct client *appended; /* Holds `answers`: this client or a clone. */
 	/* See rk_client_ignore_wrong_keys(). */
 	void (*on_wrong_key)(void *user, const char *why);
 	void *wrong_key_user;
@@ -204,9 +205,9 @@ struct client_request {
 	/* The reply may be silent for longer than the deadline. So it counts as
 	 * cut if the connection breaks after its headers, even without data. */
 	bool is_endless;
-	/* With `data`: the timeout for the first piece. */
+	/* With `data`: the timeout for the first piece; 0: the default. */
 	uint64_t first_ms;
-	/* The timeout between pieces. For both, 0 means the default. */
+	/* With `data`: the timeout between pieces; 0: the default. */
 	uint64_t idle_ms;
 };
 
@@ -265,7 +266,7 @@ const char *client_level_name(enum rk_level level);
 /* Ask once for the leader and the members' addresses; errors are ignored. */
 void client_discover(struct client *c);
 
-/* Like client_discover(), if the last refresh was a while ago. A long-lived
+/* Call client_discover() if the last refresh was a while ago. A long-lived
  * client should know the other members in case its endpoint fails. */
 void client_rediscover(struct client *c);
 

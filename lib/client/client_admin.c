@@ -148,7 +148,7 @@ change_members(struct client *c, struct admin_request *d,
 	return RK_OK;
 }
 
-/* Like change_members(), as a complete public call. */
+/* Call change_members() for a public function, which has only the handle. */
 static enum rk_code
 call_change(struct rk_client *client, struct admin_request *d,
 	    struct rk_member_change *change, struct rk_error *err)

@@ -26,7 +26,7 @@ struct backup {
 	bool (*piece)(void *user, const void *data, size_t len);
 	void *user;
 	bool has_begun;          /* `piece` was called. */
-	struct rk_error refusal; /* Why it was not; or RK_OK. */
+	struct rk_error refusal; /* Why `piece` was not called; or RK_OK. */
 };
 
 /* What the members that answer say of their machines. */
@@ -34,7 +34,8 @@ struct machines {
 	bool is_known; /* A member that could have one has answered. */
 	rk_id any;     /* One that has a machine; or 0. */
 	size_t count;
-	char senders[LIMIT_MEMBERS][LIMIT_URL_BYTES]; /* Of its state. */
+	/* URLs of the members that can send their machine's state. */
+	char senders[LIMIT_MEMBERS][LIMIT_URL_BYTES];
 };
 
 static void

@@ -25,8 +25,8 @@
  * members are probed; they reply as soon as they have a leader. Probes read no
  * entries and change nothing. */
 
-/* Their sum is below the minimum election timeout, so the old leader is already
- * known to be silent when a new one is elected. */
+/* The sum of SILENCE_MS and PROBE_MS is below the minimum election timeout, so
+ * the old leader is already known to be silent when a new one is elected. */
 #define SILENCE_MS 200
 #define PROBE_MS   250
 
@@ -70,9 +70,9 @@ struct attempt {
 
 	uint64_t due_ms;     /* Of the next probe; CLIENT_NEVER: none. */
 	uint64_t silence_ms; /* How long a silence may last without a probe. */
-	uint64_t probe_ms;   /* Timeout for that probe. */
-	bool is_probed;      /* The silent endpoint was probed, */
-	bool is_alive;       /* and has replied. */
+	uint64_t probe_ms;   /* Timeout for the probe after `silence_ms`. */
+	bool is_probed;      /* The silent endpoint was probed. */
+	bool is_alive;       /* The silent endpoint has replied to a probe. */
 	size_t in_flight;    /* Probes in flight to other endpoints. */
 	size_t found;        /* Another endpoint that replied, or PROBE_NONE. */
 	struct probe probes[CLIENT_ENDPOINTS];
@@ -453,7 +453,7 @@ struct tries {
 	unsigned failovers; /* After a probe; at most DOUBLINGS_MAX. */
 	unsigned since_pause;
 	unsigned reply_count;
-	unsigned foreign_count; /* Of these, from another cluster. */
+	unsigned foreign_count; /* Replies from another cluster. */
 	uint64_t pause_ms;
 	uint64_t attempt_ms;
 	bool is_final;         /* All members would deny the request. */
@@ -599,9 +599,9 @@ is_from_stranger(const struct client *c)
 	       (status / 100 == 2 || !problem_is_any(client_body(c)));
 }
 
-/* A reply that is_from_stranger() says nothing about the data: the endpoint
- * counts as unreachable. But with a 2xx or a 5xx, the request may have been
- * passed on. */
+/* A reply from a stranger (is_from_stranger()) says nothing about the data: the
+ * endpoint counts as unreachable. But with a 2xx or a 5xx, the request may have
+ * been passed on. */
 static enum step
 after_stranger(struct tries *t, const struct attempt *a)
 {
@@ -911,7 +911,8 @@ note_attempt(struct tries *t, const struct attempt *a, uint64_t took_ms)
 		t->attempt_ms *= 2;
 }
 
-/* Like note_attempt(), for a call that was answered, with all its attempts. */
+/* Adapt the client's patience to how long an answered call has taken, with all
+ * its attempts. */
 static void
 note_call(struct client *c, const struct client_request *q, uint64_t begun_ms)
 {

@@ -371,7 +371,7 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 #define WAIT_MS     5000U
 #define WAIT_MIN_MS 1000U
 
-/* The pause between them, in case a member replies at once. */
+/* The pause between the short waits, in case a member replies at once. */
 #define PAUSE_MS 20
 
 /* With more waiters for one key, their polls and probes would be most of the

@@ -33,7 +33,8 @@ struct sender {
 /* How many entries, from `first` on, fit into one request; at least one. */
 size_t sender_fit(const struct sender *s, const struct queued *first);
 
-/* Append that many, and set their outcomes. Returns the code of the last. */
+/* Append `count` entries from `first` on, and set their outcomes. Returns the
+ * code of the last. */
 enum rk_code sender_send(struct sender *s, struct queued *first, size_t count);
 
 #endif /* CLIENT_CLIENT_SENDER_H */

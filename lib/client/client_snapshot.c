@@ -73,7 +73,7 @@ on_text(void *user, struct slice piece)
 enum purpose {
 	TAKE_TO_KEEP, /* The member keeps it, so the outcome matters. */
 	TAKE_TO_FETCH,
-	TAKE_ANY, /* Likewise, at the first member that replies. */
+	TAKE_ANY, /* Like TAKE_TO_KEEP, at the first member that replies. */
 };
 
 /* Read the reply `text` of a member that took a snapshot, or started to. */
@@ -432,9 +432,9 @@ download(struct client *c, const char *id, bool no_failover, struct download *d,
 	return resume_download(c, d, path, err);
 }
 
-/* Like download(), and verify it. RK_ABSENT also if it ends before the entry
- * `least`, or is incomplete. With `least`, the member at c->at has just taken
- * it. */
+/* Download a snapshot, and verify it. RK_ABSENT also if it ends before the
+ * entry `least`, or is incomplete. With `least`, the member at c->at has just
+ * taken it. */
 static enum rk_code
 fetch(struct client *c, const char *id, rk_index least, struct download *d,
       struct rk_error *err)

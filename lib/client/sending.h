@@ -34,8 +34,9 @@ struct sending {
 			  const char *why);
 	void *user;
 	struct client *c;
-	bool is_by_gateway;            /* `c` has the user's credentials. */
-	struct rk_error gateway_error; /* Why these have not helped. */
+	bool is_by_gateway; /* `c` has the user's credentials. */
+	/* Why the user's credentials have not helped. */
+	struct rk_error gateway_error;
 	bool is_unused; /* The endpoints lead to members of no or another
 			   authority. */
 	struct side_call endpoints[CLIENT_ENDPOINTS];
@@ -55,7 +56,8 @@ RK_CHECKED enum rk_code sending_open(struct sending *s, struct rk_error *err);
 RK_CHECKED enum rk_code sending_find_members(struct sending *s,
 					     struct rk_error *err);
 
-/* After that has failed, tell whether there may be members all the same. */
+/* After sending_find_members() has failed, tell whether there may be members
+ * all the same. */
 void sending_report_endpoints(const struct sending *s);
 
 /* Whether members use this authority, by their own word. */

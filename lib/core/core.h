@@ -36,7 +36,8 @@ struct core_settings {
 	rk_id id;
 	uint64_t seed; /* For the random election timeouts. */
 	uint64_t election_timeout_min_ms;
-	uint64_t election_timeout_max_ms; /* Chosen randomly in this range. */
+	/* Each election timeout is chosen randomly between the min and this. */
+	uint64_t election_timeout_max_ms;
 	/* If not 0, a fixed timeout, for tests. */
 	uint64_t election_timeout_fixed_ms;
 	uint64_t heartbeat_interval_ms;
@@ -60,8 +61,8 @@ struct core_settings {
 	uint64_t max_uncommitted_bytes; /* Further proposals are refused. */
 	bool pre_vote;
 	/* A leader steps down if it has not heard from a majority for
-	 * election_timeout_max. A server that has a live leader does not vote
-	 * for another (thesis, 6.2, 4.2.3). */
+	 * election_timeout_max_ms. A server that has a live leader does not
+	 * vote for another (thesis, 6.2, 4.2.3). */
 	bool check_quorum;
 };
 
@@ -204,7 +205,7 @@ struct effect_persist {
 	/* If not 0: remove this entry and all after it. */
 	rk_index truncate_from;
 	/* Append the entries [append_from, append_to). They come from the
-	 * event's proposal or message, or from the core; see below. */
+	 * event's proposal or message, or from the core; see `append_type`. */
 	rk_index append_from;
 	rk_index append_to;
 	/* Term of this server's own entries; 0: as in the message. */

@@ -8,8 +8,8 @@
 
 /* ---- appends and heartbeats ---- */
 
-/* These return CORE_INVALID, and change nothing, if no correct leader could
- * have sent the message. */
+/* The follower_on_*() functions return CORE_INVALID, and change nothing, if no
+ * correct leader could have sent the message. */
 int follower_on_append(struct core *c, const struct message *m);
 int follower_on_heartbeat(struct core *c, const struct message *m);
 int follower_on_timeout_now(struct core *c, const struct message *m);
@@ -19,7 +19,8 @@ int follower_on_timeout_now(struct core *c, const struct message *m);
 /* The core decides whether a snapshot is needed, and which log entries to keep.
  * The node handles the bytes. */
 
-/* A chunk has arrived. CORE_INVALID as above. */
+/* A chunk has arrived. CORE_INVALID, with no change, if no correct leader could
+ * have sent it. */
 int install_on_chunk(struct core *c, const struct message *m);
 
 /* A snapshot is complete and verified. It is ignored if all its entries have

@@ -27,7 +27,8 @@ void replication_notify_commit(struct core *c);
 void replication_on_append_reply(struct core *c, const struct message *m);
 void replication_on_heartbeat_reply(struct core *c, const struct message *m);
 
-/* Any other reply shows only that the target is up. */
+/* A reply to neither an append nor a heartbeat shows only that the target is
+ * up. */
 void replication_on_reply(struct core *c, const struct message *m);
 
 /* A reply has a newer term. Called before that term is adopted. */

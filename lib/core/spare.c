@@ -29,8 +29,8 @@
 
 /* The voters that keep the history. */
 struct data_members {
-	rk_index least; /* All have the entries up to here on disk... */
-	rk_index most;  /* ...and one up to here. */
+	rk_index least; /* All have the entries up to here on disk. */
+	rk_index most;  /* At least one has the entries up to here on disk. */
 	/* The same as `least`, but for a member that has acknowledged nothing
 	 * in this term, by what an earlier leader said. */
 	rk_index known;

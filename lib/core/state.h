@@ -100,10 +100,11 @@ struct leaving {
 
 /* See spare.c. */
 struct sparing {
-	bool is_on;          /* The data members commit without the witness. */
-	rk_index least;      /* What the slowest of them has on disk. */
-	rk_index skippable;  /* What the witness could skip in the last step. */
-	uint64_t late_ms;    /* When it is late; 0: it lacks nothing. */
+	bool is_on;         /* The data members commit without the witness. */
+	rk_index least;     /* What the slowest data member has on disk. */
+	rk_index skippable; /* What the witness could skip in the last step. */
+	/* When the slowest data member is late; 0: it lacks nothing. */
+	uint64_t late_ms;
 	uint64_t trouble_ms; /* When the latest trouble began. */
 	uint64_t until_ms;   /* The witness is fed at least until then. */
 };
@@ -116,9 +117,9 @@ struct leadership {
 	struct stream streams[LIMIT_MEMBERS];
 	struct leaving leaving[LIMIT_MEMBERS];
 	size_t stream_count;
-	uint64_t round;    /* The newest round of heartbeats... */
-	uint64_t round_ms; /* ...and when it began. */
-	uint64_t widen_ms; /* When to ask the members it left out; or 0. */
+	uint64_t round;    /* The newest round of heartbeats. */
+	uint64_t round_ms; /* When `round` began. */
+	uint64_t widen_ms; /* When to ask those that `round` left out; or 0. */
 	rk_id transfer_to;
 	uint64_t transfer_until_ms;
 	/* When TimeoutNow was acknowledged; or 0. */
@@ -153,7 +154,7 @@ struct core {
 	struct log_end owed;
 	/* The last entry that the machine was told to apply. */
 	rk_index applying;
-	rk_index applied; /* The last entry that it has applied. */
+	rk_index applied; /* The last entry that the machine has applied. */
 	uint64_t uncommitted_bytes;
 	uint64_t last_request; /* The newest request number. */
 	uint64_t last_stream;  /* The newest stream number. */

@@ -64,7 +64,7 @@ struct stream_event {
 	uint64_t request;
 	rk_index match;
 	struct log_end conflict; /* As in message_append_reply. */
-	bool is_watched;         /* Likewise. */
+	bool is_watched;         /* As in message_append_reply. */
 };
 
 /* Flags that a step reports to the leader. */
@@ -112,13 +112,13 @@ struct stream {
 	/* Heartbeats have timers of their own. */
 	uint64_t heartbeat_ms; /* When the next one is due. */
 	uint64_t commit_ms;    /* When to send `commit` at the latest; or 0. */
-	rk_index commit_sent;  /* The newest commit index sent... */
-	uint64_t commit_sent_ms; /* ...and when. */
+	rk_index commit_sent;  /* The newest commit index sent. */
+	uint64_t commit_sent_ms; /* When `commit_sent` was sent. */
 	bool is_watched;         /* See message_append_reply. */
 	uint64_t round;          /* The newest read round it acknowledged. */
 	uint64_t left_out;       /* The newest round that did not need it. */
-	uint64_t asked;          /* The newest round that it was asked for... */
-	unsigned int unanswered; /* ...and how many of those are open. */
+	uint64_t asked;          /* The newest round that it was asked for. */
+	unsigned int unanswered; /* Rounds that it has not answered. */
 	rk_index received;       /* Its last entry, perhaps not on disk yet. */
 	uint64_t since_ms;       /* When the stream began. */
 	uint64_t contact_ms;     /* When it last replied; 0: never. */
@@ -137,8 +137,9 @@ struct stream {
 	struct prng jitter;
 	union {
 		struct {
-			bool probing;   /* Send one request at a time. */
-			bool throttled; /* Likewise, with pauses in between. */
+			bool probing; /* Send one request at a time. */
+			/* One request at a time, with pauses. */
+			bool throttled;
 			/* The values when the last append was sent. */
 			uint64_t sent_ms;
 			rk_index commit;

@@ -9,8 +9,8 @@
  * nothing is forgotten. */
 struct beginning {
 	uint64_t index;
-	uint64_t offset; /* The total size of the forgotten lines, */
-	uint32_t crc32c; /* and their checksum. */
+	uint64_t offset; /* The total size of the forgotten lines. */
+	uint32_t crc32c; /* The checksum of the forgotten lines. */
 };
 
 #endif /* ENTRY_BEGINNING_H */

@@ -44,8 +44,8 @@ const struct erased *erased_find(const struct erased_list *list,
  * line has no client data, or is already erased. */
 bool erased_describe(struct slice line, uint64_t offset, struct erased *e);
 
-/* Like erased_describe(), for a line that is scanned, but without `offset` and
- * `crc32c`. */
+/* Like erased_describe(), for a line that is scanned already. It does not set
+ * `offset` and `crc32c`. */
 bool erased_locate(struct slice text, const struct line *line,
 		   struct erased *e);
 

@@ -26,7 +26,7 @@ bool key_is_of_members(const void *key, size_t len);
 
 bool key_is_valid(const void *key, size_t len);
 
-/* Like key_is_valid(); RK_USAGE says what is wrong. */
+/* RK_USAGE unless key_is_valid(); the error says what is wrong. */
 RK_CHECKED enum rk_code key_check(const void *key, size_t len,
 				  struct rk_error *err);
 

@@ -33,8 +33,8 @@ bool later_is_session(const char *id, size_t len);
 /* Write the key of a waiting entry to `text`, and return it. */
 struct slice later_key(const struct later *l, char text[LIMIT_KEY_BYTES + 1]);
 
-/* Read a key of later_key(); `l->key` points into it. False for any other key.
- */
+/* Read a key that later_key() has written; `l->key` points into it. False for
+ * any other key. */
 bool later_parse(struct slice key, struct later *l);
 
 /* Write the session of the delivery. */

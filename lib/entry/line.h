@@ -73,7 +73,7 @@ struct line_keyed {
 	rk_index was;     /* 0: not a copy. */
 	struct slice by;  /* Empty: none. */
 };
-/* Like line_encode(), with the fields of `keyed`; `keyed` may be NULL. */
+/* Like line_encode(), with the fields of `keyed`, which may be NULL. */
 void line_encode_keyed(struct bytes *out, const struct rk_entry *entry,
 		       const struct line_keyed *keyed);
 
@@ -122,7 +122,7 @@ void line_decode_data(const struct line *line, struct bytes *out);
 /* Append a copy of the line, with `repeat` added: the entry repeats the one at
  * `index`. The line must not have a `repeat` yet. */
 void line_mark_repeat(struct bytes *out, struct slice line, rk_index index);
-/* How many bytes that adds. */
+/* How many bytes line_mark_repeat() adds. */
 size_t line_mark_bytes(rk_index index);
 
 /* Whether `id` is a session id: `[A-Za-z0-9._-]{1,64}`. */

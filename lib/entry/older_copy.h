@@ -13,7 +13,7 @@
 
 #include "entry/line.h"
 
-/* Whether the line has that key. */
+/* Whether the line has the key RK_KEPT_KEY. */
 bool older_copy_has_key(const struct line *line);
 
 /* Append the data for a copy of `line` to `out`. */

@@ -412,12 +412,13 @@ feed_may_forget(struct node *n, rk_index first, bool *may_come,
 
 /* ---- entries that all machines skip, because they would fail on them ---- */
 
-/* The key `@machine/skip/INDEX` marks such an entry. A machine that sees the
+/* The key `@machine/skip/INDEX` marks an entry to skip. A machine that sees the
  * key late, or has already applied the entry, restarts without that entry. */
 
 #define PREFIX "@machine/skip/"
 
-/* Another member's state may also include the entry until it sees the key. */
+/* Another member's state may also include an entry to skip until it sees the
+ * key. */
 #define LATE_MS 100
 
 bool

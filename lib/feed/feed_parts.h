@@ -44,8 +44,8 @@ struct feed_state {
 /* The result of comparing replies with another member's machine. */
 struct feed_peer {
 	rk_id id;
-	rk_index same;      /* The replies match up to here... */
-	rk_index differs;   /* ...and differ by here; 0: no difference. */
+	rk_index same;      /* The replies match up to here. */
+	rk_index differs;   /* The replies differ by here; 0: no difference. */
 	rk_index done;      /* It has applied the entries up to here. */
 	bool has_replied;   /* It has replied in this round. */
 	uint64_t passed_ms; /* When it was first seen past feed.mark; or 0. */
@@ -69,16 +69,18 @@ struct feed {
 	rk_index submitted; /* Entries up to here were submitted to the machine.
 			     */
 	rk_index done;
-	struct kept *kept; /* Its replies. */
-	rk_index failed;   /* The entry at which it failed last; or 0. */
+	struct kept *kept; /* The machine's replies. */
+	rk_index failed; /* The entry at which the machine failed last; or 0. */
 	/* A batch of these entries [from, to) has failed, so they are applied
 	 * one by one. Both 0: none. */
 	rk_index suspect_from, suspect_to;
-	char error[320]; /* Why it has stopped; or "". */
+	char error[320]; /* Why the machine has stopped; or "". */
 	struct skips skips;
-	bool looks_for_skips; /* No entries are submitted until that is done. */
-	rk_index loaded;      /* The index of the state that it started from. */
-	/* It honors the skip keys written up to this index. */
+	/* No entries are submitted until the search for skip keys is done. */
+	bool looks_for_skips;
+	/* The index of the state that the machine started from. */
+	rk_index loaded;
+	/* The machine honors the skip keys written up to this index. */
 	rk_index knows_skips;
 	bool drops_save; /* The state being saved includes an entry to skip. */
 	/* The newest state in DIR/state; index 0: none. */
@@ -101,7 +103,7 @@ struct feed {
 	bool is_evaluated;
 	uint64_t round_ms; /* The next round. */
 	rk_index diverged; /* The first reply that diverges; 0: none. */
-	bool is_exact;     /* That index is exact, not an upper bound. */
+	bool is_exact;     /* `diverged` is exact, not an upper bound. */
 	rk_id tied_with;   /* Differs, and has as many on its side; 0: none. */
 	char diverged_text[192];
 	/* The entry that the machine has had to reach since `mark_ms`. */

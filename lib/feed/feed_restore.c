@@ -96,7 +96,7 @@ struct restoring {
 	int fd;
 	uint64_t offset;
 	bool is_saving;       /* A member is saving its state for us. */
-	uint64_t until_ms;    /* The deadline for that. */
+	uint64_t until_ms;    /* The deadline for `is_saving`. */
 	uint64_t progress_ms; /* Time of the last data or request. */
 	struct rk_error err;  /* Why the state is not used; or RK_OK. */
 };

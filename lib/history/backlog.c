@@ -15,9 +15,10 @@ struct walk {
 	struct history *history;
 	const struct selection *selection;
 	rk_index at, to;
-	uint64_t count;   /* The selected entries that it has passed. */
-	bool stops;       /* It ends at the first selected entry, */
-	uint64_t time_ms; /* which has this time. */
+	uint64_t count; /* The selected entries that it has passed. */
+	bool stops;     /* It ends at the first selected entry. */
+	/* With `stops`: the time of the entry at which it ends. */
+	uint64_t time_ms;
 };
 
 /* Pass the next entry. False: the walk ends at it. */

@@ -15,8 +15,8 @@ struct backlog {
 	uint64_t count;
 	/* No entry of the range before this one is selected. */
 	rk_index oldest;
-	bool has_oldest;    /* That entry is selected, */
-	uint64_t oldest_ms; /* and has this time. */
+	bool has_oldest;    /* The entry `oldest` is selected. */
+	uint64_t oldest_ms; /* With `has_oldest`: the time of `oldest`. */
 	uint64_t version;   /* Of the tally. */
 };
 

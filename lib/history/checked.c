@@ -32,8 +32,8 @@
 struct checked_block {
 	size_t count;
 	struct bytes bytes; /* All of a hot block; else empty. */
-	uint64_t period;    /* In this period... */
-	size_t misses;      /* ...it had so many. */
+	uint64_t period;    /* The period of its last miss. */
+	size_t misses;      /* Its misses in `period`. */
 	uint32_t ends[PIECES];
 };
 

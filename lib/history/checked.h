@@ -32,8 +32,8 @@ struct checked_hot {
 
 struct checked {
 	const struct sums *sums; /* Of all lines, including unwritten ones. */
-	uint64_t end;            /* The number of bytes in the files, */
-	uint32_t crc32c;         /* and their checksum. */
+	uint64_t end;            /* The number of bytes in the files. */
+	uint32_t crc32c;         /* The checksum of the bytes up to `end`. */
 	struct slice window;     /* Verified: `bytes`, or a hot block. */
 	uint64_t from;           /* The offset of `window`. */
 	struct bytes bytes;      /* Of the last read. */

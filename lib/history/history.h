@@ -70,14 +70,14 @@ RK_CHECKED enum rk_code history_flush(struct history *h, struct rk_error *err);
 rk_index history_first(const struct history *h);
 rk_index history_last(const struct history *h);
 uint64_t history_bytes(const struct history *h);
-/* The number of those bytes that are in the files. */
+/* How many of history_bytes() are in the files. */
 uint64_t history_written(const struct history *h);
 /* The lines that are buffered in memory. */
 struct slice history_held(const struct history *h);
 uint32_t history_crc32c(const struct history *h);
 /* The summaries of the entries (tally.h). */
 struct tally *history_tally(struct history *h);
-/* Call history_flush() first. */
+/* The location of the files. Call history_flush() first. */
 const char *history_path(const struct history *h);
 /* Duplicate the descriptors for the bytes [from, end): see parts_copy(). */
 bool history_copy_parts(const struct history *h, uint64_t from, uint64_t end,

@@ -13,11 +13,12 @@
 #include "base/error.h"
 #include "history/linefile.h"
 
-#define SYNC_PIECE   1048576 /* Before a sync, write pieces of this size... */
-#define SYNC_AT_ONCE (4 * SYNC_PIECE) /* ...but the last ones together... */
+#define SYNC_PIECE 1048576 /* Before a sync, write pieces of this size. */
+/* Once a round writes no more than this, the sync writes the rest at once. */
+#define SYNC_AT_ONCE (4 * SYNC_PIECE)
 
-/* ...with a pause after each, as long as the piece took, within these
- * limits. */
+/* The pause after each piece is as long as the piece took, but at most
+ * PAUSE_MAX_US. There is none if it took less than PAUSE_MIN_US. */
 #define PAUSE_MIN_US 500
 #define PAUSE_MAX_US 20000
 

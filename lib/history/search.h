@@ -11,8 +11,10 @@
 
 struct search {
 	const struct key_pattern *keys; /* NULL: any, or none. */
-	const char *by;                 /* Likewise; see author_pattern.h. */
-	rk_index to;                    /* It ends before this entry. */
+	/* An author pattern (entry/author_pattern.h); NULL: any author, or
+	 * none. */
+	const char *by;
+	rk_index to;  /* It ends before this entry. */
 	size_t bytes; /* Grows by what is read to make summaries. */
 };
 

@@ -28,8 +28,8 @@ struct sums_times {
 struct piece {
 	uint64_t from;
 	uint64_t to;
-	uint32_t before; /* Running checksum at `from`, */
-	uint32_t crc32c; /* and at `to`. */
+	uint32_t before; /* Running checksum at `from`. */
+	uint32_t crc32c; /* Running checksum at `to`. */
 };
 
 /* All zero: the file is empty. Blocks that end before `begin` are left out. */
@@ -41,8 +41,8 @@ struct sums {
 	uint32_t *ends;  /* Checksums up to the end of each complete block. */
 	size_t count;
 	size_t cap;
-	struct sums_times *times; /* One per block, including the last, */
-	size_t time_count;        /* or none if they are not known. */
+	struct sums_times *times; /* One per block, including the last. */
+	size_t time_count;        /* 0 if the times are not known. */
 	size_t time_cap;
 };
 

@@ -31,8 +31,8 @@ struct selection {
 /* `key` is as for raft-each -k; NULL: all entries. False if it is invalid. */
 bool selection_init(struct selection *s, const char *group, const char *key);
 
-/* Like selection_init(), from the group's record below KEY_SELECTIONS; NULL: it
- * has none. */
+/* Like selection_init(), but from `text`, the group's record below
+ * KEY_SELECTIONS; NULL: it has none. */
 bool selection_read(struct selection *s, const char *group, const char *text);
 
 /* `is_repeat`: the history marks the line as a repeat, or as a copy. */
@@ -73,7 +73,7 @@ struct tally {
 	struct summary *chunks; /* Ascending. */
 	size_t count;
 	size_t cap;
-	size_t bytes;        /* Their memory. */
+	size_t bytes;        /* The memory of `chunks`. */
 	struct summary open; /* The newest entries. */
 	/* Counts that were made under another version may be wrong. No two
 	 * histories of a process have the same. */

@@ -34,7 +34,7 @@ struct conn {
 	bool watches_output; /* It has been blocked before. */
 	bool has_borrowed;   /* `in` is the pool's memory. */
 	bool is_shut;        /* The client sends no more; some may be unread. */
-	bool has_ended;      /* And all of it was read. */
+	bool has_ended;      /* `is_shut`, and all input was read. */
 	bool is_broken;      /* Nothing can be read or sent any more. */
 	bool is_finished;    /* See conn_finish(). */
 	bool is_in_handshake;
@@ -75,8 +75,8 @@ void conn_start_tls(struct conn *c, struct trust *trust);
  * conn_release_input() before another connection reads. */
 bool conn_receive(struct conn *c, size_t max);
 
-/* Read at most `max` bytes to `to` instead, and return how many. Only for clear
- * text, and when all input is consumed. */
+/* Read at most `max` bytes from the socket straight to `to`, and return how
+ * many. Only for clear text, and when all input is consumed. */
 size_t conn_receive_into(struct conn *c, void *to, size_t max);
 
 /* The decrypted input that is not consumed yet. */

@@ -127,7 +127,7 @@ void inbound_close(struct inbound *in);
 void inbound_set_trust(struct inbound *in, struct trust *trust);
 
 uint16_t inbound_port(const struct inbound *in);
-/* When it is readable, call inbound_run(). */
+/* The descriptor to watch. When it is readable, call inbound_run(). */
 int inbound_fd(const struct inbound *in);
 
 /* Milliseconds until inbound_run() must be called in any case; -1: never. */
@@ -219,8 +219,7 @@ void inbound_add_header(struct inbound_request *r, const char *name,
 			const char *value);
 void inbound_add_number(struct inbound_request *r, const char *name,
 			uint64_t value);
-/* Like inbound_add_number(), for several headers, as lines of "Name: value",
- * CR, LF. */
+/* Add several headers to the reply, as lines of "Name: value", CR, LF. */
 void inbound_add_lines(struct inbound_request *r, const struct bytes *lines);
 
 /* Answer `r`, which is not valid afterwards. `type` is the Content-Type; NULL:
@@ -262,7 +261,7 @@ void inbound_stream_allow_pause(struct inbound_stream *stream, uint64_t ms);
  * off. */
 void inbound_stream_fail(struct inbound_stream *stream);
 
-/* Like inbound_has_left(). */
+/* Like inbound_has_left(), for the client of a stream. */
 bool inbound_stream_has_left(const struct inbound_stream *stream);
 
 #endif /* HTTP_INBOUND_H */

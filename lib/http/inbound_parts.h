@@ -37,10 +37,10 @@ struct link_list {
 /* See inbound_link.c. */
 enum link_state {
 	LINK_OPENING, /* Unknown yet: whether it is TLS, or the user's name. */
-	LINK_HANDSHAKE, /* It does. */
+	LINK_HANDSHAKE, /* The TLS handshake is in progress. */
 	LINK_HEAD,      /* A request may come. */
-	LINK_BODY,      /* Its head was accepted. */
-	LINK_WAITING,   /* handle() has got it. */
+	LINK_BODY,      /* A request's head was accepted. */
+	LINK_WAITING,   /* handle() has got the request. */
 	LINK_STREAMING, /* The reply's source has more. */
 	LINK_SENDING,   /* The whole reply is in the connection. */
 	LINK_LINGERING, /* The last reply was sent. */
@@ -63,16 +63,16 @@ struct link {
 	size_t held_bytes;    /* As last counted. */
 	size_t charged_bytes; /* See inbound_charge(). */
 	bool is_loopback;     /* The client is on this machine. */
-	bool is_user;         /* It came to the socket for local users... */
-	uid_t uid;            /* ...as this one. */
+	bool is_user;         /* It came to the socket for local users. */
+	uid_t uid;            /* With `is_user`: the local user. */
 	bool has_sent;
 	bool is_known;    /* It has authenticated, with any scope. */
 	bool is_member;   /* It carries the messages of a member. */
 	bool is_idle;     /* No request has begun after the last one. */
 	bool has_hello;   /* The first bytes of a handshake were read. */
 	bool is_overdue;  /* It has been given a turn after its deadline. */
-	bool is_last;     /* The connection ends after this reply... */
-	bool lingers;     /* ...and the client may not expect that. */
+	bool is_last;     /* The connection ends after this reply. */
+	bool lingers;     /* `is_last`, and the client may not expect that. */
 	bool is_cut;      /* Reset it after this reply: see inbound_reply.c. */
 	bool has_token;   /* A token has allowed a request. */
 	bool must_verify; /* The certificate must be verified again. */
@@ -129,8 +129,8 @@ struct inbound_hosts {
 struct inbound_listener {
 	int fd;
 	bool is_pending; /* A client may be waiting. */
-	char path[108];  /* Of a unix socket, as long as the system allows; */
-	dev_t device;    /* and which file that is. */
+	char path[108];  /* Of a unix socket, as long as the system allows. */
+	dev_t device;    /* With `inode`: which file `path` is. */
 	ino_t inode;
 };
 
@@ -142,7 +142,7 @@ struct inbound {
 	 * address. */
 	struct inbound_listener listeners[INBOUND_LISTENERS];
 	size_t listener_count;
-	const struct inbound_listener *for_users; /* One of them, or NULL. */
+	const struct inbound_listener *for_users; /* In `listeners`; or NULL. */
 	struct users *users;
 	uint64_t accept_ms; /* When to accept more clients. */
 	uint16_t port;
@@ -161,9 +161,9 @@ struct inbound {
 	struct link_list handshakes;
 	struct link_list unverified; /* Their certificate is due for a check. */
 	struct link_list starved;    /* Streams that wait for memory. */
-	uint64_t starved_ms;         /* When they look again. */
+	uint64_t starved_ms;         /* When `starved` is tried again. */
 	struct link_list unnamed;    /* They wait for the name of their user. */
-	uint64_t unnamed_ms;         /* When they look again. */
+	uint64_t unnamed_ms;         /* When `unnamed` is tried again. */
 	uint64_t reap_ms;   /* The earliest deadline, or an earlier time. */
 	struct head head;   /* Of the request that is being parsed. */
 	struct bytes piece; /* The output of a stream's source. */
@@ -193,10 +193,10 @@ struct link *evict_victim(struct inbound *in, size_t waiting);
 
 /* inbound_memory.c: note what the link holds now. */
 void account_update(struct link *l);
-/* Whether its request may hold `more`. This may evict other links. */
+/* Whether the link's request may hold `more`. This may evict other links. */
 bool account_admits(struct link *l, size_t more);
-/* Like account_admits(), for a stream's next piece. If not, the link is
- * scheduled later. */
+/* Whether there is memory for a stream's next piece. This may evict other
+ * links. If there is none, the link is scheduled later. */
 bool account_admits_piece(struct link *l);
 /* Schedule a stream that waits for memory; call this at in->starved_ms. */
 void account_retry(struct inbound *in);
@@ -206,7 +206,7 @@ struct users *users_new(enum who_scope others, const struct trace *trace);
 void users_free(struct users *u); /* NULL is fine. */
 /* Give the link the scope of its user, and the uid as its name. */
 void users_identify(struct link *l);
-/* Give it the user's name. False: that is not known yet; call again. */
+/* Give the link its user's name. False: that is not known yet; call again. */
 bool users_name(struct link *l);
 /* Write how the user can get the scope `wanted`. */
 void users_explain(const struct link *l, enum who_scope wanted, char *text,
@@ -239,8 +239,9 @@ void link_close(struct link *l);
 /* inbound_request.c: parse the input; false if more is needed. */
 bool request_read_head(struct link *l);
 bool request_read_body(struct link *l);
-/* After that: read `most` bytes or fewer from the socket straight into the
- * body. False if none came, or if they must go through the input. */
+/* After request_read_body(): read `most` bytes or fewer from the socket
+ * straight into the body. False if none came, or if they must go through the
+ * input. */
 bool request_receive_body(struct link *l, size_t most);
 /* Answer with an error, also if there is no request, and end the connection. */
 void request_refuse(struct link *l, enum problem_kind kind, const char *why);
@@ -259,7 +260,8 @@ void access_set_scope(struct link *l, enum who_scope scope);
 struct who *access_identify(struct link *l);
 /* Verify the client's certificate. */
 void access_verify(struct link *l);
-/* Verify it again if that is due, and close the link if it is rejected. */
+/* Verify the client's certificate again if that is due, and close the link if
+ * it is rejected. */
 void access_verify_again(struct link *l);
 /* Why the request is denied. If it is allowed, the link becomes known. */
 struct head_fault access_check(struct inbound_request *r);

@@ -140,8 +140,8 @@ is_for_page(const struct inbound_request *r)
 	       accept != NULL && strstr(accept, "text/html") != NULL;
 }
 
-/* Whether that browser is to ask its user for a token. It does not unasked, as
- * its dialog would hide the explanation. */
+/* Whether a browser that wants the status page is to ask its user for a token.
+ * It does not unasked, as its dialog would hide the explanation. */
 static bool
 is_for_login(const struct inbound_request *r)
 {
@@ -149,8 +149,8 @@ is_for_login(const struct inbound_request *r)
 	       inbound_query(r, "login") != NULL;
 }
 
-/* Tell the user of that browser how to get access. `why` quotes only
- * names, which have no characters that HTML must escape. */
+/* Tell the user of a browser how to get access. `why` quotes only names, which
+ * have no characters that HTML must escape. */
 static void
 write_help_page(struct bytes *out, const struct link *l, const char *why)
 {

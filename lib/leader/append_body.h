@@ -16,8 +16,9 @@ struct body_keys {
 	struct bytes decoded; /* Keys from JSON lines. */
 	uint64_t ttl_ms;
 	enum rk_entry_type type;
-	rk_index was;     /* The entry is a copy of this one... */
-	uint64_t time_ms; /* ...which had this time. 0: the current time. */
+	rk_index was; /* The entry is a copy of this one. */
+	/* The time of the entry `was`; 0: the current time. */
+	uint64_t time_ms;
 	/* The entries wait (entry/later.h): until `at_ms`, or if that is 0, for
 	 * `in_ms`. */
 	bool is_delayed;

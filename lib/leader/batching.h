@@ -18,8 +18,8 @@ struct batching {
 	uint64_t until_us;
 	uint64_t took_us;   /* Average time from a proposal to its answers. */
 	uint64_t since_us;  /* When this window began. */
-	size_t most;        /* Most concurrent requests in this window... */
-	size_t most_before; /* ...and in the one before it. */
+	size_t most;        /* Most concurrent requests in this window. */
+	size_t most_before; /* `most` of the previous window. */
 };
 
 /* Whether `pending` requests, at least one, must wait for others. `inflight`

@@ -11,8 +11,8 @@ struct changes {
 	uint64_t last_token;
 	/* The leader makes no own changes before this time. */
 	uint64_t pause_ms;
-	rk_term led_term; /* This member became the leader in this term... */
-	uint64_t led_ms;  /* ...and at this time. */
+	rk_term led_term; /* This member became the leader in this term. */
+	uint64_t led_ms;  /* When it became the leader in `led_term`. */
 	uint64_t pass_ms; /* The time of the last pass. */
 	/* Since then this member has led without a long pause of its
 	 * process. */

@@ -20,8 +20,8 @@ struct claims {
 	 * round. */
 	uint32_t *wanted;
 	uint32_t round;
-	uint64_t entries; /* All entries in flight, */
-	uint64_t leases;  /* and those with a lease. */
+	uint64_t entries; /* All entries in flight. */
+	uint64_t leases;  /* Entries in flight that have a lease. */
 };
 
 void claims_close(struct claims *c);

@@ -46,13 +46,14 @@ struct proposal {
 	/* About how many bytes its lines have; 0: it is not counted for pacing
 	 * yet. */
 	size_t bytes;
-	/* The same for its whole batch; 0: not known. */
+	/* The bytes of the lines of its whole batch; 0: not known. */
 	size_t batch_bytes;
 	enum reservation reservation;
-	bool uses_reserve; /* Even on full disks: see keep_keys.c. */
+	bool uses_reserve; /* Even on full disks: see services/keep_keys.c. */
 	bool is_copy; /* It is appended so that entries can be forgotten. */
 	size_t line_bytes; /* Exactly, once it is proposed. */
-	rk_index source; /* What keep_older.c copies; 0: it is no such copy. */
+	/* What services/keep_older.c copies; 0: it is no such copy. */
+	rk_index source;
 	uint64_t came_ms;
 	uint64_t count;
 	uint64_t token;

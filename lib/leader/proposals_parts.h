@@ -32,10 +32,11 @@ struct proposals {
 	struct batching batching;
 	struct turn turn;
 	struct authors_raise raise;
-	uint64_t raise_us; /* Requests wait for it until then; 0: none do. */
+	/* Requests wait for `raise` until then; 0: none do. */
+	uint64_t raise_us;
 	uint64_t last_token;
-	bool is_working;  /* A large request needs another pass, */
-	bool is_encoding; /* as not all of its lines are encoded. */
+	bool is_working;  /* A large request needs another pass. */
+	bool is_encoding; /* A large request is only partly encoded. */
 	/* The first of `large` is a retry of a request that is in flight. */
 	bool awaits_first;
 	struct proposal_list spare; /* For reuse. */
@@ -52,13 +53,13 @@ struct proposals {
 	rk_index lost_source;
 	/* For leader_span(): the copies that were applied together. */
 	struct applied_copies {
-		uint64_t bytes; /* Of their lines in the history... */
-		uint64_t end;   /* ...which had this length then. */
+		uint64_t bytes; /* Of their lines in the history. */
+		uint64_t end;   /* The history's length after them. */
 	} * copied;
 	size_t copied_count;
 	size_t copied_cap;
 	struct proposal_list fed; /* Applied; the machine has not answered. */
-	uint64_t look_ms;         /* When to check for their clients. */
+	uint64_t look_ms;         /* When to check for the clients of `fed`. */
 };
 
 /* Free `w`. Each function that answers a request does that as well. */

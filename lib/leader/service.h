@@ -35,7 +35,7 @@ struct own_entry {
 	uint64_t time_ms, ttl_ms;
 	bool is_copy;    /* It is appended so that entries can be forgotten. */
 	rk_index source; /* For leader_take_lost(). */
-	bool uses_reserve; /* Even on full disks: see keep_keys.c. */
+	bool uses_reserve; /* Even on full disks: see services/keep_keys.c. */
 };
 
 /* Queue an entry for the log. Its bytes are copied. The version in n->addresses

@@ -19,13 +19,13 @@
 
 /* Initialize with zeros. */
 struct turn {
-	size_t small; /* Current requests with few entries... */
-	size_t large; /* ...and with more. */
+	size_t small; /* Current requests with few entries. */
+	size_t large; /* Current requests with many entries. */
 	bool have_met;
 	uint64_t met_us;   /* When there were last both kinds. */
 	uint64_t began_us; /* When the last request over TURN_BYTES began. */
-	/* The next one waits until then; TURN_ANSWER: until the last one is
-	 * answered. */
+	/* The next request over TURN_BYTES waits until then; TURN_ANSWER: until
+	 * the last one is answered. */
 	uint64_t until_us;
 };
 

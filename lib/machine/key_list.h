@@ -37,7 +37,7 @@ void key_list_reserve(struct key_list *list, size_t count);
 void key_list_add(struct key_list *list, struct key_entry entry);
 void key_list_limit(struct key_list *list, size_t most);
 
-/* After that, do a step to make the list ready. True: it is. */
+/* After key_list_limit(), do a step to make the list ready. True: it is. */
 bool key_list_prepare(struct key_list *list);
 
 /* Take the oldest entry; false if there is none. Makes the list ready. */

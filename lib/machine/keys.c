@@ -32,9 +32,9 @@ struct row {
 	uint8_t *text;  /* NULL: the row is free. */
 	uint32_t chain; /* Next row + 1 in the bucket or the free list. */
 	uint32_t lease; /* Its position in `leases` + 1; 0: none. */
-	uint32_t timer; /* The same for `timers`. */
+	uint32_t timer; /* Its position in `timers` + 1; 0: none. */
 	uint32_t list;  /* The list of its folder + 1; 0: it is in none. */
-	uint32_t before, after; /* In that list: row + 1; or 0. */
+	uint32_t before, after; /* In its folder's list: row + 1; or 0. */
 };
 
 /* When the row of a delayed entry is due. */
@@ -51,7 +51,7 @@ struct folder_list {
 
 struct keys {
 	struct folder_list lists[LISTS];
-	uint64_t version;  /* The highest of those. */
+	uint64_t version;  /* The highest version in `lists`. */
 	uint64_t name;     /* Not 0, and not that of an earlier table. */
 	uint32_t *buckets; /* First row + 1; 0: none. */
 	struct row *rows;

@@ -24,7 +24,7 @@ void keys_note(struct keys *k, const struct line *line);
 
 /* Find the newest entry of a key; false if it has none. */
 bool keys_find(const struct keys *k, struct slice key, struct key_entry *entry);
-/* The same for the key that is `folder` followed by `name`. */
+/* Like keys_find(), for the key that is `folder` followed by `name`. */
 bool keys_find_in(const struct keys *k, const char *folder, const char *name,
 		  struct key_entry *entry);
 
@@ -88,11 +88,11 @@ struct key_due {
 	struct key_entry entry;
 	uint64_t due_ms;
 };
-/* Get up to `most` of those that are due at `time_ms`, in the order of their
- * times, then of their indexes. Returns how many there are. */
+/* Get up to `most` delayed entries that are due at `time_ms`, in the order of
+ * their times, then of their indexes. Returns how many there are. */
 size_t keys_due(struct keys *k, uint64_t time_ms, struct key_due *due,
 		size_t most);
-size_t keys_delayed(const struct keys *k); /* How many wait. */
+size_t keys_delayed(const struct keys *k); /* How many delayed entries wait. */
 
 /* Add the entries of all keys that match `p` to an empty list. */
 void keys_select(const struct keys *k, const struct key_pattern *p,
@@ -109,10 +109,10 @@ struct key_marks {
 	size_t most;    /* Only so many keys: those that were written last. */
 	uint64_t table; /* Which one was marked; 0: none yet. */
 	rk_index upto;  /* Rows that were written later are matched again. */
-	size_t rows;    /* How many were looked at, */
-	size_t count;   /* and how many of them matched. */
+	size_t rows;    /* How many rows were looked at. */
+	size_t count;   /* How many of `rows` matched. */
 	struct bytes bits;
-	struct key_list room; /* Empty, with memory for those. */
+	struct key_list room; /* Empty, with memory for the matches. */
 };
 void key_marks_close(struct key_marks *m);
 

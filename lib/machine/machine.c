@@ -24,8 +24,8 @@ struct machine {
 	size_t reply_cap;
 	struct bytes marked;
 	size_t marked_from; /* How many bytes of the lines are in `marked`. */
-	bool has_keys;      /* One of them changes a key. */
-	uint64_t time_ms;   /* Time of the last one. */
+	bool has_keys;      /* One of the lines being applied changes a key. */
+	uint64_t time_ms;   /* Time of the last line. */
 	struct sums_times times;
 };
 

@@ -1,8 +1,8 @@
 /* machine.h - the state machine, to which committed entries are applied.
  *
- * Its state is the list of all applied entries (history.h) and the sessions
- * (session.h). The reply to an entry is its index, or, for a repeat, the index
- * of the original. */
+ * Its state is the list of all applied entries (history/history.h) and the
+ * sessions (session.h). The reply to an entry is its index, or, for a repeat,
+ * the index of the original. */
 
 #ifndef MACHINE_MACHINE_H
 #define MACHINE_MACHINE_H
@@ -18,12 +18,12 @@ struct machine_reply {
 	enum session_verdict verdict;
 	/* The entry's own index, or that of the original for SESSION_REPEAT. An
 	 * entry with SESSION_OLD is not applied either: the history marks it as
-	 * a repeat of itself. A copy of an older entry (line.h) is marked as a
-	 * repeat of that entry. */
+	 * a repeat of itself. A copy of an older entry (entry/line.h) is marked
+	 * as a repeat of that entry. */
 	rk_index index;
 };
 
-/* Takes ownership of both. The caller frees the result. */
+/* Takes ownership of `history` and `sessions`. The caller frees the result. */
 struct machine *machine_new(struct history *history, struct sessions *sessions);
 void machine_free(struct machine *m); /* `m` may be NULL. */
 

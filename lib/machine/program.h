@@ -65,8 +65,8 @@ struct program {
 	uint64_t lines_written;
 	struct bytes output; /* Output that is not consumed yet. */
 	char mark[48];       /* Ends a reply; a number follows. */
-	uint64_t asked;      /* That number in the last request, */
-	uint64_t answered;   /* and in the last reply. */
+	uint64_t asked;      /* The number after `mark` in the last request. */
+	uint64_t answered;   /* The number after `mark` in the last reply. */
 	bool is_new;         /* The program has not replied yet. */
 	uint64_t silent_ms;  /* Time spent waiting for the next reply. */
 	bool is_late;        /* The missing reply has been traced. */

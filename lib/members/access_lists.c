@@ -32,8 +32,8 @@
 struct exchange {
 	struct node *node;
 	rk_id id;
-	uint64_t sent;     /* n->trust_count at the last request, */
-	uint64_t done;     /* and at the last one that succeeded. */
+	uint64_t sent; /* n->trust_count at the last request. */
+	uint64_t done; /* n->trust_count at the last request that succeeded. */
 	uint64_t retry_ms; /* Do not send the same before this time. */
 	bool is_busy;
 	struct bytes answer; /* As far as it has come. */
@@ -49,7 +49,7 @@ struct lists_job {
 	struct exchange *exchange;
 	struct bytes answer;
 	struct slice json;
-	bool has_unstored;  /* When it began. */
+	bool has_unstored;  /* has_unstored(), when the job began. */
 	bool was_overtaken; /* By a reload; that must not happen again. */
 	struct lists_result {
 		struct trust_load load;
@@ -85,7 +85,7 @@ access_lists_close(struct node *n)
 
 /* ---- the part of a job for any thread ---- */
 
-/* Of the node it uses only what never changes, such as the settings. */
+/* Of the node, this part uses only what never changes, such as the settings. */
 
 /* The directory of certificates is preferred: its lists also hold for a
  * restored cluster, an older version, and the programs that use it. */

@@ -28,7 +28,8 @@ void bootstrap_alone(rk_id id, struct configuration *c, struct addresses *a);
  * cluster, lost its directory and then began a new cluster alone, it exits
  * now. */
 void bootstrap_detect_old_cluster(struct node *n, struct slice request);
-/* RK_REJECTED if the member exited for this reason before. */
+/* RK_REJECTED if the member has exited before because of
+ * bootstrap_detect_old_cluster(). */
 RK_CHECKED enum rk_code bootstrap_check(const struct node *n,
 					struct rk_error *err);
 
@@ -56,7 +57,8 @@ RK_CHECKED enum rk_code bootstrap_reset_unused(const char *dir,
 /* Use the addresses of `list`, which is not the list of the first start. */
 void bootstrap_use_list(struct node *n, const struct addresses *list);
 
-/* This member's own address in that list; NULL: there is none. */
+/* This member's own address in the list of bootstrap_use_list(); NULL: there is
+ * none. */
 const char *bootstrap_own_url(const struct node *n);
 
 /* Others reach this member at n->url. Notify them if they know another

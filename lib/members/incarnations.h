@@ -51,14 +51,16 @@ enum fact {
 	FACT_FOR_ANOTHER = 1 << 0, /* It expects another directory here. */
 	FACT_FOR_THIS = 1 << 1,    /* It expects this directory. */
 	FACT_OF_LEADER = 1 << 2,   /* Only leaders send requests of its type. */
-	FACT_LEADS = 1 << 3,       /* And its term is no older than ours. */
+	/* It is a leader's request, and its term is no older than ours. */
+	FACT_LEADS = 1 << 3,
 	FACT_NEWER_TERM = 1 << 4,
 	FACT_HAS_MORE_COMMITTED =
 		1 << 5,            /* This member lacks a committed entry. */
 	FACT_OTHER_ENTRY = 1 << 6, /* The logs have different entries. */
 	FACT_OF_VOTE = 1 << 7,     /* It asks for a vote or a pre-vote. */
 	FACT_IS_LONGER = 1 << 8,   /* The candidate has more entries. */
-	FACT_IS_AHEAD = 1 << 9,    /* It may have a newer configuration, too. */
+	/* The candidate may have a newer configuration. */
+	FACT_IS_AHEAD = 1 << 9,
 	/* Facts about the sender. */
 	FACT_HAS_FOREIGN_LOG = 1 << 10, /* It has another log. */
 	FACT_WAS_REPLACED = 1 << 11,
@@ -69,7 +71,8 @@ enum fact {
 	FACT_SOLE_VOTER = 1 << 15,  /* By its log, no other can lead. */
 	FACT_BLANK = 1 << 16,       /* It has no entries and has never voted. */
 	FACT_REPLACED = 1 << 17,    /* It was told that it was replaced. */
-	FACT_KNOWS_SUCCESSOR = 1 << 18, /* It knows which directory did. */
+	/* It knows which directory replaced it. */
+	FACT_KNOWS_SUCCESSOR = 1 << 18,
 };
 #define FACT_COUNT 19
 

@@ -47,9 +47,10 @@ struct change_spec {
 	/* For CHANGE_ADD, if the member itself asks: the last entry that it
 	 * knew when it began to ask. */
 	rk_index known;
-	/* ...and the newest version of the cluster that it knows. */
+	/* For CHANGE_ADD, if the member itself asks: the newest version of the
+	 * cluster that it knows. */
 	uint64_t version;
-	bool is_witness; /* ...and whether it is a witness. */
+	bool is_witness; /* The member that asks to be added is a witness. */
 	struct addresses members;
 	struct beginning kept;
 };
@@ -85,7 +86,8 @@ enum rk_code member_change_second_witness(rk_id first, struct rk_error *err);
 
 /* RK_REJECTED if the change adds a second witness, gives a witness a vote
  * beside fewer than two data members, or leaves no data member with a vote. So
- * each majority has a data member. `witnesses` has those of both. */
+ * each majority has a data member. `witnesses` has those of `now` and of
+ * `then`. */
 RK_CHECKED enum rk_code member_change_check_witness(
 	const struct membership *now, const struct membership *then,
 	const struct id_set *witnesses, struct rk_error *err);

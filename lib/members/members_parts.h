@@ -73,9 +73,9 @@ struct members {
 	size_t left_count;
 	/* Members that have another directory than recorded. */
 	struct id_set wiped;
-	/* The addresses in --cluster, if that has changed... */
+	/* The addresses in --cluster, if that has changed. */
 	struct addresses listed;
-	/* ...and members for which these are used now. */
+	/* Members whose addresses in `listed` are used now. */
 	struct id_set elsewhere;
 	/* Incarnations that are not in the configuration, but were seen in
 	 * seen_term. */
@@ -84,17 +84,18 @@ struct members {
 	char own_url[LIMIT_URL_BYTES];
 	bool joining;
 	bool told_removed; /* Another member said that this one was removed. */
-	/* Another member or a leader said that it was replaced. */
+	/* Another member or a leader said that this one was replaced. */
 	bool replaced;
-	/* The incarnation that replaced it, or "". */
+	/* The incarnation that replaced this one, or "". */
 	char known_as[MEMBER_INCARNATION];
 	/* Incarnation of the last accepted leader, or "". */
 	char leader[MEMBER_INCARNATION];
-	rk_term led_term; /* The term of that leader. */
+	rk_term led_term; /* The term of `leader`. */
 	/* Incarnation of the last leader with another log; or "". */
 	char foreign_leader[MEMBER_INCARNATION];
-	uint64_t foreign_ms; /* When that leader was last refused. */
-	bool misled;         /* The core has not been notified yet. */
+	uint64_t foreign_ms; /* When `foreign_leader` was last refused. */
+	/* A leader was rejected, and the core has not been notified yet. */
+	bool misled;
 	uint64_t asked_ms;
 	uint64_t ask_ms; /* When a refused member may ask again. */
 	enum standing traced;

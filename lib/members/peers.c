@@ -1,9 +1,9 @@
 /* peers.c - exchange messages with other members.
  *
  * Some messages have a gate: they are only sent when certain data are on disk
- * (core.h). So a request of a peer waits until the reply may be sent. If an
- * append comes before the one that precedes it, on another connection, it waits
- * for a moment and is not refused. */
+ * (core/core.h). So a request of a peer waits until the reply may be sent. If
+ * an append comes before the one that precedes it, on another connection, it
+ * waits for a moment and is not refused. */
 
 #include <assert.h>
 #include <stdio.h>

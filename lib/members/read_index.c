@@ -35,17 +35,17 @@ struct bound {
 
 struct confirms {
 	uint64_t begun;     /* Number of rounds that have begun. */
-	uint64_t confirmed; /* The last successful round... */
-	rk_index index;     /* ...and its result. */
+	uint64_t confirmed; /* The last successful round. */
+	rk_index index;     /* The result of the round `confirmed`. */
 	uint64_t until_ms;  /* Reads wait for a round until then. */
 	uint64_t wanted;    /* The last round for which a read waits. */
 	uint64_t retry_ms;
 	bool is_running;
-	rk_id leader;               /* The leader that was asked... */
-	rk_term term;               /* ...and its term. */
+	rk_id leader;               /* The leader that was asked. */
+	rk_term term;               /* The term of `leader`. */
 	struct outbound_call *call; /* NULL: this member's core was asked. */
-	bool has_commit;            /* The reply to that call has... */
-	rk_index commit;            /* ...this Raft-Commit. */
+	bool has_commit;            /* The reply to `call` has a Raft-Commit. */
+	rk_index commit;            /* The Raft-Commit, if `has_commit`. */
 	/* When the current round began, by clock_boot_ms(). */
 	uint64_t began_ms;
 	uint64_t refresh_ms; /* When to begin a round without a read. */

@@ -11,8 +11,8 @@ void read_index_close(struct node *n);
 /* The number of the round for which a new read must wait. The read waits until
  * `until_ms` at the latest. */
 uint64_t read_index_want(struct node *n, uint64_t until_ms);
-/* Whether that round or a later one has succeeded. The read is then
- * linearizable when the entries up to `*index` are applied. */
+/* Whether `round` or a later one has succeeded. The read is then linearizable
+ * when the entries up to `*index` are applied. */
 bool read_index_is_done(const struct node *n, uint64_t round, rk_index *index);
 /* Whether a majority has confirmed the leader since the call with `*round` 0.
  * Call it in each pass until then. A deposed leader may not know that it is, so

@@ -25,9 +25,10 @@
 
 /* What the other members have said in one round. */
 struct survey {
-	struct log_end leader; /* Where its log ends; index 0: there is none. */
-	struct log_end running; /* The newest log of a voter that runs, */
-	struct log_end newest;  /* and of any voter. */
+	/* Where the leader's log ends; index 0: there is none. */
+	struct log_end leader;
+	struct log_end running; /* The newest log of a voter that runs. */
+	struct log_end newest;  /* The newest log of any voter. */
 	struct id_set silent;   /* Voters that did not answer. */
 	size_t impaired;        /* Other voters that may have lost entries. */
 	struct id_set had;      /* Members that had the first missing entry. */

@@ -40,9 +40,9 @@ struct repair_need {
  * in a snapshot. `r` may be NULL. */
 struct repair_need repair_need(const struct repair *r);
 
-/* To fetch what repair_need() names has failed, perhaps as the other member
- * needs this one's help. So answer requests for a while before the next
- * attempt. */
+/* The snapshot that repair_need() names could not be fetched, perhaps as the
+ * other member needs this one's help. So answer requests for a while before the
+ * next attempt. */
 void repair_postpone_need(struct repair *r);
 
 /* After outbound_close(). NULL is fine. */

@@ -38,14 +38,15 @@ struct repair {
 	struct addresses addresses;
 	struct addresses given; /* By the options. */
 
-	struct census *census;           /* In progress; or NULL. */
-	struct rk_cluster_status *found; /* Its result, until the round ends. */
-	size_t turn;                     /* The one that is asked for lines. */
-	size_t compared;       /* How many of `found` were compared. */
-	struct id_set foreign; /* Those of them that have another log. */
-	rk_id diverged;        /* One that has committed another log; or 0. */
-	struct id_set same;    /* Members that need no more comparing... */
-	rk_index same_hole;    /* ...for the hole that ends here. */
+	struct census *census; /* In progress; or NULL. */
+	/* The result of the census, until the round ends. */
+	struct rk_cluster_status *found;
+	size_t turn;     /* The member of `found` that is asked for lines. */
+	size_t compared; /* How many of `found` were compared. */
+	struct id_set foreign; /* Members of `found` that have another log. */
+	rk_id diverged;     /* A member that has committed another log; or 0. */
+	struct id_set same; /* Members that need no more comparing. */
+	rk_index same_hole; /* `same` holds for the hole that ends here. */
 	struct histories histories;
 	struct log_copy copy;
 	struct repair_need need;

@@ -19,11 +19,11 @@ bool members_have_another_entry(struct node *n, const struct peer_message *pm);
 void members_reject_leader(struct node *n, const char *leader);
 
 /* Like members_reject_leader(), for the sender of `pm`, which has another
- * entry. If the entry is committed here, the divergence is recorded: see below.
- */
+ * entry. If the entry is committed here, the divergence is recorded: see
+ * diverged_note(). */
 void members_note_other_entry(struct node *n, const struct peer_message *pm);
 
-/* Whether that has happened since the last call. */
+/* Whether members_reject_leader() has rejected a leader since the last call. */
 bool members_take_misled(struct node *n);
 
 /* Whether a leader was refused for its log since the start, and the last such
@@ -55,7 +55,8 @@ void diverged_note(struct node *n, rk_index first);
  * `index`. */
 void diverged_agreed(struct node *n, rk_index index);
 
-/* Which entries these are, and what to do; NULL if there are none. */
+/* Which committed entries the leader lacks, and what to do; NULL if there are
+ * none. */
 const char *diverged_trouble(const struct node *n,
 			     char text[MEMBERS_TROUBLE_BYTES]);
 

@@ -23,9 +23,9 @@ struct clocks {
 	size_t count;
 	struct clock_reading {
 		rk_id id;
-		/* At this time of the monotonic clock... */
+		/* When the member was heard, by the monotonic clock. */
 		uint64_t heard_ms;
-		/* ...the member's clock was in this range. */
+		/* The range of the member's clock at `heard_ms`. */
 		uint64_t earliest_ms;
 		uint64_t latest_ms;
 	} items[LIMIT_MEMBERS];
@@ -47,8 +47,8 @@ uint64_t clocks_now_ms(const struct node *n);
  * been heard recently. */
 uint64_t clocks_reached_ms(const struct node *n);
 
-/* RK_REJECTED if that is earlier than clocks_now_ms(), so that entries would be
- * forgotten late. */
+/* RK_REJECTED if clocks_reached_ms() is more than CLOCKS_SLACK_MS earlier than
+ * clocks_now_ms(), so that entries would be forgotten late. */
 RK_CHECKED enum rk_code clocks_need_majority(const struct node *n,
 					     struct rk_error *err);
 

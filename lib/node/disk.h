@@ -16,9 +16,9 @@ void disk_submit(struct node *n); /* Call this in each pass. */
 /* Call this before the member ends. Each batch in the log has the commit index
  * of its time; this notes the last one, which may be higher. */
 void disk_note_commit(struct node *n);
-/* Call this at the end of each pass. It submits, and does the same after a
- * pause: a member that was killed must know which entries it may never cut off.
- */
+/* Call this at the end of each pass. It calls disk_submit(), and after a pause
+ * disk_note_commit(): a member that was killed must know which entries it may
+ * never cut off. */
 void disk_tick(struct node *n);
 uint64_t disk_deadline_ms(const struct node *n);
 /* Continue the log in a new segment, if this one has a batch. */

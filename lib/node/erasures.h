@@ -19,7 +19,7 @@ enum erasing_stage {
 
 struct erasing {
 	struct erased_list done;  /* In the history. */
-	struct erased_list todo;  /* Not yet. */
+	struct erased_list todo;  /* Not erased in the history yet. */
 	struct erased_list noted; /* In DIR/erasing. */
 	/* A large erasure takes several steps. */
 	size_t stepped;    /* How many entries it has erased so far. */
@@ -27,15 +27,16 @@ struct erasing {
 	bool is_noted;     /* DIR/erasing has all of `todo`. */
 	bool is_used;      /* Some data were erased, ever. */
 	bool is_in_log;  /* Others may be in the log, and are not noted yet. */
-	bool is_unnoted; /* A witness's disk is too full for that. */
+	bool is_unnoted; /* A witness's disk is too full to note an erasure. */
 	rk_index learnt; /* The leader's last snapshot that was examined. */
 	enum erasing_stage stage;
 	bool is_busy;      /* The janitor removes files now. */
 	uint64_t retry_ms; /* Check again then. */
 	uint64_t seq;      /* Until this is on disk, the data may be written. */
-	uint64_t segment;  /* The newest one that may have the data; 0: that is
-			    * not known yet. */
-	rk_index upto;     /* The last entry that may be in it. */
+	/* The newest segment that may have the data; 0: that is not known
+	 * yet. */
+	uint64_t segment;
+	rk_index upto; /* The last entry that may be in `segment`. */
 };
 
 /* Whether the log, or the history, may still have erased data. */

@@ -28,7 +28,7 @@ size_t keep_rules_place(const struct keep_rules *rules,
 const struct keep_rule *keep_rules_find(const struct keep_rules *rules,
 					struct slice key);
 
-/* The shortest of their ages and `age_ms`; 0: all are for ever. */
+/* The shortest of the rules' ages and `age_ms`; 0: all are for ever. */
 uint64_t keep_rules_shortest_ms(const struct keep_rules *rules,
 				uint64_t age_ms);
 

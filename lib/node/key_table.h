@@ -20,7 +20,7 @@ void key_table_applied(struct node *n, struct slice lines, rk_index from,
 /* The table of all applied entries; NULL: it is not complete yet. */
 struct keys *key_table(const struct node *n);
 
-/* Like key_table(), but it may have a gap. */
+/* Like key_table(), but the table may have a gap. */
 struct keys *key_table_with_gap(const struct node *n);
 
 /* Why key_table() is NULL, for clients. */

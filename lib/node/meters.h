@@ -75,7 +75,7 @@ struct meter_peer {
 /* Number of requests with the same method, path and status. */
 struct meter_replies {
 	const char *method;
-	const char *path; /* As in the table of routes in api.c. Static. */
+	const char *path; /* As in the table of routes in api/api.c. Static. */
 	int status;
 	uint64_t count;
 };

@@ -35,21 +35,25 @@ struct rebuild {
 	rk_index index;
 	uint64_t start;
 	uint8_t *copies[COPIES_MOST]; /* The first one is this disk's. */
-	/* Their members; 0: may be from the same disk as another copy. */
+	/* The members of `copies`; 0: may be from the same disk as another
+	 * copy. */
 	rk_id sources[COPIES_MOST];
 	size_t count;
-	const uint8_t *log; /* One of them; or NULL. */
-	bool is_guess;      /* One of its lines may lack a mark. */
-	size_t asked;       /* How many members were passed or asked. */
-	size_t logs_asked;  /* The same, for their logs. */
-	struct member_address other; /* The one that was asked last... */
-	bool lacks_route;            /* ...and is to be asked for lines. */
-	bool has_sent;               /* It has sent bytes. */
+	/* The one of `copies` from this member's log; or NULL. */
+	const uint8_t *log;
+	bool is_guess;     /* A line of `log` may lack a mark. */
+	size_t asked;      /* How many members were passed or asked. */
+	size_t logs_asked; /* Like `asked`, for their logs. */
+	struct member_address other; /* The member that was asked last. */
+	bool lacks_route;            /* `other` is to be asked for lines. */
+	bool has_sent;               /* `other` has sent bytes. */
 	rk_id silent; /* A data member that has not answered; or 0. */
 	struct outbound_call *call;
-	uint64_t at;   /* The place of the next byte that it sends... */
-	rk_index next; /* ...and from its log, the line that begins there. */
-	bool has_more; /* Its log may have more lines of the piece. */
+	uint64_t at; /* The place of the next byte that `other` sends. */
+	/* In the log of `other`: the line that begins at `at`. */
+	rk_index next;
+	/* The log of `other` may have more lines of the piece. */
+	bool has_more;
 };
 
 /* ---- copies ---- */
@@ -163,8 +167,8 @@ mark_at(const struct rebuild *r, uint64_t place)
 }
 
 /* The history marks repeats behind their data, and the log does not. Find the
- * number in the mark of a line, or 0, as machine.c did; false if the session
- * has expired, or its name was used again. */
+ * number in the mark of a line, or 0, as machine/machine.c did; false if the
+ * session has expired, or its name was used again. */
 static bool
 find_mark(const struct rebuild *r, const struct line *line, rk_index *repeat)
 {

@@ -28,10 +28,10 @@ struct recent_sample {
 	rk_id leader; /* 0: none was known. */
 	rk_index commit;
 	uint64_t appends; /* Requests that were answered since the last one. */
-	uint64_t append_p99_us; /* Of these. */
+	uint64_t append_p99_us; /* Of `appends`. */
 	/* The most entries that a follower lacks, of those whose match index
 	 * this leader knows. */
-	bool has_lag; /* There are any. */
+	bool has_lag; /* `lag` is valid. */
 	uint64_t lag;
 };
 
@@ -48,7 +48,7 @@ enum recent_kind {
 };
 
 struct recent_event {
-	uint64_t at_ms; /* The same. */
+	uint64_t at_ms; /* By clock_boot_ms(), as the machine may sleep. */
 	enum recent_kind kind;
 	rk_term term;
 	rk_id member; /* Its subject; 0: no particular member. */

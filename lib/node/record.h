@@ -23,11 +23,10 @@ RK_CHECKED enum rk_code record_open(const char *path, const struct trace *trace,
 				    struct rk_error *err);
 void record_close(struct event_log *r); /* `r` may be NULL. */
 
-/* Record how the core was made, and each event before its step. Nothing is
- * recorded if `r` is NULL. */
+/* Record how the core was made. Nothing is recorded if `r` is NULL. */
 void record_start(struct event_log *r, const struct core_settings *settings,
 		  const struct core_start *start);
-/* `r` must not be NULL. */
+/* Record an event before its step. `r` must not be NULL. */
 void record_event(struct event_log *r, rk_id id, const struct event *ev);
 
 #endif /* NODE_RECORD_H */

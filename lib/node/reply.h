@@ -49,7 +49,7 @@ request_only_reads(const struct inbound_request *r)
 	       inbound_method(r) == INBOUND_HEAD;
 }
 
-/* Whether it is LOCK or UNLOCK. */
+/* Whether the method is LOCK or UNLOCK. */
 static inline bool
 request_is_for_lock(const struct inbound_request *r)
 {

@@ -34,7 +34,7 @@ roles_heard(struct node *n, const struct peer_message *m)
 	       MEMBER_INCARNATION);
 }
 
-/* Whether that member has said it is a witness; "": any incarnation of it. */
+/* Whether member `id` has said it is a witness; "": any incarnation of it. */
 static bool
 has_said(const struct node *n, rk_id id, const char *incarnation)
 {

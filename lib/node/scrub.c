@@ -26,19 +26,19 @@ struct scrub {
 	uint64_t last;     /* The last piece of a later round ends here. */
 	uint64_t next_ms;  /* When to read the next; 0: not known yet. */
 	uint64_t rest_ms;  /* When the first round continues. */
-	bool is_awaited;   /* A compaction waits for that round. */
+	bool is_awaited;   /* A compaction waits for the first round. */
 	struct lost *lost; /* Ascending; retried in turn. */
 	size_t lost_count;
 	size_t lost_cap;
 	size_t lost_at;
 	uint64_t lost_version;
 	uint64_t retry_ms;
-	uint64_t pause_ms;       /* The pause before that retry. */
-	bool is_busy;            /* The janitor reads or writes a piece, */
-	bool writes;             /* and this is whether it writes. */
-	uint64_t generation;     /* Jobs with another value are stale. */
-	struct piece piece;      /* This one is damaged, */
-	struct rebuild *rebuild; /* unless this is NULL. */
+	uint64_t pause_ms;   /* The pause before `retry_ms`. */
+	bool is_busy;        /* The janitor reads or writes a piece. */
+	bool writes;         /* With `is_busy`: the janitor writes. */
+	uint64_t generation; /* Jobs with another value are stale. */
+	struct piece piece;  /* The damaged piece, if there is a `rebuild`. */
+	struct rebuild *rebuild; /* Of `piece`; NULL: none is under way. */
 	bool lacks_space;        /* Lost bytes were found, and not written. */
 	char trouble[256];       /* Describes `lost`, unless that is empty. */
 	uint64_t mended;
@@ -56,7 +56,7 @@ struct scrub_job {
 	uint64_t timed; /* The size of the history; 0: no times are needed. */
 	struct sums_times times;
 	bool is_intact;
-	uint8_t *own; /* If not: as for rebuild_new(). */
+	uint8_t *own; /* Unless `is_intact`: as for rebuild_new(). */
 	uint8_t *older;
 	uint64_t took_us;
 };
@@ -472,8 +472,8 @@ repair(struct node *n)
 
 /* ---- the interface ---- */
 
-/* Whether the next step may begin. While a snapshot is installed, installs.c
- * reads the history. */
+/* Whether the next step may begin. While a snapshot is installed,
+ * snapshots/installs.c reads the history. */
 static bool
 is_idle(const struct node *n)
 {

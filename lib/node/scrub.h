@@ -34,7 +34,7 @@ void scrub_free(struct scrub *s); /* NULL is fine. */
 /* Take the next step, if it is time for that. */
 void scrub_tick(struct node *n);
 
-/* When that is; 0: not known yet. */
+/* When scrub_tick() is due; 0: not known yet. */
 uint64_t scrub_deadline_ms(const struct node *n);
 
 /* Cancel the current piece: there is a new state machine, or the checksums
@@ -59,13 +59,16 @@ const char *scrub_trouble(const struct node *n);
  * the other members have those entries. */
 bool scrub_has_given_up(const struct node *n);
 
-/* The pieces of that damage, in ascending order; valid in this pass. */
+/* The pieces that could not be repaired, in ascending order; valid in this
+ * pass. */
 const struct lost *scrub_lost(const struct node *n, size_t *count);
 
-/* The last of them that may have bytes of the entry; NULL: none. */
+/* The last piece of scrub_lost() that may have bytes of the entry; NULL:
+ * none. */
 const struct lost *scrub_lost_at(const struct node *n, rk_index index);
 
-/* A number that changes whenever one of them is added or removed. */
+/* A number that changes whenever a piece of scrub_lost() is added or
+ * removed. */
 uint64_t scrub_lost_version(const struct node *n);
 
 /* How many pieces were repaired. */

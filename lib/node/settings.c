@@ -26,7 +26,7 @@ enum kind {
 	KIND_COUNT,
 	KIND_SYNC,
 	KIND_FLAG,  /* yes or no. */
-	KIND_AUTO,  /* The same, or SETTING_AUTO. */
+	KIND_AUTO,  /* yes, no, or SETTING_AUTO. */
 	KIND_SCOPE, /* An enum who_scope, up to SCOPE_APPEND. */
 	KIND_KEEP,
 	/* From here on, text. */
@@ -172,7 +172,7 @@ struct value {
 };
 
 struct settings {
-	/* Those of the rows, and then those of the rules. */
+	/* The values of the rows, and then those of the rules. */
 	struct value values[LEN(rows) + LIMIT_KEEP_RULES];
 	struct keep_rules rules;
 	struct unused_values unused;

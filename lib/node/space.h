@@ -28,8 +28,8 @@ struct space {
 /* Whether this member's disk is full: for its log, its history, or a snapshot
  * that it needs; also while it frees a full disk. */
 bool space_is_out(const struct node *n);
-/* Set `*state`, for one of these, to `is_full`, and trace it if it has
- * changed. */
+/* Set `*state`, a flag that space_is_out() reads, to `is_full`. Trace it if
+ * that changes space_is_out(). */
 void space_note(struct node *n, bool *state, bool is_full, const char *why);
 /* Refuse a leader's entries if the log has no room for them. False: they were
  * not refused. */
@@ -41,8 +41,8 @@ void space_heard(struct node *n, rk_id peer, bool is_full);
  * be committed, because too many disks are full; `why` then names the
  * members. */
 bool space_is_short(const struct node *n, char why[256]);
-/* Whether this member leads and must refuse clients' entries for this
- * reason. */
+/* Whether this member leads and must refuse clients' entries because
+ * space_is_short(). */
 bool space_refuses(const struct node *n, char why[256]);
 /* For a leader: whether member `id` can be reached and has space. */
 bool space_is_available(const struct node *n, rk_id id);

@@ -18,7 +18,7 @@
 #define TORN_TIMEOUTS          5
 #define TORN_DOUBTFUL_TIMEOUTS 100
 
-/* Enough for a sentence with the advice below. */
+/* Enough for a sentence with the text of torn_append_advice(). */
 #define TORN_TEXT_BYTES 512
 
 /* Call this at the start. It sets n->self.torn_term. */

@@ -18,10 +18,12 @@ struct peer_message;
 struct snapshot_header;
 
 struct witness {
-	/* On all members: the most that a leader has said; 0: not known. */
+	/* On all members: the highest witness_everywhere() that a leader has
+	 * said; 0: not known. */
 	rk_index everywhere;
-	/* The same, but since the data members among `voters` last gained one.
-	 * Votes go by the first number, space and reports by this one. */
+	/* Like `everywhere`, but since the data members among `voters` last
+	 * gained one. Votes go by `everywhere`, space and reports by this
+	 * number. */
 	rk_index copied;
 	struct id_set voters;
 	/* The incarnation of the last leader, and `everywhere` before it. */
@@ -34,12 +36,13 @@ struct witness {
 	uint64_t voted_ms;   /* When a candidate that may win asked last. */
 	uint64_t needed_ms;  /* Until then it stands, as a candidate cannot win.
 			      */
-	bool is_asked;       /* That candidate has just asked. */
+	bool is_asked;       /* A candidate that cannot win has just asked. */
 	rk_id heir;          /* As in the trace. */
 	uint64_t long_bytes; /* An entry of this size waits for room. */
 	bool has_long_file;  /* A batch was longer than a segment. */
 	bool is_dropping;    /* The janitor writes a snapshot. */
-	uint64_t retry_ms;   /* That failed: not before this time. */
+	/* A snapshot or a read failed: not before this time. */
+	uint64_t retry_ms;
 	/* As the leader of this term it found no heir, and these voters lacked
 	 * entries that it has dropped. */
 	rk_term stranded_term;
@@ -82,8 +85,8 @@ struct witness_state {
 
 void witness_state(const struct node *n, struct witness_state *s);
 
-/* How many entries it has dropped that a second data member is not known to
- * have; 0 on other members. */
+/* How many entries this witness has dropped that a second data member is not
+ * known to have; 0 on other members. */
 uint64_t witness_dropped(const struct node *n);
 
 /* On any member: trace it if entries have fewer copies than before. */
@@ -98,7 +101,7 @@ void witness_close(struct node *n);
 /* Adapt the settings, before the log is opened. */
 void witness_configure(struct node *n);
 
-/* It starts with the snapshot `h`, or installs it. */
+/* The witness starts with the snapshot `h`, or installs it. */
 void witness_adopt_snapshot(struct node *n, const struct snapshot_header *h);
 
 /* The entry up to which the data members among `voters` have the log. */

@@ -32,11 +32,11 @@ struct writer_done {
 	uint64_t room;       /* See log_room(). */
 	/* The bytes in writer_reserve() that this answers; or 0. */
 	uint64_t asked;
-	bool is_reserved; /* The answer: there is space for them. */
+	bool is_reserved; /* There is space for the bytes `asked`. */
 	uint64_t seq;     /* All operations up to this number are on disk. */
 	struct log_placement placement;
-	bool wants_segment;     /* See log_wants_segment()... */
-	enum log_blocks blocks; /* ...and log_blocks(). */
+	bool wants_segment;     /* See log_wants_segment(). */
+	enum log_blocks blocks; /* See log_blocks(). */
 	uint64_t elapsed_us;
 	uint64_t ended_ms; /* When the batch was on disk. */
 	/* Entries in the batch, and the bytes of their lines. */

@@ -41,8 +41,8 @@ RK_CHECKED enum rk_code archive_open_parts(const char *path,
 					   const struct history_files *parts,
 					   uint64_t end, struct archive *a,
 					   struct rk_error *err);
-/* Like archive_open_parts(), with the lines up to the entry `last` only. All of
- * them are checked, and damage after them is ignored. Takes ownership of
+/* Like archive_open_parts(), but only with the lines up to the entry `last`.
+ * All of them are checked, and damage after them is ignored. Takes ownership of
  * `parts`. */
 RK_CHECKED enum rk_code archive_open_until(const char *path,
 					   struct history_files *parts,

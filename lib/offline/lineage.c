@@ -123,7 +123,7 @@ is_unrecorded(const struct snapshot_header *h)
 	       h->meta.configuration.configuration.voters.count == 1;
 }
 
-/* Whether the id of that cluster was derived from the directory of `m`. */
+/* Whether the cluster id in `older` was derived from the directory of `m`. */
 static bool
 is_founder(const struct snapshot_header *older, const struct addresses *then,
 	   const struct member_address *m)

@@ -20,9 +20,9 @@ struct paper {
 
 void paper_write(const struct paper *p, char line[RK_HEAD_LINE_BYTES]);
 
-/* Read a line of paper_write(), whatever its case, blanks, dashes and line
- * breaks. Text from `#` to the end of a line is a comment. RK_USAGE says what
- * is wrong. */
+/* Read a line that paper_write() has written, whatever its case, blanks, dashes
+ * and line breaks. Text from `#` to the end of a line is a comment. RK_USAGE
+ * says what is wrong. */
 RK_CHECKED enum rk_code paper_read(struct slice text, struct paper *p,
 				   struct rk_error *err);
 

@@ -222,7 +222,7 @@ struct repair {
 	struct log_salvage *log;
 	struct bytes logged; /* Lines of the log; the current one is next. */
 	size_t logged_at;
-	struct sessions *sessions; /* As far as these lines show them. */
+	struct sessions *sessions; /* As far as the lines so far show them. */
 	struct erased_list erased;
 	struct bytes text; /* The current line, as it should be. */
 };

@@ -16,9 +16,10 @@
 RK_CHECKED enum rk_code remains_find_snapshot(struct source *s,
 					      struct rk_error *err);
 
-/* Call this next. If the log lacks entries after the snapshot, and the history
- * has all of them, return both as one log, which the caller frees. Otherwise
- * NULL: source_read_log() gives the entries, or reports the damage. */
+/* Call this after remains_find_snapshot(). If the log lacks entries after the
+ * snapshot, and the history has all of them, return both as one log, which the
+ * caller frees. Otherwise NULL: source_read_log() gives the entries, or reports
+ * the damage. */
 struct log_salvage *remains_salvage_log(struct source *s);
 
 /* As source_read_log(), from `salvage` unless that is NULL. */
@@ -33,9 +34,9 @@ RK_CHECKED enum rk_code remains_read_log(
 RK_CHECKED enum rk_code remains_copy_payload(const struct source *s, int fd,
 					     struct rk_error *err);
 
-/* Overwrite the lines in that copy with those that the log still has. Only its
- * checksum shows whether this has repaired it. RK_CORRUPT: a line is intact in
- * neither. */
+/* Overwrite the lines that remains_copy_payload() has written to `fd` with
+ * those that the log still has. Only the payload's checksum shows whether this
+ * has repaired it. RK_CORRUPT: a line is intact in neither. */
 RK_CHECKED enum rk_code remains_repair_payload(const struct source *s, int fd,
 					       struct rk_error *err);
 

@@ -17,9 +17,10 @@ struct saved {
 	 * newest configuration, which has no voters if the initial members
 	 * never changed. */
 	bool is_directory;
-	struct source source;        /* Of a directory, */
-	struct addresses addresses;  /* and its newest members. */
-	struct log_salvage *salvage; /* In place of its log; or NULL. */
+	struct source source;       /* Of a directory. */
+	struct addresses addresses; /* The newest members of a directory. */
+	/* In place of a directory's log; or NULL. */
+	struct log_salvage *salvage;
 	int fd;
 	bool is_scratch; /* saved_take() frees what it has read of `fd`. */
 	char *name;

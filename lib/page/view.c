@@ -30,7 +30,7 @@ EMBED(view_script, "lib/page/page.js");
 
 /* ---- what to do, as commands to copy ---- */
 
-/* These end a sentence and begin its command, and end that. */
+/* COMMAND ends a sentence and begins its command; END ends the command. */
 #define COMMAND "<dd><code>"
 #define END     "</code></dd>"
 

@@ -44,8 +44,8 @@ read_clock(const char *p, struct tm *tm, int64_t *fraction_ms)
 enum offset_form {
 	/* After a day, only `+02:00`: in `20261123-0700`, 0700 is no zone. */
 	OFFSET_FULL,
-	OFFSET_SHORT, /* Also `+0200` and `+02`, and after blanks. */
-	OFFSET_QUERY, /* Also ` 02:00` and ` 0200`. */
+	OFFSET_SHORT, /* OFFSET_FULL, `+0200` and `+02`, also after blanks. */
+	OFFSET_QUERY, /* OFFSET_SHORT, ` 02:00` and ` 0200`. */
 };
 
 /* Read a zone, which must be all of the text. */

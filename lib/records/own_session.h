@@ -26,8 +26,8 @@ struct own_session {
 /* Set `id` and `seq` for the next write. `make_id` is rk_session_new(). */
 void own_session_next(struct own_session *s, void (*make_id)(char id[17]));
 
-/* Note the outcome of that write. True: the session had expired, so the write
- * must be repeated with the next number. */
+/* Note the outcome of the current write. True: the session had expired, so the
+ * write must be repeated with the next number. */
 bool own_session_note(struct own_session *s, enum rk_code rc, bool has_expired);
 
 #endif /* RECORDS_OWN_SESSION_H */

@@ -6,8 +6,8 @@
 #include "base/json.h"
 #include "node/node.h"
 
-/* These return the JSON of GET /v1/status, /v1/leader and /v1/recent. The
- * caller owns it. */
+/* Return the JSON of GET /v1/status, /v1/leader and /v1/recent. The caller owns
+ * it. */
 json_t *status_object(struct node *n);
 json_t *status_of_leader(const struct node *n); /* A leader must be known. */
 json_t *recent_object(const struct node *n);

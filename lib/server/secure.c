@@ -32,7 +32,8 @@
 /* Try again after this part of the time that is left. */
 #define RETRY_PART 20
 #define RETRY_MS   1000
-#define LATE_MS    60000 /* While it is not valid. */
+/* The time between attempts while the certificate is not valid. */
+#define LATE_MS 60000
 
 /* The certificate, and a request with the same key. */
 static enum rk_code

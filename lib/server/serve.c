@@ -51,8 +51,8 @@ signals_fill(sigset_t *set)
 	sigaddset(set, SIGUSR1);
 }
 
-/* Block them, and SIGPIPE. Call this before any thread is made, so that all
- * threads block them. */
+/* Block the signals of signals_fill(), and SIGPIPE. Call this before any thread
+ * is made, so that all threads block them. */
 static void
 signals_block(sigset_t *old_mask)
 {

@@ -37,8 +37,8 @@ struct recovery {
 	struct configuration initial;
 	bool created;                    /* The directory is new. */
 	struct snapshot_header snapshot; /* meta.last.index 0: none. */
-	struct sums sums;                /* Of its payload... */
-	bool has_new_sums;               /* ...which are to be saved. */
+	struct sums sums;                /* Of the payload of `snapshot`. */
+	bool has_new_sums;               /* `sums` is to be saved. */
 	struct log_recovered log;
 	struct configuration_at *configurations;
 	struct log *writer_log;

@@ -97,7 +97,7 @@ struct view {
 	rk_index source; /* Its job, or its delayed entry; or 0. */
 	bool is_delivery;
 	struct group_key job; /* If it has a source, and is no delivery. */
-	struct slice data;    /* Likewise. */
+	struct slice data;    /* If it has a source, and is no delivery. */
 };
 
 static void

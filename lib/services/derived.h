@@ -37,13 +37,13 @@ struct derived_set {
 struct derived_search {
 	/* The named entries, and all that were derived from them. */
 	struct derived_set found;
-	/* Those with data that look so, but may be a client's own. */
+	/* Entries whose data look derived, but may be a client's own. */
 	struct derived_set unproven;
 	/* The jobs whose data named entries have; only `index` is used. */
 	struct derived_set jobs;
 	rk_index followed; /* This round has seen the entries up to here. */
-	rk_index upto;     /* The last entry when it began. */
-	bool needs_round;  /* Another one may find more. */
+	rk_index upto;     /* The last entry when this round began. */
+	bool needs_round;  /* Another round may find more. */
 };
 
 void derived_close(struct derived_search *s);

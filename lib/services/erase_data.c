@@ -14,8 +14,8 @@
 #include "services/forget.h"
 #include "services/signing.h"
 
-/* The leader describes them in a configuration entry, and each member erases
- * them when it applies that: see snapshots/erase.h. */
+/* The leader describes the data to erase in a configuration entry, and each
+ * member erases them when it applies that: see snapshots/erase.h. */
 
 /* The entry that describes an erasure also has the members. */
 #define RECORD_BYTES (LIMIT_JSON_BYTES - (64U << 10))
@@ -30,7 +30,7 @@ struct erase_plan {
 	size_t count;
 	uint64_t version; /* Of the tally, which changes with each erasure. */
 	uint64_t step_ms; /* When it was used last. */
-	bool is_working;  /* Its time ran out then. */
+	bool is_working;  /* Its time ran out in the last step. */
 	struct derived_search search;
 	/* The first `described` entries that were found are in `list` if they
 	 * have data. Valid only while `found_count` are found. */

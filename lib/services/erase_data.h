@@ -1,6 +1,6 @@
 /* erase_data.h - plan the erasure of the data of single entries.
  *
- * An erasure is a change of the configuration: see changes.h. */
+ * An erasure is a change of the configuration: see leader/changes.h. */
 
 #ifndef SERVICES_ERASE_DATA_H
 #define SERVICES_ERASE_DATA_H
@@ -14,7 +14,7 @@
 struct erase_spec {
 	rk_index *indexes;
 	size_t count;
-	/* How many of these have data, and their bytes. */
+	/* How many of `indexes` have data, and their bytes. */
 	size_t found;
 	uint64_t bytes;
 	struct bytes answer; /* The fields that name derived entries. */

@@ -13,8 +13,8 @@
 
 /* What the times of a series of entries show. */
 struct timeline {
-	uint64_t latest_ms; /* The latest time that is not doubtful... */
-	rk_index last;      /* ...and the last entry with such a time; or 0. */
+	uint64_t latest_ms; /* The latest time that is not doubtful. */
+	rk_index last; /* The last entry whose time is not doubtful; or 0. */
 };
 
 /* The search, which may take several passes. Its times are Unix time. */

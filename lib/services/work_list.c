@@ -14,7 +14,7 @@
 /* A step ends after this much work, counted in keys that are walked. */
 #define STEP_COST 32768
 
-/* The work to allocate, sort or look up a name, in the same unit. */
+/* The work to allocate, sort or look up a name, in the unit of STEP_COST. */
 #define NAME_COST 4
 
 /* ---- records and folders ---- */

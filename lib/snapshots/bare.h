@@ -17,8 +17,9 @@ uint64_t bare_deadline_ms(const struct node *n);
  * that is the whole header line now, or longer than any. */
 bool bare_collect(struct bytes *head, struct slice data);
 
-/* Make the header of a witness from that line. RK_CORRUPT if it is no header of
- * this cluster. If entries were erased, the log's files are removed soon. */
+/* Make the header of a witness from `head`, the line of bare_collect().
+ * RK_CORRUPT if it is no header of this cluster. If entries were erased, the
+ * log's files are removed soon. */
 RK_CHECKED enum rk_code bare_decode(struct node *n, const struct bytes *head,
 				    struct snapshot_header *h,
 				    struct rk_error *err);

@@ -77,8 +77,8 @@ read_block(struct download *d, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Like read_block(), but if the block can be repaired, get no bytes and wait.
- */
+/* Like read_block(), but if the block can be repaired, wait for that and get no
+ * bytes. */
 static enum rk_code
 read_or_wait(struct download *d, struct rk_error *err)
 {

@@ -47,17 +47,19 @@ enum reclaim_stage {
 struct reclaiming {
 	rk_index taken_first; /* Where the newest own snapshot begins. */
 	enum reclaim_stage stage;
-	rk_index first; /* The entries before this one are dropped now... */
-	bool is_behind; /* ...and no snapshot is without all forgotten ones. */
-	uint64_t
-		in_history; /* Bytes forgotten since a snapshot was wanted... */
-	uint64_t in_log;    /* ...and since the log was compacted for them. */
-	uint64_t retry_ms;  /* When to try the snapshot again; or 0. */
-	uint64_t until_ms;  /* When this stage stops waiting. */
-	uint64_t header_bytes; /* About those of the last snapshot. */
-	uint64_t reserved;     /* Bytes that DIR/reserve is known to have. */
-	uint64_t refill_ms;    /* It gets more, but not before this time. */
-	bool is_busy;          /* The janitor is at work. */
+	rk_index first;      /* The entries before this one are dropped now. */
+	bool is_behind;      /* Every snapshot still has forgotten entries. */
+	uint64_t in_history; /* Bytes forgotten since a snapshot was wanted. */
+	/* Bytes forgotten since the log was compacted for forgotten entries. */
+	uint64_t in_log;
+	uint64_t retry_ms; /* When to try the snapshot again; or 0. */
+	uint64_t until_ms; /* When this stage stops waiting. */
+	/* About the size of the last snapshot's header. */
+	uint64_t header_bytes;
+	uint64_t reserved; /* Bytes that DIR/reserve is known to have. */
+	/* DIR/reserve gets more, but not before this time. */
+	uint64_t refill_ms;
+	bool is_busy; /* The janitor is at work. */
 };
 
 void

@@ -27,7 +27,7 @@
 #define POLL_MS    20
 #define SEGMENT_MS 60000
 
-/* It is due when this fraction of a segment, 8 MiB, was forgotten. */
+/* Shrinking is due when this fraction of a segment, 8 MiB, was forgotten. */
 #define DUE_PART 8
 
 /* ---- whether to do it ---- */
@@ -45,13 +45,13 @@ enum shrink_stage {
 struct shrinking {
 	enum shrink_stage stage;
 	uint64_t offset;     /* Where the history began when it ran last. */
-	rk_index last;       /* The end of the log... */
-	uint64_t last_ms;    /* ...since this time. */
+	rk_index last;       /* The end of the log. */
+	uint64_t last_ms;    /* When `last` changed. */
 	uint64_t forgotten;  /* Where the history began in the last tick. */
-	bool is_interrupted; /* Entries have come since that changed. */
+	bool is_interrupted; /* Entries have come since `forgotten` changed. */
 	uint64_t until_ms;   /* It waits for a new segment until then. */
-	uint64_t segment;    /* The newest one that is to be removed. */
-	rk_index upto;       /* The last entry that may be in it. */
+	uint64_t segment;    /* The newest segment that is to be removed. */
+	rk_index upto;       /* The last entry that may be in `segment`. */
 	uint64_t verified;   /* The history is intact up to this offset. */
 };
 

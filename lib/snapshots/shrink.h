@@ -11,7 +11,7 @@
 
 #include "node/node.h"
 
-/* Whether that is under way, or no entry has come since it became due. */
+/* Whether shrinking is under way, or no entry has come since it became due. */
 bool shrink_is_pending(const struct node *n);
 
 void shrink_open(struct node *n);

@@ -41,8 +41,9 @@
 
 struct snapshots {
 	bool wanted; /* A snapshot of the applied entries is wanted. */
-	bool urgent; /* It was requested, so it must not be deferred. */
-	bool taking; /* The janitor is taking one. */
+	/* The snapshot was requested, so it must not be deferred. */
+	bool urgent;
+	bool taking; /* The janitor is taking a snapshot. */
 	/* The header of the pending snapshot; none if last.index is 0. */
 	struct snapshot_header due;
 	/* Bytes of the history in the last snapshot, which are synced. */
@@ -60,12 +61,12 @@ struct snapshots {
 	char **obsolete;
 	size_t obsolete_count;
 	size_t obsolete_cap;
-	bool discarding; /* The janitor is removing them. */
+	bool discarding; /* The janitor is removing `obsolete`. */
 	struct downloads downloads;
-	/* They hold forgotten lines before this offset, which are freed
+	/* Downloads hold forgotten lines before this offset, which are freed
 	 * afterwards; 0: none. */
 	uint64_t unfreed;
-	bool clears; /* Then not even a few of them may stay. */
+	bool clears; /* Not even a few lines before `unfreed` may stay. */
 };
 
 void
@@ -502,7 +503,7 @@ snapshot_renew(struct node *n)
 struct discard_job {
 	char **files; /* Oldest first. */
 	size_t count;
-	size_t removed; /* How many of them are removed. */
+	size_t removed; /* How many of `files` are removed. */
 	bool removes;   /* Files must not be recycled. */
 };
 

@@ -14,12 +14,12 @@ void snapshots_close(struct node *n);
 void snapshot_handle(struct node *n, struct inbound_request *r);
 /* A snapshot is due according to the settings; it may be deferred briefly. */
 void snapshot_due(struct node *n);
-void snapshot_wanted(struct node *n); /* Take one without delay. */
+void snapshot_wanted(struct node *n); /* Take a snapshot without delay. */
 /* Call this after entries were applied, so that a due snapshot covers exactly
  * these. */
 void snapshot_applied(struct node *n);
-/* Call this at the same point: it starts the next history file if one is
- * due. */
+/* Call this after entries were applied: it starts the next history file if one
+ * is due. */
 void snapshot_next_part(struct node *n);
 /* Call this before a snapshot from the leader replaces the state machine. */
 void snapshot_replaced(struct node *n);
@@ -36,7 +36,8 @@ void snapshot_compact(struct node *n, struct log_end to);
 /* Whether all obsolete files of the log have been removed. */
 bool snapshot_has_compacted(const struct node *n);
 void snapshot_tick(struct node *n);
-/* The part of it that compacts the log; a witness needs no other. */
+/* The part of snapshot_tick() that compacts the log; a witness needs no
+ * other. */
 void snapshot_compact_tick(struct node *n);
 
 #endif /* SNAPSHOTS_SNAPSHOTS_H */

@@ -103,8 +103,8 @@ struct share {
 	bool is_stale; /* Stale: not for new transfers. */
 	/* The janitor is opening it; `source` is not valid yet. */
 	bool opening;
-	struct snapshot_source *source; /* NULL after a failure... */
-	struct rk_error err;            /* ...which is this one. */
+	struct snapshot_source *source; /* NULL after a failure. */
+	struct rk_error err;            /* Why `source` is NULL. */
 };
 
 static void

@@ -19,7 +19,8 @@ RK_CHECKED enum rk_code with_state_add(const char *dir,
 				       struct snapshot_source *source,
 				       struct rk_error *err);
 
-/* After RK_REJECTED: answer `r`, and have the machine save its state again. */
+/* After RK_REJECTED from with_state_add(): answer `r`, and have the machine
+ * save its state again. */
 void with_state_refuse(struct node *n, struct inbound_request *r,
 		       const struct rk_error *err);
 

@@ -7,7 +7,7 @@
  * files have mode 0600, new directories 0700.
  *
  * Only the history uses its descriptors directly, in history/history*.c,
- * linefile.c and parts.c. */
+ * history/linefile.c and history/parts.c. */
 
 #ifndef STORE_FILE_H
 #define STORE_FILE_H
@@ -129,8 +129,8 @@ RK_CHECKED enum rk_code file_lock(int fd, int64_t *holder,
 /* Release the lock and close `fd`, which may be -1. */
 void file_unlock(int fd);
 
-/* Whether another descriptor holds the lock of file_lock(), which also explains
- * `*holder`. */
+/* Whether another descriptor holds the lock of file_lock(). If so, `*holder` is
+ * the pid of its owner, or 0 if not known. */
 bool file_is_locked(int fd, int64_t *holder);
 
 /* The bytes available to this user on the file system of `path`, and its total

@@ -55,8 +55,8 @@ RK_CHECKED enum rk_code history_files_renew(const char *dir,
 					    struct history_files *parts,
 					    struct rk_error *err);
 
-/* At any other startup: like history_files_open(), but for appending at `end`.
- * Removes the files after `end`, and the single file. */
+/* At startup, if entries are forgotten: like history_files_open(), but for
+ * appending at `end`. Removes the files after `end`, and the single file. */
 RK_CHECKED enum rk_code history_files_resume(const char *dir,
 					     const struct beginning *begin,
 					     uint64_t end,

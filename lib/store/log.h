@@ -12,8 +12,8 @@
  * disk before the entries of that term: the order of the records ensures
  * this.
  *
- * server/server_recover.c and members/bootstrap.c open the log, and
- * node/writer.c writes it. The modules offline and snapshots, members/repair.c,
+ * server/server_recover.c, members/bootstrap.c and members/repair.c open the
+ * log, and node/writer.c writes it. The modules offline and snapshots,
  * node/disk.c and node/space.c also know its files. */
 
 #ifndef STORE_LOG_H
@@ -211,9 +211,9 @@ void log_map_compact(struct log_map *map, rk_index index, char ***files,
 RK_CHECKED enum rk_code log_discard(const char *dir, const char *file,
 				    struct rk_error *err);
 
-/* Like log_discard(), without recycling, to erase entries. log_remove_old()
- * removes the prepared files, which may be recycled segments, and the copies of
- * torn writes. */
+/* Like log_discard(), but never recycle the file, so that its entries are
+ * erased. log_remove_old() removes the prepared files, which may be recycled
+ * segments, and the copies of torn writes. */
 RK_CHECKED enum rk_code log_remove(const char *dir, const char *file,
 				   struct rk_error *err);
 RK_CHECKED enum rk_code log_remove_old(const char *dir, struct rk_error *err);

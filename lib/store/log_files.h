@@ -1,4 +1,4 @@
-/* log_files.h - the list of segments in DIR/log. Used only inside the store. */
+/* log_files.h - the list of segments in DIR/log. */
 
 #ifndef STORE_LOG_FILES_H
 #define STORE_LOG_FILES_H

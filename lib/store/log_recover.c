@@ -30,8 +30,8 @@ struct recovery {
 	bool is_torn;                   /* Torn, and must not be truncated. */
 };
 
-/* The history is a proof, too. A new log would have it cut back to the
- * snapshot. */
+/* RK_CORRUPT if there was a log before. DIR/log.begun proves that, and so does
+ * a history, which a new log would have cut back to the snapshot. */
 static enum rk_code
 check_never_begun(const struct recovery *o, struct rk_error *err)
 {

@@ -24,8 +24,8 @@ enum log_ending {
 	/* A last write may be missing. Most likely it never reached the disk,
 	 * and was never acknowledged. */
 	LOG_ENDING_TORN,
-	/* The same, but its last record is there: the write may have been
-	 * finished, and damaged later. */
+	/* Like LOG_ENDING_TORN, but the write's last record is there: the write
+	 * may have been finished, and damaged later. */
 	LOG_ENDING_DOUBTFUL,
 	LOG_ENDING_LOST, /* Writes are missing that were on disk. */
 };
@@ -79,8 +79,8 @@ void log_salvage_history_range(const struct log_salvage *s, uint64_t *from,
 void log_salvage_history_read(const struct log_salvage *s, uint8_t *data,
 			      size_t len, uint64_t offset);
 
-/* As log_salvage_use_history(), from a mix of copies of that range (see
- * history/merge.h). */
+/* As log_salvage_use_history(), from a mix of copies of
+ * log_salvage_history_range() (see history/merge.h). */
 uint64_t log_salvage_use_histories(struct log_salvage *s,
 				   uint8_t *const *copies, size_t count);
 
@@ -97,13 +97,13 @@ uint64_t log_salvage_offer(struct log_salvage *s, struct slice lines,
 /* The last entry that log_salvage_replace() keeps. */
 rk_index log_salvage_settled(const struct log_salvage *s);
 
-/* An entry at or shortly before that one, whose line tells whether another log
- * is foreign; 0: none. */
+/* An entry at or shortly before log_salvage_settled(), whose line tells whether
+ * another log is foreign; 0: none. */
 rk_index log_salvage_landmark(const struct log_salvage *s);
 
-/* Replace all later entries by `lines`, which are copied. These must follow
- * that entry in a log that is as new as this one ever was. False: they
- * contradict a committed entry, and nothing was changed. */
+/* Replace all entries after log_salvage_settled() by `lines`, which are copied.
+ * These must follow that entry in a log that is as new as this one ever was.
+ * False: they contradict a committed entry, and nothing was changed. */
 bool log_salvage_replace(struct log_salvage *s, struct slice lines);
 
 /* Append consecutive lines from the entry `from` on, until there are

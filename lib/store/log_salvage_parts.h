@@ -17,9 +17,9 @@ struct span {
 	rk_term term;
 	uint64_t time_ms;      /* Of the first one; 0: not known. */
 	bool is_configuration; /* Then it is one entry. */
-	struct bytes lines;    /* Empty: they are in a segment, */
+	struct bytes lines;    /* Empty: they are in the segment `file`. */
 	size_t file;
-	uint64_t offset; /* in this record. */
+	uint64_t offset; /* Of their record in `file`. */
 	uint64_t run;    /* How many gaps came before it. */
 	bool is_unsure;  /* A later gap may have truncated it. */
 };
@@ -45,8 +45,8 @@ struct log_salvage {
 	struct log_end last;
 	struct log_end had;
 	rk_index commit;
-	/* The same by the records behind a lost end. If the newest are lost,
-	 * the most that they may have said of the entries in the note. */
+	/* The commit index by the records behind a lost end. If the newest are
+	 * lost, the most that they may have said of the entries in the note. */
 	rk_index commit_behind;
 	/* The last committed entry that may have replaced one of the lost end.
 	 * Lines after it count only if they follow it in the same offer. */

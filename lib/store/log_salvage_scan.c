@@ -28,7 +28,8 @@ struct scan {
 	 * the last batch that they may be of. */
 	uint64_t gap_bytes;
 	uint64_t gap_batch;
-	rk_index gap_commit; /* What batch ends have said since then. */
+	/* What batch ends have said since the gap of `gap_bytes` began. */
+	rk_index gap_commit;
 
 	struct pending *pending;
 	size_t pending_count;

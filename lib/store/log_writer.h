@@ -43,10 +43,11 @@ struct log {
 	int fd;
 	char name[SEGMENT_NAME_BYTES];
 	uint32_t seed;
-	uint64_t at;       /* Offset of the next batch. */
-	uint64_t size;     /* Size of the file: it has blocks up to here... */
-	uint64_t reserved; /* ...and reserved ones up to here, if larger. */
-	bool is_full;      /* The last log_reserve() found no space. */
+	uint64_t at;   /* Offset of the next batch. */
+	uint64_t size; /* Size of the file: it has blocks up to here. */
+	/* If above `size`: blocks are reserved up to here. */
+	uint64_t reserved;
+	bool is_full; /* The last log_reserve() found no space. */
 	/* The segment starts after this entry; 0 (unknown) after startup. */
 	rk_index begun;
 

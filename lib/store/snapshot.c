@@ -104,11 +104,12 @@ snapshot_open(const char *dir, const struct snapshot_header *h,
 
 /* ---- a wrong checksum of the forgotten prefix ---- */
 
-/* An older version may have stored such a checksum, from a leader with a
- * damaged disk. The payload's checksum in the header is then wrong, too. But
- * the two combined still give the correct checksum of the whole history up to
- * the payload's end, and so do the block checksums in DIR/snapshot/checksums.
- * Only the block in which the payload starts cannot be verified that way. */
+/* An older version may have stored a wrong checksum of the forgotten prefix,
+ * from a leader with a damaged disk. The payload's checksum in the header is
+ * then wrong, too. But the two combined still give the correct checksum of the
+ * whole history up to the payload's end, and so do the block checksums in
+ * DIR/snapshot/checksums. Only the block in which the payload starts cannot be
+ * verified that way. */
 
 static void
 set_before(struct snapshot_header *h, uint32_t before)

@@ -48,7 +48,7 @@ struct snapshot_header {
 	 * read them. */
 	struct bytes addresses;
 	struct bytes sessions;
-	/* The erased entries in the payload: a JSON array (erased.h), or
+	/* The erased entries in the payload: a JSON array (entry/erased.h), or
 	 * empty. */
 	struct bytes erased;
 	rk_index everywhere; /* Only on a witness: see node/witness.h. */
@@ -127,7 +127,8 @@ RK_CHECKED enum rk_code snapshot_resume(const char *dir,
 RK_CHECKED enum rk_code snapshot_sums_save(const char *dir,
 					   const struct sums *sums,
 					   struct rk_error *err);
-/* `sums` must be empty, and stays empty if the file is missing or damaged. */
+/* Read DIR/snapshot/checksums. `sums` must be empty, and stays empty if the
+ * file is missing or damaged. */
 void snapshot_sums_load(const char *dir, struct sums *sums);
 RK_CHECKED enum rk_code snapshot_sums_remove(const char *dir,
 					     struct rk_error *err);
@@ -138,8 +139,8 @@ RK_CHECKED enum rk_code snapshot_sums_remove(const char *dir,
  * thread. */
 void snapshot_copy_header(const char *dir, const struct snapshot_header *h);
 
-/* At startup: if the newest header is damaged or missing, restore it from that
- * copy. Returns whether it was restored. */
+/* At startup: if the newest header is damaged or missing, restore it from the
+ * copy of snapshot_copy_header(). Returns whether it was restored. */
 bool snapshot_restore_header(const char *dir);
 
 /* Compute the checksum of the lines before p->begin. False unless all of them
@@ -212,7 +213,7 @@ RK_CHECKED enum rk_code snapshot_source_open(const char *dir,
 					     struct log_end last,
 					     struct snapshot_source **source,
 					     struct rk_error *err);
-/* Like snapshot_source_open(), for `h`, which has no payload and is in no file.
+/* Make a source of the header `h`, which has no payload and is in no file.
  * Takes `h`. */
 struct snapshot_source *snapshot_source_take(struct snapshot_header *h);
 void snapshot_source_free(struct snapshot_source *source);

@@ -1,4 +1,4 @@
-/* snapshot_files.h - files in DIR/snapshot. Used only inside the store. */
+/* snapshot_files.h - files in DIR/snapshot. */
 
 #ifndef STORE_SNAPSHOT_FILES_H
 #define STORE_SNAPSHOT_FILES_H

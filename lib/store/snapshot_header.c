@@ -41,7 +41,8 @@
  * for an unmodified history. */
 #define FORMAT_EXTENDED 2
 
-/* Nor must they mistake a state for entries. */
+/* Programs that do not know a machine's state in a snapshot must not mistake it
+ * for entries. */
 #define FORMAT_STATE 3
 
 /* The maximum size of a header without addresses and sessions, but with a full

@@ -45,7 +45,7 @@
 /* Enough for `{"trailer":{"crc32c":4294967295}}\n`. */
 #define TRAILER_BYTES_MAX 64
 
-/* All offsets are relative to the whole history: see parts.h. */
+/* All offsets are relative to the whole history: see history/parts.h. */
 struct snapshot_sink {
 	char *dir;
 	/* Of the .part file. Empty: the bytes go to DIR/history. */
@@ -54,9 +54,9 @@ struct snapshot_sink {
 	uint64_t total;
 	uint32_t crc32c;
 	struct history_files parts; /* New bytes go to the last file. */
-	uint64_t end;               /* The offset of the next byte... */
-	uint64_t found;     /* ...and its value when the sink was opened. */
-	uint32_t added_crc; /* Of the bytes in between. */
+	uint64_t end;               /* The offset of the next byte. */
+	uint64_t found;             /* `end` when the sink was opened. */
+	uint32_t added_crc;         /* Of the bytes from `found` to `end`. */
 	/* Block checksums. If they cover the whole payload, they need not be
 	 * computed from the disk afterwards. */
 	struct sums sums;
@@ -67,8 +67,8 @@ struct snapshot_sink {
 	bool has_header;
 	struct snapshot_header header;
 	struct bytes trailer;
-	uint64_t checked;   /* How far the existing bytes are verified... */
-	uint32_t found_crc; /* ...and the checksum up to there. */
+	uint64_t checked;   /* How far the existing bytes are verified. */
+	uint32_t found_crc; /* The checksum up to `checked`. */
 	bool is_dropped;    /* From the page cache, so reads hit the disk. */
 	bool is_verified;   /* All checksums were correct. */
 };
@@ -87,8 +87,8 @@ part_path(const char *dir, uint64_t offset)
 			   snapshots.text, offset);
 }
 
-/* Whether `name` is that of a part_path(); if so, `*offset` is where its
- * payload starts. */
+/* Whether `name` is a file name that part_path() makes; if so, `*offset` is
+ * where its payload starts. */
 static bool
 parse_part(const char *name, uint64_t *offset)
 {
@@ -104,9 +104,9 @@ parse_part(const char *name, uint64_t *offset)
 				LIMIT_NUMBER, offset));
 }
 
-/* Find a file of part_path(), and the offset of its payload. `*part` must be
- * empty, and stays empty if there is none. Remove all other .part files that an
- * earlier process left, such as links to an old history. */
+/* Find a file that part_path() names, and the offset of its payload. `*part`
+ * must be empty, and stays empty if there is none. Remove all other .part files
+ * that an earlier process left, such as links to an old history. */
 static enum rk_code
 find_part(const char *dir, struct path *part, uint64_t *offset,
 	  struct rk_error *err)

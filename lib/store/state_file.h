@@ -64,7 +64,7 @@ struct state_copy {
 RK_CHECKED enum rk_code state_copy_open(const char *dir, bool is_old,
 					struct state_copy *c,
 					struct rk_error *err);
-/* Whether a machine can start from it if there are only the entries `first` to
+/* Whether a machine can start from `c` if there are only the entries `first` to
  * `last`. RK_REJECTED: it is too old. RK_ABSENT: it is too new. */
 RK_CHECKED enum rk_code state_copy_check(const struct state_copy *c,
 					 rk_index first, rk_index last,
@@ -76,15 +76,16 @@ RK_CHECKED enum rk_code state_file_send(const char *dir, int *fd,
 /* Create a temporary file for a state that another member sends. */
 RK_CHECKED enum rk_code state_file_receive(const char *dir, int *fd,
 					   struct rk_error *err);
-/* Verify it, as state_file_open() does; `path` is for the message. */
+/* Verify the state in `fd`, as state_file_open() does; `path` is for the
+ * message. */
 RK_CHECKED enum rk_code state_file_check(int fd, const char *path,
 					 struct state_head *head,
 					 struct rk_error *err);
-/* Rename it into place, and close `fd`. */
+/* Rename the file of state_file_receive() into place, and close `fd`. */
 RK_CHECKED enum rk_code state_file_received(const char *dir, int fd,
 					    struct rk_error *err);
 
-/* RK_OK also if there is no file. */
+/* Remove the saved state. RK_OK also if there is no file. */
 RK_CHECKED enum rk_code state_file_remove(const char *dir,
 					  struct rk_error *err);
 

@@ -21,8 +21,8 @@ struct cert_spec {
 	struct who who;
 	/* Names and addresses by which others reach a member; NULL-ended. */
 	const char *const *hosts;
-	/* Or copy them from this older certificate, which must have the same
-	 * owner and authority. */
+	/* In place of `hosts`: copy them from this older certificate, which
+	 * must have the same owner and authority. */
 	struct slice like;
 	/* Its lifetime; 0: CERT_DAYS. It never outlives the authority. */
 	uint64_t valid_ms;
@@ -74,7 +74,8 @@ bool cert_read(struct slice cert, struct cert_info *facts);
  * CURLOPT_PINNEDPUBLICKEY takes. */
 bool cert_pin(struct slice cert, struct bytes *pin);
 
-/* Like cert_pin(), for a file of authorities; "" unless it has exactly one. */
+/* Write the cert_pin() of the certificate in `authority`, the text of a file of
+ * authorities; "" unless it has exactly one. */
 #define PIN_TEXT 53
 void authority_pin(const struct bytes *authority, char pin[PIN_TEXT]);
 

@@ -29,7 +29,7 @@ struct cert_texts {
 	const char *revoked;
 	const char *tokens;
 };
-/* Write them and the key to a directory. */
+/* Write `texts` and the key to a directory. */
 RK_CHECKED enum rk_code cert_dir_keep(const char *dir, const struct bytes *key,
 				      const struct cert_texts *texts,
 				      struct rk_error *err);

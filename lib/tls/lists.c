@@ -145,7 +145,7 @@ add(struct facts *f, char what, const char *hex)
 	snprintf(f->all[f->count++], FACT_BYTES, "%c%.64s", what, hex);
 }
 
-/* Sort them, and drop duplicates. */
+/* Sort the facts, and drop duplicates. */
 static void
 settle(struct facts *f)
 {

@@ -33,7 +33,7 @@ struct lists {
 void lists_close(struct lists *l);
 bool lists_are_empty(const struct lists *l);
 
-/* The name of its file. */
+/* The name of a list's file. */
 const char *list_file(enum list_kind kind);
 
 /* Append a file to `text`; `path` may be NULL, or not exist. */
@@ -42,12 +42,13 @@ RK_CHECKED enum rk_code list_read(const char *path, struct bytes *text,
 RK_CHECKED enum rk_code lists_read(const char *dir, struct lists *l,
 				   struct rk_error *err);
 
-/* As a JSON object. The caller closes `*l`, also after a failure. */
+/* Write and read the lists as a JSON object. The caller closes `*l`, also after
+ * a failure. */
 void lists_encode(struct bytes *out, const struct lists *l);
 RK_CHECKED enum rk_code lists_decode(struct slice json, struct lists *l,
 				     struct rk_error *err);
 
-/* The number of its facts. */
+/* The number of facts in a list. */
 size_t list_size(enum list_kind kind, const struct bytes *text);
 
 /* Whether `text` has all facts of `other`. */
@@ -62,7 +63,7 @@ void lists_digest(const struct lists *l, char digest[LISTS_DIGEST]);
 /* Whether the certificate in the file `authority` has signed the list. */
 bool list_is_signed(enum list_kind kind, const struct bytes *text,
 		    const char *authority);
-/* Like list_is_signed(), for a certificate in PEM. */
+/* Like list_is_signed(), but `authority` is the certificate itself, in PEM. */
 bool list_is_signed_by(enum list_kind kind, const struct bytes *text,
 		       const struct bytes *authority);
 

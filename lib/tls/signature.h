@@ -10,7 +10,7 @@ RK_CHECKED enum rk_code signature_certificate(const struct trust *t,
 					      struct bytes *pem,
 					      struct rk_error *err);
 
-/* Append the signature of `data` by the key of that certificate. */
+/* Append the signature of `data` by the key of this member's certificate. */
 RK_CHECKED enum rk_code signature_make(const struct trust *t, struct slice data,
 				       struct bytes *signature,
 				       struct rk_error *err);

@@ -29,7 +29,7 @@ struct tls_files {
 	char *cert;
 	char *key;
 	char *revoked; /* May be NULL, or not exist. */
-	char *tokens;  /* Hashes of tokens; likewise. */
+	char *tokens;  /* Hashes of tokens. May be NULL, or not exist. */
 	/* Where a member keeps lists that `dir` cannot take; or NULL. */
 	char *kept;
 	int held[4]; /* See tls_files_put(). */
@@ -117,7 +117,7 @@ const char *trust_kept_dir(const struct trust *t);
 const struct who *trust_own(const struct trust *t);
 uint64_t trust_from_ms(const struct trust *t); /* Unix time. */
 uint64_t trust_until_ms(const struct trust *t);
-/* When two thirds of its lifetime are over. */
+/* When two thirds of the lifetime of this member's certificate are over. */
 uint64_t trust_renew_ms(const struct trust *t);
 
 /* Call `each`, which may be NULL, for the owner of each token in a list.

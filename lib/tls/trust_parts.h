@@ -41,7 +41,7 @@ struct trust {
 	uint64_t from_ms;          /* Unix time. */
 	uint64_t until_ms;
 	struct token *tokens;         /* In the order of the list. */
-	const struct token **by_hash; /* The same, sorted. */
+	const struct token **by_hash; /* `tokens`, sorted by hash. */
 	size_t token_count;
 	struct lists sources[SOURCES];
 	struct lists lists; /* Those in use; borrowed from `sources`. */

@@ -31,7 +31,7 @@ struct who {
 
 /* "read", "append", "admin", "member" or "none". */
 const char *scope_name(enum who_scope scope);
-/* Parse one of the first three; false for any other text. */
+/* Parse "read", "append" or "admin"; false for any other text. */
 bool scope_read(const char *text, enum who_scope *scope);
 
 /* Whether a name is valid in a certificate and in a file: up to 64 of A-Z a-z

@@ -30,7 +30,7 @@ struct survey {
 	unsigned tries;
 	bool is_answered;
 	bool is_final; /* Another one would not say more. */
-	char why[128]; /* The last one has failed. */
+	char why[128]; /* Why the last survey has failed; or "". */
 };
 
 struct census {

@@ -55,8 +55,9 @@ RK_CHECKED enum rk_code chain_head_encode(const struct chain_head *h,
 					  struct bytes *out,
 					  struct rk_error *err);
 
-/* Read such data into the empty `h`, which the caller closes in any case.
- * RK_CORRUPT if they are malformed; and the errors of signature_verify(). */
+/* Read the data of a head's entry into the empty `h`, which the caller closes
+ * in any case. RK_CORRUPT if they are malformed; and the errors of
+ * signature_verify(). */
 RK_CHECKED enum rk_code chain_head_decode(struct slice data,
 					  struct slice authority,
 					  struct chain_head *h,
@@ -70,8 +71,8 @@ RK_CHECKED enum rk_code chain_head_decode(struct slice data,
 
 struct chain_erasure {
 	rk_index index;
-	rk_index record;  /* The configuration entry, */
-	uint64_t time_ms; /* and its time. */
+	rk_index record;  /* The configuration entry. */
+	uint64_t time_ms; /* The time of `record`. */
 	bool has_original;
 	uint8_t original[SECRET_HASH];
 };

@@ -138,17 +138,17 @@ RK_CHECKED enum rk_code members_parse(const char *text, struct configuration *c,
 void members_encode(struct bytes *out, const struct configuration *c,
 		    const struct addresses *a);
 
-/* RK_CORRUPT: the cluster uses a newer version, see above. RK_USAGE unless the
- * sets are in ascending order, there is a voter, no voter is a learner, and
- * each member has an address. If it fails, nothing is changed. There may be
- * addresses of other ids, too. */
+/* RK_CORRUPT: the cluster uses a newer version than CLUSTER_VERSION. RK_USAGE
+ * unless the sets are in ascending order, there is a voter, no voter is a
+ * learner, and each member has an address. If it fails, nothing is changed.
+ * There may be addresses of other ids, too. */
 RK_CHECKED enum rk_code members_decode(struct slice text,
 				       struct configuration *c,
 				       struct addresses *a,
 				       struct rk_error *err);
 
-/* Only the sets, as fields of an object that the caller has opened, or parsed.
- * The errors are the same. */
+/* Write and read only the sets of a configuration, as fields of an object that
+ * the caller has opened, or parsed. The errors are as for members_decode(). */
 struct json_t;
 void sets_encode(struct bytes *out, const struct configuration *c);
 RK_CHECKED enum rk_code sets_decode(const struct json_t *object,

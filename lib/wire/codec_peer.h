@@ -80,11 +80,11 @@ struct peer_message {
 	char expects[17];
 	uint64_t knows;   /* Newest cluster version that the sender knows. */
 	bool is_full;     /* The sender's disk is full. */
-	bool is_witness;  /* The sender is one. */
+	bool is_witness;  /* The sender is a witness. */
 	bool tells_saved; /* The message has `saved`. */
 	rk_index saved, to_forget,
 		everywhere; /* As in struct peer_identity; or 0. */
-	rk_term torn_term;  /* The same. */
+	rk_term torn_term;  /* As in struct peer_identity; or 0. */
 	struct keep_hashes keep;
 	struct slice body; /* Canonical lines or a chunk, within the input. */
 	struct term_run *runs;

@@ -16,14 +16,15 @@ struct holders {
 	const struct rk_member_status
 		*witness; /* NULL: none is up and votes. */
 	size_t witness_count;
-	rk_index first; /* Of the entries that it can pass on; 0: none votes. */
+	/* Of the entries that `witness` can pass on; 0: none votes. */
+	rk_index first;
 	size_t data_voters;
 	size_t complete; /* Data voters that are up and lack no dropped entry.
 			  */
-	/* Of the data members but the leader, the one with most entries... */
+	/* Of the data members but the leader, the one with most entries. */
 	const struct rk_member_status *second;
-	rk_index second_last; /* ...and its last one. */
-	bool is_second_up;    /* Some such member is up. */
+	rk_index second_last; /* The last entry of `second`. */
+	bool is_second_up;    /* A data member other than the leader is up. */
 };
 
 /* 0 if the reply has no such number. */

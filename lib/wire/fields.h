@@ -11,7 +11,7 @@
  * Lines. Case and parameters do not matter. */
 bool field_is_json_lines(const char *value);
 
-/* Whether it is the usual one of these names. */
+/* Whether the media type `value` is the usual name for JSON Lines. */
 bool field_is_ndjson(const char *value);
 
 /* Which of `count` types fits the header Accept best (may be NULL). The first

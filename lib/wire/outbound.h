@@ -30,7 +30,8 @@ struct slice payload_slice(const struct payload *p);
 enum outbound_outcome {
 	OUTBOUND_OK,          /* An HTTP reply came, with any status. */
 	OUTBOUND_UNREACHABLE, /* No part of the request was sent. */
-	OUTBOUND_DISTRUSTED,  /* The same: its certificate is not accepted. */
+	/* Nothing was sent: the server's certificate is not accepted. */
+	OUTBOUND_DISTRUSTED,
 	OUTBOUND_CUT,     /* The connection broke; may have been received. */
 	OUTBOUND_TIMEOUT, /* The deadline passed; may have been received. */
 	OUTBOUND_CANCELLED,

@@ -57,7 +57,7 @@ struct outbound_host {
 	bool is_resolving; /* The probe is in its first step. */
 	bool requires_tls;
 	struct found known; /* Only for direct calls. */
-	int lookup;         /* Their thread's socket; -1: none. */
+	int lookup;         /* The socket of a lookup's thread; -1: none. */
 };
 
 const char *

@@ -99,7 +99,8 @@ struct outbound_link {
 	struct outbound_call *call;
 	uint64_t late_until_ms; /* 0: neither late nor retired. */
 	size_t max_reply_bytes;
-	bool tries_all;  /* The link without a call; see above. */
+	/* It has no call, and tries all addresses of a silent host. */
+	bool tries_all;
 	bool is_lookup;  /* `fd` only reports the end of a lookup. */
 	bool is_reused;  /* A reply has come on this connection before. */
 	bool is_blocked; /* The socket does not accept the rest for now. */

@@ -217,7 +217,7 @@ struct outbound_call {
 		size_t addresses;  /* How many the host's name has. */
 		size_t attempts;
 		size_t failures; /* In a row; silence is none. */
-		int error;       /* The errno of the first of them. */
+		int error;       /* The errno of the first of `failures`. */
 	} connecting;
 	uint64_t deadline_ms;       /* until_ms is earlier while it connects. */
 	struct outbound_link *link; /* NULL: it waits for one, or has ended. */

@@ -11,8 +11,8 @@
 
 struct payload {
 	struct slice slice;
-	struct bytes bytes;    /* Its own memory, */
-	struct payload *whole; /* or the payload of which it is a part. */
+	struct bytes bytes;    /* Its own memory, unless it has a `whole`. */
+	struct payload *whole; /* The payload of which it is a part; or NULL. */
 	size_t users;
 };
 

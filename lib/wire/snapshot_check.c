@@ -140,7 +140,8 @@ pass(const struct snapshot_check *c, const uint8_t *data, size_t len,
 	return error_set(err, RK_FAILED, "stopped");
 }
 
-/* These three remove their part from the front of `data`. */
+/* add_header(), add_payload() and add_trailer() remove their part from the
+ * front of `data`. */
 
 static enum rk_code
 add_header(struct snapshot_check *c, struct slice *data, struct rk_error *err)

@@ -20,10 +20,10 @@ struct snapshot_check {
 	enum { SNAPSHOT_HEADER, SNAPSHOT_PAYLOAD, SNAPSHOT_TRAILER } part;
 	struct bytes line; /* Of the header or the trailer, so far. */
 	uint64_t size;     /* Of the payload, as in the header. */
-	char checksum[24]; /* Likewise. */
+	char checksum[24]; /* Of the payload, as in the header. */
 	uint32_t header_crc32c;
-	uint64_t seen;   /* Bytes of the payload, */
-	uint32_t crc32c; /* and their checksum. */
+	uint64_t seen;   /* Bytes of the payload so far. */
+	uint32_t crc32c; /* The checksum of the bytes `seen`. */
 };
 
 void snapshot_check_close(struct snapshot_check *c);
@@ -36,7 +36,7 @@ RK_CHECKED enum rk_code snapshot_check_add(struct snapshot_check *c,
 					   struct rk_error *err);
 
 /* There are no more bytes. RK_OK if the size and all checksums are right;
- * otherwise as above. */
+ * otherwise RK_CORRUPT. RK_FAILED: `pass` returned false. */
 RK_CHECKED enum rk_code snapshot_check_end(struct snapshot_check *c,
 					   struct rk_error *err);
 
@@ -48,8 +48,8 @@ RK_CHECKED enum rk_code snapshot_check_end(struct snapshot_check *c,
  * it is of use only to its own member, whose log has the rest. */
 RK_CHECKED enum rk_code snapshot_check_beginning(rk_index first, rk_index kept,
 						 struct rk_error *err);
-/* Like snapshot_check_beginning(), for a configuration as in codec_members.h.
- */
+/* Like snapshot_check_beginning(), with `kept` from `members`, a configuration
+ * as in codec_members.h. */
 RK_CHECKED enum rk_code snapshot_check_complete(rk_index first,
 						const struct bytes *members,
 						struct rk_error *err);
