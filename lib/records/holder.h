@@ -2,10 +2,9 @@
  *
  * A value has one of these forms, unless its user has chosen another:
  *
- *   HOST PID                         a process; also a worker of raft-each(1)
+ *   HOST PID                         a process, or a worker of raft-each(1)
  *   HOST until-back host=ID boot=ID  a host, with raft-lock --until-back
- *   HOST - INFO                      a client of LOCK, with the JSON that it
- * sent */
+ *   HOST - INFO                      a client of LOCK, and its JSON */
 
 #ifndef RECORDS_HOLDER_H
 #define RECORDS_HOLDER_H

@@ -76,6 +76,7 @@ run_record_parse(struct run_record *r, rk_index index, uint64_t time_ms,
 	if (len == 0)
 		return;
 	snprintf(text, sizeof text, "%.*s", (int)len, (const char *)data.data);
+	r->late_ms = read_time(text, " late=");
 	r->since_ms = read_time(text, " since=");
 	if (r->since_ms == 0 || sscanf(text, "%15s %63s", state, r->host) != 2)
 		return;
@@ -91,7 +92,6 @@ run_record_parse(struct run_record *r, rk_index index, uint64_t time_ms,
 	r->grace_ms = read_duration(text, " grace=");
 	r->ok_ms = read_time(text, " ok=");
 	r->due_ms = read_time(text, " due=");
-	r->late_ms = read_time(text, " late=");
 	r->delayed_ms = read_time(text, " delayed=");
 	r->forced_ms = read_time(text, " forced=");
 	if (r->state == RUN_DONE && r->ok_ms == 0)

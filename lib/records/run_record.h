@@ -53,7 +53,7 @@ struct run_record {
 };
 
 /* Read the data of the entry `index`, which has the time `time_ms`. What cannot
- * be parsed has the state RUN_NONE. */
+ * be parsed has the state RUN_NONE, but its `late_ms` counts. */
 void run_record_parse(struct run_record *r, rk_index index, uint64_t time_ms,
 		      struct rk_data data);
 

@@ -70,6 +70,14 @@ put() { # KEY DATA
 	run -22 curl -fsS "$RAFT_ENDPOINTS/v1/keys?limit=x"
 }
 
+@test "work: a job whose record is not understood can be overdue" {
+	cluster_start 1
+	put @once/a 'done web1 late=2026-01-01T00:00:00.000Z'
+	put @once/b 'won web1 since=2025-01-01T00:00:00.000Z late=2026-01-01T00:00:00.000Z'
+	work_is '[.jobs[] | [.state, .overdue]]' '[["unknown",true],["unknown",true]]'
+	run -1 raft-status --work
+}
+
 @test "work: malformed records give nulls, and long lists keep the trouble" {
 	cluster_start 1
 	put '@once/a%22%5C' $'\xff\xfe'
