@@ -41,8 +41,8 @@ struct watcher {
 	struct watcher *next;
 };
 
-struct streams {
-	struct watcher *watchers;
+struct watchers {
+	struct watcher *first;
 	/* When the first stream has work; 0: check each. There may be ten
 	 * thousand. */
 	uint64_t due_ms;
@@ -52,13 +52,13 @@ struct streams {
 void
 watchers_open(struct node *n)
 {
-	n->streams = mem_alloc(1, sizeof *n->streams);
+	n->watchers = mem_alloc(1, sizeof *n->watchers);
 }
 
 void
 watchers_close(struct node *n)
 {
-	mem_free(n->streams);
+	mem_free(n->watchers);
 }
 
 /* When this member last heard from the others; 0: never. A single member needs
@@ -74,7 +74,7 @@ contact_ms(const struct node *n)
 static uint64_t
 lost_ms(const struct node *n, const struct watcher *f)
 {
-	uint64_t from_ms = n->streams->heard_ms;
+	uint64_t from_ms = n->watchers->heard_ms;
 
 	if (f->kind != FOLLOW || f->waits || f->ends)
 		return UINT64_MAX;
@@ -152,7 +152,7 @@ watcher_next(void *user, struct bytes *out)
 	done = log_reader_is_done(&f->reader);
 	f->has_more = !done && out->len == 0;
 	if (f->has_more) {
-		n->streams->due_ms = 0;
+		n->watchers->due_ms = 0;
 		node_wake(n);
 	}
 	if (out->len == 0 && f->ping_due)
@@ -172,7 +172,7 @@ static void
 watcher_closed(void *user)
 {
 	struct watcher *f = user;
-	struct watcher **link = &f->reader.node->streams->watchers;
+	struct watcher **link = &f->reader.node->watchers->first;
 
 	while (*link != f)
 		link = &(*link)->next;
@@ -206,9 +206,9 @@ watchers_add(struct node *n, struct inbound_request *r,
 	f->ping_due = kind == FOLLOW_TO_END && f->ping_every_ms != 0 &&
 		      ready.len == 0;
 	f->ready = ready;
-	f->next = n->streams->watchers;
-	n->streams->watchers = f;
-	n->streams->due_ms = 0;
+	f->next = n->watchers->first;
+	n->watchers->first = f;
+	n->watchers->due_ms = 0;
 	f->marks_end = !f->reader.raw && inbound_header(r, HEADER_END) != NULL;
 	if (f->marks_end)
 		inbound_add_header(r, HEADER_END, "1");
@@ -242,7 +242,7 @@ watchers_applied(struct node *n)
 {
 	struct watcher *f;
 
-	for (f = n->streams->watchers; f != NULL; f = f->next) {
+	for (f = n->watchers->first; f != NULL; f = f->next) {
 		if (f->stream != NULL)
 			inbound_wake(f->stream);
 	}
@@ -261,7 +261,7 @@ due_ms(const struct node *n, const struct watcher *f)
 void
 watchers_tick(struct node *n)
 {
-	struct streams *all = n->streams;
+	struct watchers *all = n->watchers;
 	uint64_t heard_ms = contact_ms(n), at;
 	struct watcher *f;
 
@@ -269,11 +269,11 @@ watchers_tick(struct node *n)
 	 * another leader for a long time. */
 	if (heard_ms > all->heard_ms)
 		all->heard_ms = heard_ms;
-	if (all->watchers == NULL ||
+	if (all->first == NULL ||
 	    (n->now_ms < all->due_ms && !members_is_outside(n)))
 		return;
 	all->due_ms = UINT64_MAX;
-	for (f = all->watchers; f != NULL; f = f->next) {
+	for (f = all->first; f != NULL; f = f->next) {
 		watcher_tick(n, f);
 		at = due_ms(n, f);
 		if (at < all->due_ms)
@@ -284,9 +284,9 @@ watchers_tick(struct node *n)
 uint64_t
 watchers_deadline_ms(const struct node *n)
 {
-	const struct streams *all = n->streams;
+	const struct watchers *all = n->watchers;
 
-	if (all->watchers == NULL)
+	if (all->first == NULL)
 		return 0;
 	return all->due_ms != 0 ? all->due_ms : n->now_ms;
 }

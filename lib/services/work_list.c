@@ -155,7 +155,7 @@ walk(struct listing *l, const struct keys *keys, const char *folder,
 	return has_key;
 }
 
-/* Go to the next folder whose folder has changed. */
+/* Go to the next folder that has changed. */
 static void
 choose_folder(struct listing *l, struct survey *s, const struct keys *keys)
 {
@@ -322,7 +322,7 @@ replace_queues(struct listing *l, struct survey *s)
 	*l = (struct listing){.stage = LISTING_DONE};
 }
 
-/* Add the queue with the next name on the folders of positions and selections.
+/* Add the queue with the next name in the folders of positions and selections.
  */
 static void
 add_queue(struct listing *l, struct survey *s, const struct keys *keys)

@@ -25,7 +25,7 @@
 static void
 see_history(struct log_salvage *s)
 {
-	static const char head[] = "{\"index\":";
+	static const char head[] = LINE_BEGIN;
 	const size_t overlap = sizeof head + 20, len = CHUNK_BYTES + overlap;
 	uint8_t *data = mem_alloc(len + 1, 1);
 	const char *line, *end = (const char *)data + len;
