@@ -265,8 +265,9 @@ campaign_soon(struct node *n)
 
 	/* A random time, so that members that start together are not candidates
 	 * at the same time. */
-	n->campaign_ms = n->now_ms +
-			 prng_range(&n->prng, interval_ms, 2 * interval_ms + 1);
+	n->members->campaign_ms =
+		n->now_ms +
+		prng_range(&n->members->prng, interval_ms, 2 * interval_ms + 1);
 }
 
 const char *
@@ -284,9 +285,9 @@ campaign_tick(struct node *n)
 {
 	struct event ev = {.type = EVENT_CAMPAIGN};
 
-	if (n->campaign_ms == 0 || n->now_ms < n->campaign_ms)
+	if (n->members->campaign_ms == 0 || n->now_ms < n->members->campaign_ms)
 		return;
-	n->campaign_ms = 0;
+	n->members->campaign_ms = 0;
 	if (core_leader(n->core) == 0)
 		/* The core refuses if this member has no vote. */
 		node_step(n, &ev, NULL);
@@ -462,4 +463,22 @@ bootstrap_switch_address(struct node *n, rk_id id)
 		id_set_remove(elsewhere, id);
 	else
 		id_set_add(elsewhere, id);
+}
+
+void
+campaign_seed(struct node *n, uint64_t seed)
+{
+	prng_init(&n->members->prng, seed);
+}
+
+void
+campaign_cancel(struct node *n)
+{
+	n->members->campaign_ms = 0;
+}
+
+uint64_t
+campaign_deadline_ms(const struct node *n)
+{
+	return n->members->campaign_ms;
 }

@@ -37,6 +37,11 @@ RK_CHECKED enum rk_code bootstrap_check(const struct node *n,
 
 void campaign_soon(struct node *n);
 void campaign_tick(struct node *n);
+uint64_t campaign_deadline_ms(const struct node *n);
+/* Seed the random pauses between early campaigns. */
+void campaign_seed(struct node *n, uint64_t seed);
+/* Do not become a candidate before the election timeout. */
+void campaign_cancel(struct node *n);
 /* The reason why no member can be elected, as text; NULL if one can. */
 const char *campaign_trouble(const struct node *n);
 

@@ -5,6 +5,7 @@
 #ifndef MEMBERS_MEMBERS_PARTS_H
 #define MEMBERS_MEMBERS_PARTS_H
 
+#include "base/prng.h"
 #include "members/members.h"
 #include "members/standing.h"
 
@@ -102,6 +103,8 @@ struct members {
 	rk_id refused; /* The last refused member, as traced. */
 	struct unsure unsure;
 	struct founding founding;
+	uint64_t campaign_ms; /* When to become a candidate; or 0. */
+	struct prng prng;     /* For `campaign_ms`. */
 	struct versions versions;
 	struct diverged diverged;
 };

@@ -8,43 +8,21 @@
 
 #include "entry/erased.h"
 
-enum erasing_stage {
-	ERASING_NOTHING,
-	ERASING_FILES,
-	ERASING_SEGMENT,
-	ERASING_SNAPSHOT,
-	ERASING_LOG,
-	ERASING_NOTE,
-};
-
-struct erasing {
-	struct erased_list done;  /* In the history. */
-	struct erased_list todo;  /* Not erased in the history yet. */
-	struct erased_list noted; /* In DIR/erasing. */
-	/* A large erasure takes several steps. */
-	size_t stepped;    /* How many entries it has erased so far. */
-	bool is_under_way; /* The next step follows at once. */
-	bool is_noted;     /* DIR/erasing has all of `todo`. */
-	bool is_used;      /* Some data were erased, ever. */
-	bool is_in_log;  /* Others may be in the log, and are not noted yet. */
+struct erasures {
+	struct erased_list done; /* Erased in the history. */
+	/* The log may have erased data, and DIR/erasing does not say so yet. */
+	bool is_in_log;
 	bool is_unnoted; /* A witness's disk is too full to note an erasure. */
-	rk_index learnt; /* The leader's last snapshot that was examined. */
-	enum erasing_stage stage;
-	bool is_busy;      /* The janitor removes files now. */
-	uint64_t retry_ms; /* Check again then. */
-	uint64_t seq;      /* Until this is on disk, the data may be written. */
-	/* The newest segment that may have the data; 0: that is not known
-	 * yet. */
-	uint64_t segment;
-	rk_index upto; /* The last entry that may be in `segment`. */
+	/* An erasure is noted, but the log still writes to the segment that may
+	 * have its data. */
+	bool awaits_segment;
 };
 
-/* Whether the log, or the history, may still have erased data. */
+/* Whether entries that the log takes now are dropped with erased data. */
 static inline bool
-erasing_is_in_log(const struct erasing *e)
+erasures_taint_log(const struct erasures *e)
 {
-	return e->is_in_log || e->stage == ERASING_FILES ||
-	       e->stage == ERASING_SEGMENT;
+	return e->is_in_log || e->awaits_segment;
 }
 
 #endif /* NODE_ERASURES_H */

@@ -93,7 +93,7 @@ put(const struct rebuild *r, uint8_t *copy, uint64_t at, struct slice text)
 static void
 erase_again(const struct rebuild *r, uint8_t *copy)
 {
-	const struct erased_list *done = &r->node->erasing.done;
+	const struct erased_list *done = &r->node->erasures.done;
 	const struct erased *e;
 	uint64_t from, to;
 	uint8_t *line;

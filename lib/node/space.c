@@ -42,7 +42,7 @@ bool
 space_is_out(const struct node *n)
 {
 	return n->disk.full || n->apply.is_unwritten ||
-	       n->apply.is_unreceived || n->erasing.is_unnoted ||
+	       n->apply.is_unreceived || n->erasures.is_unnoted ||
 	       n->is_reserve_spent;
 }
 

@@ -404,7 +404,7 @@ witness_lacks_room(struct node *n, size_t bytes)
 
 	/* All that it takes before the next segment begins is dropped with the
 	 * erased data. */
-	if (erasing_is_in_log(&n->erasing))
+	if (erasures_taint_log(&n->erasures))
 		return true;
 	if (bytes > n->settings.core.max_payload_bytes && bytes > w->long_bytes)
 		w->long_bytes = bytes;

@@ -76,7 +76,7 @@ reload_if_asked(struct rk_server *s)
 	if (asked == s->reloads_done)
 		return;
 	err.code = secure_reload(n, &err);
-	n->renew_ms = 0; /* It may expire sooner. */
+	renew_check_soon(n); /* It may expire sooner. */
 	pthread_mutex_lock(&s->lock);
 	s->reloads_done = asked;
 	s->reload_error = err;

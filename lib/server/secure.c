@@ -35,6 +35,32 @@
 /* The time between attempts while the certificate is not valid. */
 #define LATE_MS 60000
 
+struct renewal {
+	uint64_t renew_ms; /* When to check the member's certificate. */
+	/* When to check its certificate if that is not valid yet. */
+	uint64_t take_back_ms;
+	/* It has replaced a certificate that was not valid yet. */
+	bool has_taken_back;
+};
+
+void
+renew_open(struct node *n)
+{
+	n->renewal = mem_alloc(1, sizeof *n->renewal);
+}
+
+void
+renew_close(struct node *n)
+{
+	mem_free(n->renewal);
+}
+
+void
+renew_check_soon(struct node *n)
+{
+	n->renewal->renew_ms = 0;
+}
+
 /* The certificate, and a request with the same key. */
 static enum rk_code
 read_own(const struct node *n, struct bytes *cert, struct bytes *request,
@@ -235,15 +261,15 @@ take_back_future(struct node *n)
 {
 	struct rk_error ignored;
 
-	if (n->now_ms < n->take_back_ms ||
+	if (n->now_ms < n->renewal->take_back_ms ||
 	    clock_wall_ms() >= trust_from_ms(n->trust))
 		return;
-	n->take_back_ms = n->now_ms + LATE_MS;
+	n->renewal->take_back_ms = n->now_ms + LATE_MS;
 	if (may_be_from_future(n) && would_outlast_log(n) &&
 	    renew_alone(n, &ignored) == RK_OK &&
 	    secure_reload(n, &ignored) == RK_OK) {
-		n->renew_ms = n->take_back_ms = 0;
-		n->has_taken_back = true;
+		n->renewal->renew_ms = n->renewal->take_back_ms = 0;
+		n->renewal->has_taken_back = true;
 	}
 }
 
@@ -257,19 +283,19 @@ renew_tick(struct node *n)
 	if (n->trust == NULL || !is_ours(n))
 		return;
 	take_back_future(n);
-	if (n->now_ms < n->renew_ms)
+	if (n->now_ms < n->renewal->renew_ms)
 		return;
 	now_ms = clock_wall_ms();
 	from_ms = trust_renew_ms(n->trust);
 	until_ms = trust_until_ms(n->trust);
 	left_ms = until_ms > now_ms ? until_ms - now_ms : 0;
-	n->renew_ms =
+	n->renewal->renew_ms =
 		n->now_ms +
 		(left_ms != 0 ? left_ms / RETRY_PART + RETRY_MS : LATE_MS);
 	if (now_ms < from_ms) {
 		/* The clock may be behind after all, and jump past the end. */
-		if (n->has_taken_back)
-			n->renew_ms = n->now_ms + RETRY_MS;
+		if (n->renewal->has_taken_back)
+			n->renewal->renew_ms = n->now_ms + RETRY_MS;
 		return;
 	}
 	line_format_time(until_ms, time);
@@ -384,10 +410,10 @@ secure_open(struct node *n, const struct rk_member *member,
 	rc = read_files(n, member->id, false, &files, &n->trust, err);
 	/* The member was down when the renewal was due, or its clock was set
 	 * right meanwhile. */
-	n->has_taken_back = !rc && may_be_from_future(n);
+	n->renewal->has_taken_back = !rc && may_be_from_future(n);
 	if (!rc &&
 	    (trust_until_ms(n->trust) <= clock_wall_ms() ||
-	     n->has_taken_back) &&
+	     n->renewal->has_taken_back) &&
 	    renew_alone(n, &ignored) == RK_OK) {
 		tls_files_free(&files);
 		trust_unref(n->trust);

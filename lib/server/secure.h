@@ -25,5 +25,10 @@ void secure_use(struct node *n, struct trust_load *l);
 /* When it is time for a new certificate: sign one, if this member has the
  * authority's key, or ask the others in turn. */
 void renew_tick(struct node *n);
+void renew_open(struct node *n);
+void renew_close(struct node *n);
+
+/* Let the next renew_tick() look at the certificate. */
+void renew_check_soon(struct node *n);
 
 #endif /* SERVER_SECURE_H */

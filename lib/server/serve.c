@@ -100,7 +100,7 @@ take_signals(struct reactor *r)
 				snapshot_wanted(n);
 		} else if (info.ssi_signo == SIGHUP) {
 			secure_reload(n, &traced);
-			n->renew_ms = 0; /* It may expire sooner. */
+			renew_check_soon(n); /* It may expire sooner. */
 		} else {
 			if (r->stop_ms == 0)
 				notify_send("STOPPING=1\nSTATUS=Stopping");

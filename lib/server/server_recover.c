@@ -540,7 +540,7 @@ start_core(struct node *n, struct recovery *r)
 	n->core = core_new(&n->settings.core, &start);
 	n->began_empty = is_new_cluster(n);
 	n->deadline_ms = n->now_ms;
-	prng_init(&n->prng, n->settings.core.seed);
+	campaign_seed(n, n->settings.core.seed);
 	campaign_soon(n);
 	trace_line(n->trace, TRACE_INFO,
 		   "log has entries %" PRIu64 " to %" PRIu64

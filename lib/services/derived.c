@@ -532,13 +532,6 @@ derived_must_wait(const struct node *n)
 	return has_new_configuration(n) || erase_is_due(n);
 }
 
-static bool
-is_erased(const struct node *n, rk_index index)
-{
-	return erased_find(&n->erasing.done, index) != NULL ||
-	       erased_find(&n->erasing.todo, index) != NULL;
-}
-
 enum derived_write
 derived_check_write(const struct node *n, struct slice key)
 {
@@ -549,7 +542,8 @@ derived_check_write(const struct node *n, struct slice key)
 		return DERIVED_WRITE_ALLOWED;
 	if (has_new_configuration(n))
 		return DERIVED_WRITE_WAITS;
-	return is_erased(n, k.job) || is_erased(n, find_sibling(keys, &k))
+	return erase_has_entry(n, k.job) ||
+			       erase_has_entry(n, find_sibling(keys, &k))
 		       ? DERIVED_WRITE_ERASED
 		       : DERIVED_WRITE_ALLOWED;
 }

@@ -225,7 +225,7 @@ static size_t
 count_erased(const struct node *n)
 {
 	rk_index first = history_first(machine_history(n->machine));
-	const struct erased_list *done = &n->erasing.done;
+	const struct erased_list *done = &n->erasures.done;
 	size_t count = 0, i;
 
 	for (i = 0; i < done->count; i++)

@@ -8,6 +8,7 @@
 #include "members/members.h"
 #include "node/disk.h"
 #include "snapshots/erase.h"
+#include "snapshots/erase_parts.h"
 #include "snapshots/snapshots.h"
 
 /* The most bytes to search for erasing entries in one pass. */
@@ -153,7 +154,7 @@ void
 bare_tick(struct node *n)
 {
 	struct witness *w = &n->witness;
-	const struct erasing *e = &n->erasing;
+	const struct erasing *e = n->erasing;
 	rk_index passed, to;
 
 	if (n->apply.is_paused || n->ending.fatal.code ||
@@ -162,7 +163,7 @@ bare_tick(struct node *n)
 	w->retry_ms = 0;
 	pass_over(n);
 	/* An erasing entry stays until the erasure is noted on disk. */
-	if (w->is_dropping || e->is_in_log)
+	if (w->is_dropping || n->erasures.is_in_log)
 		return;
 	passed = machine_applied(n->machine);
 	to = witness_surplus(n, passed);

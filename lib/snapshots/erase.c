@@ -14,6 +14,7 @@
 #include "node/disk.h"
 #include "node/overwritten.h"
 #include "node/scrub.h"
+#include "snapshots/erase_parts.h"
 #include "snapshots/snapshots.h"
 #include "snapshots/transfers.h"
 #include "store/erasing.h"
@@ -30,9 +31,11 @@
 
 /* Schedule the erasure, unless it is already done or scheduled. */
 static void
-schedule(struct erasing *e, const struct erased *one)
+schedule(struct node *n, const struct erased *one)
 {
-	if (erased_find(&e->done, one->index) != NULL ||
+	struct erasing *e = n->erasing;
+
+	if (erased_find(&n->erasures.done, one->index) != NULL ||
 	    erased_find(&e->todo, one->index) != NULL)
 		return;
 	erased_add(&e->todo, one);
@@ -42,7 +45,7 @@ schedule(struct erasing *e, const struct erased *one)
 void
 erase_encode(const struct node *n, struct bytes *out)
 {
-	const struct erased_list *done = &n->erasing.done;
+	const struct erased_list *done = &n->erasures.done;
 	rk_index first = history_first(machine_history(n->machine));
 	struct erased_list list = {.count = 0};
 	size_t i;
@@ -53,9 +56,17 @@ erase_encode(const struct node *n, struct bytes *out)
 	}
 	/* An empty list means that data were erased in entries that have since
 	 * been forgotten. */
-	if (n->erasing.is_used)
+	if (n->erasing->is_used)
 		erased_encode(&list, out);
 	erased_close(&list);
+}
+
+static void
+set_stage(struct node *n, enum erasing_stage stage)
+{
+	n->erasing->stage = stage;
+	n->erasures.awaits_segment =
+		stage == ERASING_FILES || stage == ERASING_SEGMENT;
 }
 
 /* ---- erasing ---- */
@@ -79,7 +90,7 @@ static enum rk_code
 overwrite(struct node *n, size_t count, struct rk_error *err)
 {
 	struct history *h = machine_history(n->machine);
-	struct erasing *e = &n->erasing;
+	struct erasing *e = n->erasing;
 	size_t i;
 
 	for (i = 0; i < e->todo.count; i++) {
@@ -105,7 +116,7 @@ overwrite(struct node *n, size_t count, struct rk_error *err)
 static bool
 must_wait(const struct node *n)
 {
-	return (n->erasing.is_busy && n->erasing.stage == ERASING_NOTE) ||
+	return (n->erasing->is_busy && n->erasing->stage == ERASING_NOTE) ||
 	       scrub_is_writing(n);
 }
 
@@ -114,12 +125,12 @@ must_wait(const struct node *n)
 static bool
 handle_result(struct node *n, enum rk_code rc, struct rk_error *err)
 {
-	struct erasing *e = &n->erasing;
+	struct erasing *e = n->erasing;
 
 	/* Without the record a witness cannot take the leader's snapshot, nor
 	 * the entries after it. The leader must not count on it. */
 	if (n->settings.witness != 0)
-		space_note(n, &e->is_unnoted, rc == RK_REJECTED,
+		space_note(n, &n->erasures.is_unnoted, rc == RK_REJECTED,
 			   rc ? err->text : NULL);
 	if (rc == RK_REJECTED) {
 		e->retry_ms = n->now_ms + RETRY_MS;
@@ -131,9 +142,9 @@ handle_result(struct node *n, enum rk_code rc, struct rk_error *err)
 	} else if (rc) {
 		node_fail(n, err);
 	} else {
-		e->is_in_log = false;
+		n->erasures.is_in_log = false;
 		e->seq = n->disk.seq;
-		e->stage = ERASING_FILES;
+		set_stage(n, ERASING_FILES);
 		e->retry_ms = 0;
 	}
 	return !rc;
@@ -146,7 +157,8 @@ purge_log(struct node *n)
 	struct rk_error err;
 
 	if (!must_wait(n))
-		handle_result(n, erasing_write(n->dir, &n->erasing.noted, &err),
+		handle_result(n,
+			      erasing_write(n->dir, &n->erasing->noted, &err),
 			      &err);
 }
 
@@ -155,7 +167,7 @@ purge_log(struct node *n)
 static bool
 awaits_repair(struct node *n, size_t count)
 {
-	const struct erased_list *todo = &n->erasing.todo;
+	const struct erased_list *todo = &n->erasing->todo;
 	const struct erased *e;
 	struct rk_error ignored;
 
@@ -171,7 +183,7 @@ awaits_repair(struct node *n, size_t count)
 static void
 erase_pending(struct node *n)
 {
-	struct erasing *e = &n->erasing;
+	struct erasing *e = n->erasing;
 	struct rk_error err;
 	size_t count, i;
 
@@ -192,7 +204,7 @@ erase_pending(struct node *n)
 		return;
 	}
 	for (i = 0; i < count; i++)
-		erased_add(&e->done, &e->todo.items[i]);
+		erased_add(&n->erasures.done, &e->todo.items[i]);
 	erased_drop_first(&e->todo, count);
 	e->stepped += count;
 	e->is_under_way = e->todo.count != 0;
@@ -225,7 +237,7 @@ schedule_listed(struct node *n, const struct line *line, struct rk_error *err)
 				   err);
 	for (i = 0; i < list.count && !rc; i++) {
 		list.items[i].since = line->index;
-		schedule(&n->erasing, &list.items[i]);
+		schedule(n, &list.items[i]);
 	}
 	erased_close(&list);
 	json_decref(root);
@@ -255,7 +267,7 @@ erase_applied(struct node *n, struct slice lines, rk_index from, rk_index end)
 	}
 	if (rc)
 		node_fail(n, &err);
-	else if (n->erasing.todo.count != 0)
+	else if (n->erasing->todo.count != 0)
 		erase_pending(n);
 }
 
@@ -271,7 +283,7 @@ may_be_in_log(const struct node *n, const struct snapshot_header *h,
 	size_t i;
 
 	for (i = 0; i < list->count && !found; i++)
-		found = erased_find(&n->erasing.done, list->items[i].index) ==
+		found = erased_find(&n->erasures.done, list->items[i].index) ==
 			NULL;
 	return found && h->erased.len > 0;
 }
@@ -281,25 +293,25 @@ erase_from_snapshot(struct node *n, const struct snapshot_header *h)
 {
 	rk_index applied = machine_applied(n->machine);
 	struct erased_list list = {.count = 0};
-	struct erasing *e = &n->erasing;
+	struct erasing *e = n->erasing;
 	struct rk_error ignored; /* The header is checked again later. */
 	size_t i;
 
 	if (snapshot_header_erased(h, &list, &ignored))
 		list.count = 0;
 	if (h->meta.last.index != e->learnt)
-		e->is_in_log |= may_be_in_log(n, h, &list);
+		n->erasures.is_in_log |= may_be_in_log(n, h, &list);
 	e->learnt = h->meta.last.index;
 	for (i = 0; i < list.count; i++) {
 		if (list.items[i].index <= applied)
-			schedule(e, &list.items[i]);
+			schedule(n, &list.items[i]);
 	}
 	erased_close(&list);
 	if (e->todo.count != 0) {
 		erase_pending(n);
 		return true;
 	}
-	if (e->is_in_log)
+	if (n->erasures.is_in_log)
 		purge_log(n);
 	return false;
 }
@@ -314,60 +326,74 @@ erase_install(struct node *n, const struct snapshot_header *h)
 		node_fail(n, &err);
 		return;
 	}
-	erased_close(&n->erasing.done);
-	n->erasing.done = list;
-	n->erasing.todo.count = n->erasing.stepped = 0;
-	n->erasing.is_under_way = false;
-	n->erasing.is_used = h->erased.len > 0;
+	erased_close(&n->erasures.done);
+	n->erasures.done = list;
+	n->erasing->todo.count = n->erasing->stepped = 0;
+	n->erasing->is_under_way = false;
+	n->erasing->is_used = h->erased.len > 0;
 }
 
 enum rk_code
 erase_resume(struct node *n, const struct snapshot_header *h,
 	     struct rk_error *err)
 {
-	struct erasing *e = &n->erasing;
+	struct erasing *e = n->erasing;
 	bool is_unfinished;
 
-	if (snapshot_header_erased(h, &e->done, err) ||
+	if (snapshot_header_erased(h, &n->erasures.done, err) ||
 	    erasing_find(n->dir, &e->noted, &is_unfinished, err))
 		return err->code;
 	e->is_used = h->erased.len > 0;
 	if (is_unfinished)
-		e->stage = ERASING_FILES;
+		set_stage(n, ERASING_FILES);
 	return RK_OK;
+}
+
+void
+erase_open(struct node *n)
+{
+	n->erasing = mem_alloc(1, sizeof *n->erasing);
 }
 
 void
 erase_close(struct node *n)
 {
-	erased_close(&n->erasing.done);
-	erased_close(&n->erasing.todo);
-	erased_close(&n->erasing.noted);
+	erased_close(&n->erasures.done);
+	erased_close(&n->erasing->todo);
+	erased_close(&n->erasing->noted);
+	mem_free(n->erasing);
 }
 
 void
 erase_segments(struct node *n)
 {
-	n->erasing.is_in_log = true;
+	n->erasures.is_in_log = true;
 	node_wake(n);
+}
+
+bool
+erase_has_entry(const struct node *n, rk_index index)
+{
+	return erased_find(&n->erasures.done, index) != NULL ||
+	       erased_find(&n->erasing->todo, index) != NULL;
 }
 
 bool
 erase_is_due(const struct node *n)
 {
-	return n->erasing.todo.count > 0;
+	return n->erasing->todo.count > 0;
 }
 
 bool
 erase_is_under_way(const struct node *n)
 {
-	return n->erasing.is_under_way;
+	return n->erasing->is_under_way;
 }
 
 bool
 erase_is_unfinished(const struct node *n, rk_index *since)
 {
-	const struct erased_list *noted = &n->erasing.noted;
+	const struct erased_list *noted = &n->erasing->noted;
 	size_t i;
 
 	*since = 0;
@@ -375,7 +401,7 @@ erase_is_unfinished(const struct node *n, rk_index *since)
 		if (*since < noted->items[i].since)
 			*since = noted->items[i].since;
 	}
-	return n->erasing.stage != ERASING_NOTHING;
+	return n->erasing->stage != ERASING_NOTHING;
 }
 
 /* ---- the other files ---- */
@@ -420,7 +446,7 @@ static void
 done_remove(struct node *n, void *job, struct rk_error *err)
 {
 	const struct remove_job *r = job;
-	struct erasing *e = &n->erasing;
+	struct erasing *e = n->erasing;
 
 	e->is_busy = false;
 	if (n->ending.is_closing) {
@@ -431,10 +457,10 @@ done_remove(struct node *n, void *job, struct rk_error *err)
 		; /* More was erased meanwhile. */
 	} else if (r->stage == ERASING_FILES) {
 		e->segment = 0;
-		e->stage = ERASING_SEGMENT;
+		set_stage(n, ERASING_SEGMENT);
 	} else {
 		e->noted.count = 0;
-		e->stage = ERASING_NOTHING;
+		set_stage(n, ERASING_NOTHING);
 		report_done(n);
 	}
 }
@@ -442,7 +468,7 @@ done_remove(struct node *n, void *job, struct rk_error *err)
 static void
 submit_remove(struct node *n)
 {
-	struct erasing *e = &n->erasing;
+	struct erasing *e = n->erasing;
 	const struct remove_job r = {e->stage, e->is_used ? e->upto : 0};
 
 	e->is_busy = true;
@@ -454,7 +480,7 @@ submit_remove(struct node *n)
 static void
 leave_segment(struct node *n)
 {
-	struct erasing *e = &n->erasing;
+	struct erasing *e = n->erasing;
 
 	/* Writes still queued for a slow disk would end up in the new
 	 * segment. */
@@ -469,7 +495,7 @@ leave_segment(struct node *n)
 		erase_is_unfinished(n, &e->upto);
 		if (e->upto < core_last(n->core).index)
 			e->upto = core_last(n->core).index;
-		e->stage = ERASING_SNAPSHOT;
+		set_stage(n, ERASING_SNAPSHOT);
 	} else {
 		disk_new_segment(n);
 	}
@@ -478,7 +504,7 @@ leave_segment(struct node *n)
 static void
 drop_log(struct node *n)
 {
-	struct erasing *e = &n->erasing;
+	struct erasing *e = n->erasing;
 	struct log_end to = {.index = e->upto};
 	struct core_status status;
 
@@ -492,7 +518,7 @@ drop_log(struct node *n)
 	 * have emptied it while its newest segment was still an old one. */
 	to.term = core_term_at(n->core, to.index);
 	snapshot_compact(n, to);
-	e->stage = ERASING_LOG;
+	set_stage(n, ERASING_LOG);
 }
 
 /* A forgotten line may be the original of an erased copy. False: a download
@@ -500,7 +526,7 @@ drop_log(struct node *n)
 static bool
 clear_forgotten(struct node *n)
 {
-	if (!n->erasing.is_used || n->settings.witness != 0)
+	if (!n->erasing->is_used || n->settings.witness != 0)
 		return true;
 	if (snapshot_first_read(n) <
 	    history_beginning(machine_history(n->machine))->offset)
@@ -512,7 +538,7 @@ clear_forgotten(struct node *n)
 void
 erase_tick(struct node *n)
 {
-	struct erasing *e = &n->erasing;
+	struct erasing *e = n->erasing;
 
 	if (n->now_ms < e->retry_ms || e->is_busy || n->apply.is_paused ||
 	    n->ending.fatal.code)
@@ -521,7 +547,7 @@ erase_tick(struct node *n)
 		erase_pending(n);
 		return;
 	}
-	if (e->is_in_log) {
+	if (n->erasures.is_in_log) {
 		purge_log(n);
 		return;
 	}
@@ -542,7 +568,7 @@ erase_tick(struct node *n)
 		break;
 	case ERASING_LOG:
 		if (snapshot_has_compacted(n) && clear_forgotten(n))
-			e->stage = ERASING_NOTE;
+			set_stage(n, ERASING_NOTE);
 		break;
 	}
 }
@@ -550,11 +576,11 @@ erase_tick(struct node *n)
 uint64_t
 erase_deadline_ms(const struct node *n)
 {
-	const struct erasing *e = &n->erasing;
+	const struct erasing *e = n->erasing;
 
 	/* The janitor wakes the reactor when any of these ends. */
 	if (e->is_busy || scrub_is_writing(n) || n->apply.is_paused ||
-	    (e->todo.count == 0 && !e->is_in_log &&
+	    (e->todo.count == 0 && !n->erasures.is_in_log &&
 	     e->stage == ERASING_NOTHING))
 		return 0;
 	return e->retry_ms > n->now_ms ? e->retry_ms : n->now_ms;

@@ -20,6 +20,7 @@
 RK_CHECKED enum rk_code erase_resume(struct node *n,
 				     const struct snapshot_header *h,
 				     struct rk_error *err);
+void erase_open(struct node *n);
 void erase_close(struct node *n);
 
 /* Call this after the entries [from, end) were applied; `lines` has them. */
@@ -35,6 +36,9 @@ void erase_install(struct node *n, const struct snapshot_header *h);
 
 /* Remove all segments of the log that exist now, as after an erasure. */
 void erase_segments(struct node *n);
+
+/* Whether the data of this entry are erased, or wait for that. */
+bool erase_has_entry(const struct node *n, rk_index index);
 
 /* Whether data are waiting to be erased. No snapshot may be taken meanwhile. */
 bool erase_is_due(const struct node *n);

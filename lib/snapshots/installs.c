@@ -301,7 +301,7 @@ store_bare(struct node *n)
 	struct installs *i = n->installs;
 	struct finish_job f = {.done = true, .header = i->bare};
 
-	if (erasing_is_in_log(&n->erasing))
+	if (erasures_taint_log(&n->erasures))
 		return;
 	i->bare = (struct snapshot_header){0};
 	node_submit(n, run_store_bare, done_finish, &f, sizeof f);

@@ -16,6 +16,7 @@
 #include "core/configuration.h"
 #include "node/disk.h"
 #include "node/scrub.h"
+#include "snapshots/erase_parts.h"
 #include "snapshots/reclaim.h"
 #include "snapshots/snapshots.h"
 #include "store/log_files.h"
@@ -104,7 +105,7 @@ must_wait(const struct node *n)
 {
 	return scrub_trouble(n) != NULL || n->owed.index != 0 ||
 	       n->diverged != 0 || n->apply.is_paused ||
-	       n->erasing.stage != ERASING_NOTHING || space_is_out(n) ||
+	       n->erasing->stage != ERASING_NOTHING || space_is_out(n) ||
 	       has_lagging_member(n);
 }
 

@@ -26,6 +26,7 @@
 #include "members/peers.h"
 #include "node/node.h"
 #include "snapshots/erase.h"
+#include "snapshots/erase_parts.h"
 #include "snapshots/transfers.h"
 #include "store/snapshot.h"
 
@@ -177,7 +178,7 @@ share_bare(struct node *n, const struct snapshot_meta *meta)
 		       members_at(n, meta->configuration.index));
 	/* The witness may skip an entry that erases data in its log. Only a
 	 * configuration does that, which is known once it is applied. */
-	if (n->erasing.is_used || erase_is_due(n) ||
+	if (n->erasing->is_used || erase_is_due(n) ||
 	    machine_applied(n->machine) <= meta->configuration.index)
 		erased_encode(&(struct erased_list){.count = 0}, &h.erased);
 	*s = (struct share){.next = n->transfers->shares,

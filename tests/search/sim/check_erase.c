@@ -16,6 +16,7 @@
 #include "history/history_parts.h"
 #include "marks.h"
 #include "platter.h"
+#include "snapshots/erase_parts.h"
 
 #define ERASING "/data/raft/erasing"
 
@@ -162,8 +163,8 @@ check_erased(struct checks *c, struct host *h)
 	const struct fact *fact;
 	const uint8_t *seen;
 
-	c->held_up += h->node->erasing.todo.count > 0;
-	if (h->node->apply.is_paused || h->node->erasing.todo.count ||
+	c->held_up += h->node->erasing->todo.count > 0;
+	if (h->node->apply.is_paused || h->node->erasing->todo.count ||
 	    host_is_hurt(h))
 		return;
 	if (world_now()->events % 64 == 0)

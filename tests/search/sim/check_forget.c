@@ -12,6 +12,7 @@
 #include "network.h"
 #include "platter.h"
 #include "services/forget_parts.h"
+#include "snapshots/erase_parts.h"
 #include "store/snapshot.h"
 
 #define SNAPSHOTS "/data/raft/snapshot"
@@ -107,7 +108,7 @@ check_first(struct checks *c, const struct host *h)
 
 	if (h->node->apply.is_paused)
 		return; /* The history is being replaced. */
-	if (h->node->erasing.todo.count)
+	if (h->node->erasing->todo.count)
 		return; /* First it erases, which may take space. */
 	if (h->node->forgetting->mend_ms)
 		return; /* It cannot read what it needs for that. */
@@ -214,8 +215,8 @@ check_spare(const struct checks *c, const struct host *h,
 	size_t count = 0, i;
 	const char *name;
 
-	if (!h->seen_snapshot || h->node->erasing.is_used ||
-	    h->node->erasing.noted.count > 0 || platter_is_ill(h->disk) ||
+	if (!h->seen_snapshot || h->node->erasing->is_used ||
+	    h->node->erasing->noted.count > 0 || platter_is_ill(h->disk) ||
 	    c->facts[h->seen_snapshot].to <= newest->begin.offset ||
 	    has_replaced_all(h, s, newest))
 		return;

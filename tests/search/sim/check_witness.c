@@ -8,6 +8,7 @@
 #include "core/configuration.h"
 #include "node/witness.h"
 #include "platter.h"
+#include "snapshots/erase_parts.h"
 
 #define LOG "/data/raft/log"
 
@@ -98,7 +99,7 @@ is_crowded(const struct host *h)
 static bool
 is_erasing(const struct host *h)
 {
-	return h->node->erasing.stage != ERASING_NOTHING;
+	return h->node->erasing->stage != ERASING_NOTHING;
 }
 
 /* Erased data may not stay on its disk, whoever lacks them. */

@@ -7,6 +7,7 @@
 #include "faults.h"
 #include "places.h"
 #include "platter.h"
+#include "snapshots/erase_parts.h"
 
 #define BEGUN "/data/raft/log.begun"
 
@@ -93,8 +94,8 @@ last_spared(const struct host *h)
 	struct core_status s;
 
 	core_status(h->node->core, &s);
-	return h->node->erasing.noted.count != 0 ? s.snapshot.last.index
-						 : h->kept.base;
+	return h->node->erasing->noted.count != 0 ? s.snapshot.last.index
+						  : h->kept.base;
 }
 
 /* An entry whose record shares none with those before. */

@@ -16,6 +16,7 @@
 #include "history/history_parts.h"
 #include "operator.h"
 #include "platter.h"
+#include "snapshots/erase_parts.h"
 
 #define SNAPSHOTS "/data/raft/snapshot"
 
@@ -221,7 +222,7 @@ rot_alone(struct host *h)
 		return;
 	core_status(h->node->core, &s);
 	older = find_snapshot(h, s.snapshot.last.index);
-	if (!older || s.first > older + 1 || h->node->erasing.is_used ||
+	if (!older || s.first > older + 1 || h->node->erasing->is_used ||
 	    c->facts[older].to <= history_beginning(history)->offset)
 		return;
 	/* In the part with which the history begins, it even uses the newer

@@ -43,7 +43,7 @@ start(uint64_t entries)
 	n->members = members_new();
 	n->now_ms = 1000;
 	stood = 0;
-	prng_init(&n->prng, 1);
+	prng_init(&n->members->prng, 1);
 	campaign_soon(n);
 	return n;
 }
@@ -83,7 +83,7 @@ member_stands_soon_after_its_start(void **state)
 	(void)state;
 	campaign_tick(n);
 	assert_int_equal(stood, 0); /* The others may not be up yet. */
-	assert_true(n->campaign_ms > n->now_ms);
+	assert_true(n->members->campaign_ms > n->now_ms);
 	pass_time(n);
 	assert_int_equal(stood, 1);
 	pass_time(n);
@@ -117,7 +117,7 @@ first_member_whose_vote_is_refused_stands_again(void **state)
 	assert_true(hear_vote(n, 2, false, true));
 	/* By one that has a leader, perhaps: it will be heard. */
 	assert_false(hear_vote(n, 3, true, false));
-	assert_int_equal(n->campaign_ms, 0);
+	assert_int_equal(n->members->campaign_ms, 0);
 	/* By one that stands as well. */
 	assert_false(hear_vote(n, 3, false, false));
 	pass_time(n);

@@ -20,6 +20,7 @@
 #include "node/writeback.h"
 #include "sample.h"
 #include "snapshots/erase.h"
+#include "snapshots/erase_parts.h"
 
 #define LINES 1200
 #define BLOCK LIMIT_SUMS_BLOCK_BYTES
@@ -706,7 +707,7 @@ erased_data_do_not_come_back_from_two_others(void **state)
 		(struct slice){f->lines.data + at, end - at}, at, &e));
 	assert_int_equal(history_erase(machine_history(n->machine), &e, &err),
 			 RK_OK);
-	erased_add(&n->erasing.done, &e);
+	erased_add(&n->erasures.done, &e);
 	damage(f, at + 200);
 	damage(f, f->ends[30] + 100);
 	steps(f, 20);
@@ -715,7 +716,7 @@ erased_data_do_not_come_back_from_two_others(void **state)
 	erased_apply(&e, f->lines.data + at);
 	assert_memory_equal(text.data, f->lines.data, f->lines.len);
 	bytes_close(&text);
-	erased_close(&n->erasing.done);
+	erased_close(&n->erasures.done);
 }
 
 /* Its checksum is right then, although two others agree on other lines. */
@@ -826,16 +827,17 @@ erasing_sleeps_while_it_must_wait(void **state)
 	steps(f, 2);
 	scrub_tick(n);
 	assert_true(scrub_is_writing(n));
-	erased_add(&n->erasing.todo, &e);
+	erase_open(n);
+	erased_add(&n->erasing->todo, &e);
 	erase_tick(n);
-	assert_int_equal(n->erasing.todo.count, 1);
-	assert_int_equal(n->erasing.noted.count, 0); /* It has not begun. */
+	assert_int_equal(n->erasing->todo.count, 1);
+	assert_int_equal(n->erasing->noted.count, 0); /* It has not begun. */
 	assert_int_equal(erase_deadline_ms(n), 0);
 	wait_for_janitor(f);
 	assert_int_equal(erase_deadline_ms(n), n->now_ms);
 	n->apply.is_paused = true;
 	assert_int_equal(erase_deadline_ms(n), 0);
-	erased_close(&n->erasing.todo);
+	erase_close(n);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -286,12 +286,10 @@ witness_takes_no_entry_that_an_erasure_would_drop(void **state)
 {
 	struct node *n = start(*state, 123, 0, 1);
 
-	n->erasing.is_in_log = true;
+	n->erasures.is_in_log = true;
 	assert_true(witness_lacks_room(n, 1));
-	n->erasing.is_in_log = false;
-	n->erasing.stage = ERASING_FILES;
-	assert_true(witness_lacks_room(n, 1));
-	n->erasing.stage = ERASING_SEGMENT;
+	n->erasures.is_in_log = false;
+	n->erasures.awaits_segment = true;
 	assert_true(witness_lacks_room(n, 1));
 }
 

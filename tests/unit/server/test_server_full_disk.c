@@ -14,6 +14,7 @@
 #include "sample.h"
 #include "server/server.h"
 #include "snapshots/erase.h"
+#include "snapshots/erase_parts.h"
 #include "snapshots/installs.h"
 #include "store/erasing.h"
 
@@ -170,6 +171,7 @@ setup(void **state)
 	f->node.dir = f->member.dir;
 	f->node.scrub = scrub_new();
 	installs_open(&f->node);
+	erase_open(&f->node);
 	*state = f;
 	return 0;
 }
@@ -180,6 +182,7 @@ teardown(void **state)
 	struct fixture *f = *state;
 
 	installs_close(&f->node);
+	erase_close(&f->node);
 	scrub_free(f->node.scrub);
 	disk_close(&f->node);
 	tail_close(&f->node.tail);
@@ -327,7 +330,8 @@ witness_is_out_of_space_until_it_has_noted_an_erasure(void **state)
 	is_full = false;
 	n->now_ms = erase_deadline_ms(n);
 	erase_tick(n);
-	assert_int_equal(n->erasing.stage, ERASING_FILES);
+	assert_int_equal(n->erasing->stage, ERASING_FILES);
+	assert_true(n->erasures.awaits_segment);
 	assert_false(space_is_out(n));
 	assert_false(n->self.is_full);
 }

@@ -9,6 +9,7 @@
 #include "alone.h"
 #include "base/error.h"
 #include "snapshots/erase.h"
+#include "snapshots/erase_parts.h"
 
 /* More than one step erases. */
 #define ENTRIES 1000
@@ -162,7 +163,7 @@ static void
 stream_from_the_end_skips_nothing_while_it_waits(void **state)
 {
 	struct alone *f = *state;
-	struct erasing *e = &f->node->erasing;
+	struct erasing *e = f->node->erasing;
 
 	begin_erasure(f);
 	e->retry_ms = UINT64_MAX; /* No next step. */
