@@ -32,14 +32,17 @@ struct own_entry {
 	/* A copy takes these from its original. */
 	struct slice by;
 	rk_index was;
-	uint64_t time_ms, ttl_ms;
+	uint64_t time_ms; /* 0: the current time. */
+	uint64_t ttl_ms;
 	bool is_copy;    /* It is appended so that entries can be forgotten. */
 	rk_index source; /* For leader_take_lost(). */
 	bool uses_reserve; /* Even on full disks: see services/keep_keys.c. */
 };
 
-/* Queue an entry for the log. Its bytes are copied. The version in n->addresses
- * must be at least VERSION_KEYS. */
+/* Queue an entry for the log. Its bytes are copied. The configuration must be
+ * applied, and its version, n->addresses.version, at least VERSION_KEYS. A new
+ * cluster has a lower one until somebody raises it, as raise_version() in
+ * services/signing.c does. */
 void leader_append(struct node *n, const struct own_entry *e);
 
 /* Queue the deletion of a key that has no other write in flight. */
