@@ -1,4 +1,4 @@
-# cuts.bash - cut the links between the hosts of operations/hosts.bash
+# cuts.bash - cut the links between the hosts of ../operations/hosts.bash
 #
 # host1 has the address 10.9.0.2, as the client comes first.
 
