@@ -115,6 +115,7 @@ folder_reuse(struct folder *s, struct folder *old)
 			continue;
 		r->is_read = was->is_read;
 		r->time_ms = was->time_ms;
+		r->run = was->run;
 		r->text = was->text;
 		was->text = NULL;
 	}
