@@ -298,7 +298,7 @@ bytes_decode_base64(struct bytes *b, const char *text, size_t len)
 /* ---- UTF-8 (Unicode 15, table 3-7) ---- */
 
 size_t
-bytes_utf8_length(const uint8_t *p, size_t len)
+bytes_utf8_any_length(const uint8_t *p, size_t len)
 {
 	uint8_t first, low, high;
 	size_t need, i;

@@ -98,8 +98,18 @@ const char *bytes_list_part(const char *list, struct slice *part);
  * codes above U+10FFFF. */
 bool bytes_is_utf8(const void *data, size_t len);
 
+/* bytes_utf8_length() without its shortcut. */
+size_t bytes_utf8_any_length(const uint8_t *p, size_t len);
+
 /* The length of the UTF-8 character at `p`; 0 if the bytes are not one. */
-size_t bytes_utf8_length(const uint8_t *p, size_t len);
+static inline size_t
+bytes_utf8_length(const uint8_t *p, size_t len)
+{
+	/* A text of such short characters would need the most calls. */
+	if (len >= 2 && p[0] >= 0xc2 && p[0] < 0xe0 && (p[1] & 0xc0) == 0x80)
+		return 2;
+	return bytes_utf8_any_length(p, len);
+}
 
 /* The code of the character at `p`; `len` is its bytes_utf8_length(). */
 uint32_t bytes_utf8_code(const uint8_t *p, size_t len);
