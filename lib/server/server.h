@@ -61,9 +61,4 @@ uint64_t server_timeout_us(struct node *n);
 /* Handle the results of the writer and the janitor. */
 void server_collect(struct node *n);
 
-/* ---- parts of server_end() and server_timeout_us() ---- */
-
-void apply_some(struct node *n);
-uint64_t apply_deadline_ms(const struct node *n); /* 0: none. */
-
 #endif /* SERVER_SERVER_H */

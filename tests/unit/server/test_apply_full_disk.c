@@ -1,4 +1,4 @@
-/* test_server_full_disk.c - a follower whose disk has no space, and then has
+/* test_apply_full_disk.c - a follower whose disk has no space, and then has
  * some.
  *
  * Its log is on disk, for that had its place already; the history of what is
@@ -12,7 +12,7 @@
 #include "node/node.h"
 #include "node/scrub.h"
 #include "sample.h"
-#include "server/server.h"
+#include "server/apply.h"
 #include "snapshots/erase.h"
 #include "snapshots/erase_parts.h"
 #include "snapshots/installs.h"

@@ -1,0 +1,15 @@
+/* apply.h - apply committed entries to the history, some at a time. */
+
+#ifndef SERVER_APPLY_H
+#define SERVER_APPLY_H
+
+#include "node/node.h"
+
+/* Apply entries for a portion of the budget. */
+void apply_some(struct node *n);
+uint64_t apply_deadline_ms(const struct node *n); /* 0: none. */
+
+/* Write the lines held in memory to the history. */
+void apply_close(struct node *n);
+
+#endif /* SERVER_APPLY_H */
