@@ -34,7 +34,7 @@ find_entries(struct bench *b, const struct rk_cluster_status *s,
 			err, RK_ABSENT, "append some: raft-bench -N 10000",
 			"the log has fewer than %zu entries", set->batch);
 	set->first = first;
-	set->places = last - first + 2 - set->batch;
+	set->start_count = last - first + 2 - set->batch;
 	return RK_OK;
 }
 
@@ -106,7 +106,7 @@ make_others(struct bench *b, const struct rk_cluster_status *s,
 		other.what = LOAD_FOLLOW;
 		other.clients = b->watchers;
 		other.spread = b->any || b->is_local;
-		other.places = 1;
+		other.start_count = 1;
 	} else {
 		other.what = LOAD_APPEND;
 		other.clients = b->writers;

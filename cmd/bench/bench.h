@@ -80,8 +80,9 @@ struct load_settings {
 	enum load_what what;
 	const char *level; /* Of reads, as in `?level=`. */
 	rk_index first;    /* The lowest index at which a read begins. */
-	uint64_t places; /* At how many indexes from `first` on reads begin. */
-	bool spread;     /* Load all targets alike, not only the first. */
+	/* At how many indexes from `first` on reads begin. */
+	uint64_t start_count;
+	bool spread; /* Load all targets alike, not only the first. */
 	size_t clients;
 	size_t size_bytes; /* Of an entry. */
 	size_t batch;      /* Entries in a request. */

@@ -27,7 +27,7 @@ bench_now_ns(void)
 }
 
 static size_t
-place(uint64_t ns)
+bucket_of(uint64_t ns)
 {
 	unsigned shift;
 	size_t at;
@@ -54,7 +54,7 @@ value_at(size_t at)
 void
 histogram_add(struct histogram *h, uint64_t ns)
 {
-	h->buckets[place(ns)]++;
+	h->buckets[bucket_of(ns)]++;
 	h->count++;
 	if (ns > h->max_ns)
 		h->max_ns = ns;

@@ -62,7 +62,7 @@ load_next_number(struct load *l)
 
 	if (s->what == LOAD_APPEND)
 		return l->started % KEYS;
-	return s->first + next_random(l) % s->places;
+	return s->first + next_random(l) % s->start_count;
 }
 
 const char *

@@ -135,7 +135,7 @@ begin_forced(struct run_record *r, struct record_call *call, uint64_t now_ms)
 	r->try = ++call->forced_tries;
 }
 
-/* A run that had to wait keeps its place in the schedule. Otherwise the next
+/* A run that had to wait keeps its position in the schedule. Otherwise the next
  * call could come too soon after it. */
 static void
 begin_period(struct run_record *r, const struct record_call *call,

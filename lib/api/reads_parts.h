@@ -34,9 +34,10 @@ struct read {
 	uint64_t round;       /* Its round in members/read_index.c. */
 	rk_index index;       /* Answer when entries up to here are applied. */
 	uint64_t repair_ms;   /* The entries are damaged: try again then. */
-	struct ticket_place place; /* With a ticket, it waits for a deletion. */
-	struct key_tags wanted;    /* If-Match; without it, any entry. */
-	struct key_tags known;     /* If-None-Match; without it, no entry. */
+	struct ticket_holder
+		holder;         /* With a ticket, it waits for a deletion. */
+	struct key_tags wanted; /* If-Match; without it, any entry. */
+	struct key_tags known;  /* If-None-Match; without it, no entry. */
 };
 
 struct reads {

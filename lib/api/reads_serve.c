@@ -286,15 +286,15 @@ polls_on(struct node *n, struct read *read, bool is_free, bool is_known)
 			      !waiter_is_expired(n, held) &&
 			      !inbound_has_left(held->request);
 
-	if (read->place.ticket == 0 || read->poll_ms == 0) {
+	if (read->holder.ticket == 0 || read->poll_ms == 0) {
 		if (may_wait && is_known)
 			begin_poll(n, read);
 		return may_wait && is_known;
 	}
-	ticket_enter(n, &read->place, read->key);
-	if (!may_wait || ticket_is_called(n, &read->place, is_free)) {
+	ticket_enter(n, &read->holder, read->key);
+	if (!may_wait || ticket_is_called(n, &read->holder, is_free)) {
 		inbound_add_number(held->request, "Raft-Waiters",
-				   ticket_line_length(&read->place));
+				   ticket_line_length(&read->holder));
 		return false;
 	}
 	begin_poll(n, read);

@@ -13,7 +13,7 @@
 struct ticket_line {
 	struct ticket_line **link; /* What points to it. */
 	struct ticket_line *next;  /* In its bucket. */
-	struct ticket_place *first, *last;
+	struct ticket_holder *first, *last;
 	size_t length;
 	/* Polls are called in rounds, until the key is taken. Each round calls
 	 * twice as many as the last, since those may all be asleep. */
@@ -73,7 +73,7 @@ line_of(struct tickets *all, const char *key)
 }
 
 void
-ticket_enter(struct node *n, struct ticket_place *p, const char *key)
+ticket_enter(struct node *n, struct ticket_holder *p, const char *key)
 {
 	struct ticket_line *line;
 
@@ -90,7 +90,7 @@ ticket_enter(struct node *n, struct ticket_place *p, const char *key)
 }
 
 void
-ticket_leave(struct ticket_place *p)
+ticket_leave(struct ticket_holder *p)
 {
 	struct ticket_line *line = p->line;
 
@@ -108,10 +108,10 @@ ticket_leave(struct ticket_place *p)
 }
 
 bool
-ticket_is_called(const struct node *n, struct ticket_place *p, bool is_free)
+ticket_is_called(const struct node *n, struct ticket_holder *p, bool is_free)
 {
 	struct ticket_line *line = p->line;
-	const struct ticket_place *other;
+	const struct ticket_holder *other;
 	size_t ahead = 0;
 
 	if (!is_free) {
@@ -135,7 +135,7 @@ ticket_is_called(const struct node *n, struct ticket_place *p, bool is_free)
 }
 
 size_t
-ticket_line_length(const struct ticket_place *p)
+ticket_line_length(const struct ticket_holder *p)
 {
 	return p->line->length;
 }

@@ -23,23 +23,23 @@ RK_CHECKED enum rk_code ticket_read(const struct inbound_request *r,
 				    uint64_t *ticket, struct rk_error *err);
 
 /* Initialize `ticket` and `request`, and the others with zeros. */
-struct ticket_place {
+struct ticket_holder {
 	uint64_t ticket;
 	const struct inbound_request *request;
 	struct ticket_line *line;
-	struct ticket_place *before, *after;
+	struct ticket_holder *before, *after;
 };
 
 /* Enter the line of `key`, unless `p` is in it. */
-void ticket_enter(struct node *n, struct ticket_place *p, const char *key);
-void ticket_leave(struct ticket_place *p); /* Fine if it is in no line. */
+void ticket_enter(struct node *n, struct ticket_holder *p, const char *key);
+void ticket_leave(struct ticket_holder *p); /* Fine if it is in no line. */
 
 /* Whether `p` is to be told now that the key is free. Call this whenever the
  * key changes, and after TICKET_CALL_MS while it `is_free`. */
-bool ticket_is_called(const struct node *n, struct ticket_place *p,
+bool ticket_is_called(const struct node *n, struct ticket_holder *p,
 		      bool is_free);
 
 /* How many polls are in the line of `p`. */
-size_t ticket_line_length(const struct ticket_place *p);
+size_t ticket_line_length(const struct ticket_holder *p);
 
 #endif /* API_TICKETS_H */

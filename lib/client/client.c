@@ -28,7 +28,7 @@
 
 /* Find or add an endpoint; returns `otherwise` if the table is full. */
 static size_t
-place_endpoint(struct client *c, const char *url, size_t otherwise)
+find_or_add_endpoint(struct client *c, const char *url, size_t otherwise)
 {
 	size_t i;
 
@@ -46,7 +46,7 @@ place_endpoint(struct client *c, const char *url, size_t otherwise)
 size_t
 client_endpoint(struct client *c, const char *url, size_t otherwise)
 {
-	return url_is_valid(url) ? place_endpoint(c, url, otherwise)
+	return url_is_valid(url) ? find_or_add_endpoint(c, url, otherwise)
 				 : otherwise;
 }
 
@@ -101,7 +101,7 @@ endpoints_parse(struct client *c, const char *list, struct rk_error *err)
 				"http://HOST:PORT or unix:PATH, with up "
 				"to 107 bytes in PATH",
 				(int)part.len, text);
-		at = place_endpoint(c, url, CLIENT_ENDPOINTS);
+		at = find_or_add_endpoint(c, url, CLIENT_ENDPOINTS);
 		if (at == CLIENT_ENDPOINTS)
 			return error_set(err, RK_USAGE,
 					 "more than %d endpoints",

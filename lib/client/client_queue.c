@@ -485,7 +485,7 @@ rk_queue_append(struct rk_queue *q, const struct rk_queue_entry *entry,
 
 /* Copy `size` bytes to `*at`, and advance it. NULL if there are none. */
 static const void *
-place(char **at, const void *from, size_t size)
+copy_to(char **at, const void *from, size_t size)
 {
 	if (size == 0)
 		return NULL;
@@ -506,10 +506,10 @@ rk_queue_submit(struct rk_queue *q, const struct rk_queue_entry *entry,
 	e = mem_resize(NULL, 1, sizeof *e + bytes_of(&borrowed));
 	*e = borrowed;
 	at = (char *)(e + 1);
-	e->data.data = place(&at, entry->data, entry->len);
-	e->keyed.key = place(&at, entry->key, text_size(entry->key));
+	e->data.data = copy_to(&at, entry->data, entry->len);
+	e->keyed.key = copy_to(&at, entry->key, text_size(entry->key));
 	e->keyed.only_if =
-		place(&at, entry->only_if, text_size(entry->only_if));
+		copy_to(&at, entry->only_if, text_size(entry->only_if));
 	rc = add(q, e, err);
 	if (rc)
 		mem_free(e);

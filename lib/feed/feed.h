@@ -39,7 +39,7 @@ struct feed_progress {
 	rk_index done;
 	rk_index failed;
 };
-bool feed_progress(const struct node *n, struct feed_progress *place);
+bool feed_progress(const struct node *n, struct feed_progress *progress);
 
 /* Why this member's machine has stopped applying entries; NULL: it has not. */
 const char *feed_error(const struct node *n);

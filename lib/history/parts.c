@@ -28,15 +28,15 @@ parts_close(struct history_files *p)
 }
 
 const struct part *
-parts_find(const struct history_files *p, uint64_t place, uint64_t *room)
+parts_find(const struct history_files *p, uint64_t offset, uint64_t *room)
 {
 	size_t i = p->count;
 
 	assert(i > 0);
 	*room = UINT64_MAX;
-	while (i > 1 && p->items[i - 1].from > place)
-		*room = p->items[--i].from - place;
-	assert(p->items[i - 1].from <= place);
+	while (i > 1 && p->items[i - 1].from > offset)
+		*room = p->items[--i].from - offset;
+	assert(p->items[i - 1].from <= offset);
 	return &p->items[i - 1];
 }
 

@@ -34,10 +34,10 @@ void parts_add(struct history_files *p, int fd, uint64_t from);
 void
 parts_close(struct history_files *p); /* Closes the files and zeroes `p`. */
 
-/* The file that contains the offset `place`. The last file may grow, so any
+/* The file that contains `offset`. The last file may grow, so any
  * offset past its end belongs to it. `*room` is the number of bytes from there
  * to the next file. */
-const struct part *parts_find(const struct history_files *p, uint64_t place,
+const struct part *parts_find(const struct history_files *p, uint64_t offset,
 			      uint64_t *room);
 const struct part *parts_last(const struct history_files *p);
 

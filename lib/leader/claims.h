@@ -28,7 +28,7 @@ void claims_close(struct claims *c);
 
 /* The claims of one request; all fields 0: none. */
 struct claim {
-	uint32_t *places;
+	uint32_t *slots;
 	uint64_t count;
 	uint64_t leases;
 };

@@ -300,7 +300,7 @@ encode_keyed(struct node *n, const struct append_body *b, struct rk_entry entry,
 }
 
 /* Encode the next entries of `w`: about BATCH_BYTES of them. `offset` is the
- * place of its first entry in the batch. */
+ * position of its first entry in the batch. */
 static void
 encode_some(struct node *n, struct proposal *w, uint64_t offset)
 {

@@ -51,7 +51,8 @@ keep_rule_read(const char *text, struct keep_rule *rule, struct rk_error *err)
 }
 
 size_t
-keep_rules_place(const struct keep_rules *rules, const struct keep_rule *rule)
+keep_rules_position(const struct keep_rules *rules,
+		    const struct keep_rule *rule)
 {
 	size_t i;
 

@@ -20,8 +20,8 @@ RK_CHECKED enum rk_code keep_rule_read(const char *text, struct keep_rule *rule,
 				       struct rk_error *err);
 
 /* The number of the rule for the same keys as `rule`; else rules->count. */
-size_t keep_rules_place(const struct keep_rules *rules,
-			const struct keep_rule *rule);
+size_t keep_rules_position(const struct keep_rules *rules,
+			   const struct keep_rule *rule);
 
 /* The most specific rule for a key: its own, or that with the longest prefix.
  * NULL: none matches. */

@@ -49,7 +49,7 @@ struct rebuild {
 	bool has_sent;               /* `other` has sent bytes. */
 	rk_id silent; /* A data member that has not answered; or 0. */
 	struct outbound_call *call;
-	uint64_t at; /* The place of the next byte that `other` sends. */
+	uint64_t at; /* The offset of the next byte that `other` sends. */
 	/* In the log of `other`: the line that begins at `at`. */
 	rk_index next;
 	/* The log of `other` may have more lines of the piece. */
@@ -78,7 +78,7 @@ clip(const struct rebuild *r, uint64_t *from, uint64_t *to)
 	return *from < *to;
 }
 
-/* Put `text`, which is at the place `at` of the history, into a copy. */
+/* Put `text`, which is at the offset `at` of the history, into a copy. */
 static void
 put(const struct rebuild *r, uint8_t *copy, uint64_t at, struct slice text)
 {
@@ -150,15 +150,15 @@ next_head(struct slice text, size_t *at)
 
 /* ---- the log ---- */
 
-/* The number in the mark that the disk has at this place; 0: it has none. */
+/* The number in the mark that the disk has at this offset; 0: it has none. */
 static rk_index
-mark_at(const struct rebuild *r, uint64_t place)
+mark_at(const struct rebuild *r, uint64_t offset)
 {
 	struct bytes text = {0};
 	rk_index repeat = 0;
 
-	history_salvage(machine_history(r->node->machine), place,
-			place + MARK_BYTES + NUMBER_BYTES, &text);
+	history_salvage(machine_history(r->node->machine), offset,
+			offset + MARK_BYTES + NUMBER_BYTES, &text);
 	if (memcmp(text.data, LINE_REPEAT, MARK_BYTES) == 0)
 		repeat = number_at((struct slice){text.data, text.len},
 				   MARK_BYTES, '}');
@@ -186,8 +186,8 @@ find_mark(const struct rebuild *r, const struct line *line, rk_index *repeat)
 	return true;
 }
 
-/* Put a line of the log, which begins at `text`, at the place `at` of the
- * newest copy. Returns the place behind it. */
+/* Put a line of the log, which begins at `text`, at the offset `at` of the
+ * newest copy. Returns the offset behind it. */
 static uint64_t
 put_line(struct rebuild *r, const uint8_t *text, const struct line *line,
 	 uint64_t at)
@@ -212,7 +212,7 @@ put_line(struct rebuild *r, const uint8_t *text, const struct line *line,
 	return at + whole.len;
 }
 
-/* Put the lines from `index` on, the first one at the place `at`. */
+/* Put the lines from `index` on, the first one at the offset `at`. */
 static void
 put_lines(struct rebuild *r, rk_index index, uint64_t at)
 {
@@ -268,11 +268,11 @@ line_before(const struct rebuild *r, rk_index index, uint64_t end)
 	return at;
 }
 
-/* Find a line from `first` on in the damaged piece, and its place; 0: there is
+/* Find a line from `first` on in the damaged piece, and its offset; 0: there is
  * none. Its index may be damaged, so one is preferred that its successor
  * follows. */
 static rk_index
-find_anchor(const struct rebuild *r, rk_index first, uint64_t *place)
+find_anchor(const struct rebuild *r, rk_index first, uint64_t *offset)
 {
 	struct slice own = {r->copies[0], r->len};
 	rk_index last = machine_applied(r->node->machine);
@@ -284,7 +284,7 @@ find_anchor(const struct rebuild *r, rk_index first, uint64_t *place)
 			break;
 		if (index >= first && index <= last) {
 			found = index;
-			*place = r->piece.from + at;
+			*offset = r->piece.from + at;
 		}
 	}
 	return found;
@@ -314,7 +314,7 @@ read_log(struct rebuild *r)
 
 /* The bytes that the log has and the disk lacks; NULL: none. They are worth
  * writing although the piece stays damaged, as the log will be compacted. But
- * not if the two differ elsewhere: the lines may be at wrong places then. A
+ * not if the two differ elsewhere: the lines may be at wrong offsets then. A
  * guess leaves a hole of one byte at least, so that two disks with the same
  * guess do not confirm each other. */
 static uint8_t *
@@ -506,18 +506,18 @@ ask_next_log(struct rebuild *r)
 /* ---- answering ---- */
 
 static bool
-query_place(struct inbound_request *r, const char *name, uint64_t *place)
+query_offset(struct inbound_request *r, const char *name, uint64_t *offset)
 {
 	const char *text = inbound_query(r, name);
 
 	return text != NULL &&
-	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, place);
+	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, offset);
 }
 
 bool
 rebuild_read_range(struct inbound_request *r, uint64_t *from, uint64_t *to)
 {
-	return query_place(r, "from", from) && query_place(r, "to", to) &&
+	return query_offset(r, "from", from) && query_offset(r, "to", to) &&
 	       *from < *to && *to - *from <= LIMIT_SUMS_BLOCK_BYTES;
 }
 

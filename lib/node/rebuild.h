@@ -1,12 +1,12 @@
 /* rebuild.h - find the bytes of a damaged piece of the history.
  *
- * All members have the same bytes at the same places of their histories. Copies
- * of the piece are collected until a mix of them has this member's checksum
- * (history/merge.h): first what is left on this disk, then the lines that the
- * log still has, then one member after the other. Those send the bytes as their
- * disks have them, as they may be damaged elsewhere in the piece. Members of
- * versions without that route send whole lines, or nothing. Last come the lines
- * in the logs of the others.
+ * All members have the same bytes at the same offsets of their histories.
+ * Copies of the piece are collected until a mix of them has this member's
+ * checksum (history/merge.h): first what is left on this disk, then the lines
+ * that the log still has, then one member after the other. Those send the bytes
+ * as their disks have them, as they may be damaged elsewhere in the piece.
+ * Members of versions without that route send whole lines, or nothing. Last
+ * come the lines in the logs of the others.
  *
  * This only finds bytes; scrub.c writes them. */
 

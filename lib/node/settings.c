@@ -413,7 +413,7 @@ set_rule(struct settings *s, const char *text, const char *origin,
 
 	if (keep_rule_read(text, &rule, err))
 		return error_wrap(err, "keep");
-	i = keep_rules_place(&s->rules, &rule);
+	i = keep_rules_position(&s->rules, &rule);
 	if (i == LIMIT_KEEP_RULES)
 		return error_set(err, RK_USAGE,
 				 "keep: at most %d rules for keys",
@@ -440,7 +440,8 @@ settings_is_given(const struct rk_settings *handle, const char *name,
 		       strcmp(given->origin, "default") != 0;
 	return keep_rule_read(text, &rule, &ignored) == RK_OK &&
 	       rk_settings_get(handle,
-			       LEN(rows) + keep_rules_place(&s->rules, &rule),
+			       LEN(rows) +
+				       keep_rules_position(&s->rules, &rule),
 			       given);
 }
 

@@ -4,8 +4,8 @@
  * cluster that is set up again has the id of the lost one. There are two
  * proofs:
  *
- *   - The newer snapshot has the last entry of the older one, at the same place
- *     in the history. Its line has the term, and the time in milliseconds.
+ *   - The newer snapshot has the last entry of the older one, at the same
+ * offset in the history. Its line has the term, and the time in milliseconds.
  *   - If that entry is forgotten: a majority of the older one's voters still
  *     vote, with the same data directories, whose incarnations are random. One
  *     directory is too few: a survivor may be added to a new cluster. */

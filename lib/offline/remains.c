@@ -213,7 +213,7 @@ remains_copy_payload(const struct source *s, int fd, struct rk_error *err)
 }
 
 /* A pass over the copy of a payload. All lines before the current one are
- * right, so its place is known even if newlines are damaged. */
+ * right, so its offset is known even if newlines are damaged. */
 struct repair {
 	int fd;
 	uint64_t offset;     /* Of the current line. */

@@ -223,12 +223,12 @@ function drawEvents({events}) {
 // The member marks where the time of an event belongs.
 function addSince(page, {events}) {
 	const ends = {'lost': 'back', 'no-leader': 'leader'};
-	for (const place of page.querySelectorAll('[data-event]')) {
-		const {event: type, member, text} = place.dataset;
+	for (const element of page.querySelectorAll('[data-event]')) {
+		const {event: type, member, text} = element.dataset;
 		const last = events.findLast(e => [type, ends[type]].includes(e.type) &&
 			(!member || e.member === Number(member)));
 		if (last?.type === type)
-			place.append(` ${text} ${clock(last.time)}.`);
+			element.append(` ${text} ${clock(last.time)}.`);
 	}
 }
 

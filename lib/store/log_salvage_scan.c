@@ -90,7 +90,7 @@ find_pair(struct log_salvage *s, uint64_t at, struct pair *p,
 	  struct rk_error *err)
 {
 	const uint8_t *data;
-	uint8_t place[8];
+	uint8_t offset_bytes[8];
 	struct segment_record r;
 	uint64_t size;
 	size_t got;
@@ -116,12 +116,12 @@ find_pair(struct log_salvage *s, uint64_t at, struct pair *p,
 		    segment_reader_get(&s->reader, at, (size_t)size, &data,
 				       &got, err))
 			return err->code;
-		bytes_put_u64(place, at);
+		bytes_put_u64(offset_bytes, at);
 		if (!valid && got >= size)
-			p->seed = sums_without(sums_without(bytes_get_u32(data),
-							    data + 4,
-							    (size_t)size - 4),
-					       place, sizeof place);
+			p->seed = sums_without(
+				sums_without(bytes_get_u32(data), data + 4,
+					     (size_t)size - 4),
+				offset_bytes, sizeof offset_bytes);
 		if (segment_reader_record(&s->reader, at + size, p->seed, &r,
 					  &valid, err))
 			return err->code;

@@ -112,10 +112,10 @@ segment_seed(const uint8_t id[SEGMENT_ID_BYTES])
 static uint32_t
 checksum(const uint8_t *data, uint64_t size, uint32_t seed, uint64_t offset)
 {
-	uint8_t place[8];
+	uint8_t offset_bytes[8];
 
-	bytes_put_u64(place, offset);
-	return crc32c(crc32c(seed, place, sizeof place), data + 4,
+	bytes_put_u64(offset_bytes, offset);
+	return crc32c(crc32c(seed, offset_bytes, sizeof offset_bytes), data + 4,
 		      (size_t)size - 4);
 }
 

@@ -58,7 +58,7 @@
  * A record's checksum covers the id of the segment, the record's offset (8
  * bytes) and all bytes of the record after the checksum. So old records in a
  * recycled file are invalid, and so is a record that the disk wrote to the
- * wrong place. */
+ * wrong offset. */
 
 #ifndef STORE_SEGMENT_H
 #define STORE_SEGMENT_H

@@ -79,7 +79,7 @@ bool
 revocations_read(struct revocations *r, const struct bytes *list)
 {
 	const gnutls_datum_t pem = {list->data, (unsigned)list->len};
-	gnutls_x509_crl_iter_t place = NULL;
+	gnutls_x509_crl_iter_t iterator = NULL;
 	uint8_t serial[SERIAL_TEXT / 2];
 	gnutls_x509_crl_t crl = NULL;
 	char text[SERIAL_TEXT];
@@ -91,13 +91,13 @@ revocations_read(struct revocations *r, const struct bytes *list)
 		left = gnutls_x509_crl_get_crt_count(crl);
 	for (; left > 0; left--) {
 		size = sizeof serial;
-		if (gnutls_x509_crl_iter_crt_serial(crl, &place, serial, &size,
-						    NULL) < 0)
+		if (gnutls_x509_crl_iter_crt_serial(crl, &iterator, serial,
+						    &size, NULL) < 0)
 			break;
 		write_hex(text, serial, size);
 		revocations_add(r, text);
 	}
-	gnutls_x509_crl_iter_deinit(place);
+	gnutls_x509_crl_iter_deinit(iterator);
 	gnutls_x509_crl_deinit(crl);
 	return left == 0;
 }

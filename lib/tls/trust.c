@@ -292,7 +292,7 @@ read_token(char *line, struct token *token)
 	       (keys == NULL || who_read_keys(keys, &token->who));
 }
 
-/* The order of trust.by_hash, without regard to the place in the list. */
+/* The order of trust.by_hash, without regard to the position in the list. */
 static int
 compare_token(const struct token *t, const uint8_t hash[SECRET_HASH],
 	      bool is_limited)
@@ -303,7 +303,7 @@ compare_token(const struct token *t, const uint8_t hash[SECRET_HASH],
 }
 
 static int
-compare_places(const void *a, const void *b)
+compare_by_hash(const void *a, const void *b)
 {
 	const struct token *const x = *(const struct token *const *)a;
 	const struct token *const y = *(const struct token *const *)b;
@@ -320,7 +320,7 @@ sort_tokens(struct trust *t)
 	t->by_hash = mem_alloc(t->token_count + 1, sizeof *t->by_hash);
 	for (i = 0; i < t->token_count; i++)
 		t->by_hash[i] = &t->tokens[i];
-	qsort(t->by_hash, t->token_count, sizeof *t->by_hash, compare_places);
+	qsort(t->by_hash, t->token_count, sizeof *t->by_hash, compare_by_hash);
 }
 
 enum rk_code

@@ -14,7 +14,7 @@ static const struct slice key = {(const uint8_t *)"k", 1};
 
 struct fixture {
 	struct node node;
-	struct ticket_place places[WAITERS]; /* The lowest ticket is last. */
+	struct ticket_holder places[WAITERS]; /* The lowest ticket is last. */
 	bool has_left[WAITERS];
 };
 
