@@ -26,7 +26,7 @@ void
 waiter_add(struct node *n, struct waiter_list *list, struct waiter *w)
 {
 	push(&list->waiting, w);
-	n->waiter_count++;
+	n->schedule.waiter_count++;
 	node_wake(n);
 }
 
@@ -54,7 +54,7 @@ waiter_list_note_work(struct waiter_list *list)
 static void
 drop(struct node *n, struct waiter *w)
 {
-	n->waiter_count--;
+	n->schedule.waiter_count--;
 	if (w->type->free != NULL)
 		w->type->free(n, w);
 	else

@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "members/incarnations.h"
+#include "members/peers.h"
 #include "members/standing.h"
 #include "node/reply.h"
 #include "snapshots/erase.h"
@@ -177,7 +178,8 @@ watcher_closed(void *user)
 	while (*link != f)
 		link = &(*link)->next;
 	*link = f->next;
-	f->reader.node->watcher_count -= f->kind != FOLLOW_TO_END;
+	if (f->kind != FOLLOW_TO_END)
+		peers_watcher_left(f->reader.node);
 	log_reader_close(&f->reader);
 	bytes_close(&f->ready);
 	mem_free(f);
@@ -194,7 +196,8 @@ watchers_add(struct node *n, struct inbound_request *r,
 	f->reader.has_short_steps = true;
 	*reader = (struct log_reader){.node = n};
 	f->kind = kind;
-	n->watcher_count += f->kind != FOLLOW_TO_END;
+	if (f->kind != FOLLOW_TO_END)
+		peers_watcher_came(n);
 	f->waits = inbound_header(r, "Raft-Wait-Ms") == NULL;
 	f->begun_ms = n->now_ms;
 	if (f->kind != FOLLOW_TO_END)

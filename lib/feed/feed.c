@@ -345,9 +345,9 @@ save_tick(struct node *n)
 	struct feed_job *j;
 
 	/* The file may be damaged, so save even if nothing is new. */
-	if (n->is_state_wanted && !f->is_saving && f->stage == FEED_RUNNING)
+	if (n->states.is_wanted && !f->is_saving && f->stage == FEED_RUNNING)
 		f->must_save_again = true;
-	n->is_state_wanted = false;
+	n->states.is_wanted = false;
 	if (f->machine->save == NULL || f->is_saving || f->diverged != 0 ||
 	    f->looks_for_skips || f->stage != FEED_RUNNING ||
 	    n->now_ms < f->save_ms || !save_is_due(n))
@@ -623,14 +623,14 @@ feed_reply(const struct node *n, rk_index index, struct slice *reply)
 }
 
 bool
-feed_progress(const struct node *n, struct feed_progress *place)
+feed_progress(const struct node *n, struct feed_progress *progress)
 {
 	const struct feed *f = n->feed;
 
 	if (f == NULL)
 		return false;
-	place->done = f->done;
-	place->failed = f->stage == FEED_HALTED ? f->failed : 0;
+	progress->done = f->done;
+	progress->failed = f->stage == FEED_HALTED ? f->failed : 0;
 	return true;
 }
 

@@ -69,7 +69,7 @@ enqueue(struct node *n, struct change *c)
 	c->next = NULL;
 	*n->changes->tail = c;
 	n->changes->tail = &c->next;
-	n->waiter_count++;
+	n->schedule.waiter_count++;
 	node_wake(n);
 }
 
@@ -112,7 +112,7 @@ dequeue(struct node *n, struct change **link)
 	*link = c->next;
 	if (c->next == NULL)
 		n->changes->tail = link;
-	n->waiter_count--;
+	n->schedule.waiter_count--;
 	return c;
 }
 

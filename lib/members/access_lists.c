@@ -67,9 +67,16 @@ struct exchanges {
 	 * if the files cannot be read again. */
 	uint64_t stored;
 	uint64_t store_ms; /* The next attempt. */
-	/* One for each place in n->addresses. */
+	char error[160];   /* See access_lists_error(). */
+	/* One for each member in n->addresses. */
 	struct exchange with[LIMIT_MEMBERS * 2];
 };
+
+const char *
+access_lists_error(const struct node *n)
+{
+	return n->exchanges->error[0] != '\0' ? n->exchanges->error : NULL;
+}
 
 void
 access_lists_open(struct node *n)
@@ -205,12 +212,12 @@ has_unstored(const struct node *n)
 static void
 note_unstored(struct node *n, const struct rk_error *err)
 {
-	if (n->lists_error[0] == '\0')
+	if (n->exchanges->error[0] == '\0')
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s; the list is in use until the member stops",
 			   err->text);
 	/* Without the path, which leaves no space for the reason. */
-	snprintf(n->lists_error, sizeof n->lists_error,
+	snprintf(n->exchanges->error, sizeof n->exchanges->error,
 		 "revocations or tokens not stored%.100s",
 		 strrchr(err->text, ':'));
 	n->exchanges->store_ms = n->now_ms + STORE_MS;
@@ -222,7 +229,7 @@ use_stored(struct node *n, struct lists_result *r)
 	if (r->error.code)
 		note_unstored(n, &r->error);
 	else
-		n->lists_error[0] = '\0';
+		n->exchanges->error[0] = '\0';
 	n->duties->use_trust(n, &r->load);
 	if (!r->error.code)
 		n->exchanges->stored = n->trust_count;
@@ -355,7 +362,7 @@ static void
 store_again(struct node *n)
 {
 	if (!has_unstored(n))
-		n->lists_error[0] = '\0';
+		n->exchanges->error[0] = '\0';
 	else if (n->now_ms >= n->exchanges->store_ms &&
 		 n->exchanges->jobs == NULL)
 		add_job(n, (struct lists_job){.request = NULL});

@@ -14,6 +14,9 @@ void access_lists_open(struct node *n);
 void access_lists_close(struct node *n);
 void access_lists_tick(struct node *n);
 
+/* Why the lists in use are not stored; NULL: they are. */
+const char *access_lists_error(const struct node *n);
+
 /* POST /v1/access */
 void access_lists_handle(struct node *n, struct inbound_request *r);
 /* GET /v1/revoked */

@@ -15,7 +15,7 @@ fencing_is_due(const struct node *n)
 {
 	rk_id ignored;
 
-	return n->is_restored && n->addresses.fence == 0 &&
+	return n->origin.is_restored && n->addresses.fence == 0 &&
 	       versions_usable(n, &ignored) >= VERSION_FENCE;
 }
 

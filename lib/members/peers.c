@@ -51,8 +51,21 @@ struct peers {
 	struct payload *body;
 	rk_index body_from;
 	rk_index body_to;
-	rk_term body_term; /* The term of its last entry. */
+	rk_term body_term;    /* The term of its last entry. */
+	size_t watcher_count; /* Clients that follow the log here. */
 };
+
+void
+peers_watcher_came(struct node *n)
+{
+	n->peers->watcher_count++;
+}
+
+void
+peers_watcher_left(struct node *n)
+{
+	n->peers->watcher_count--;
+}
 
 struct peers *
 peers_new(void)
@@ -495,7 +508,7 @@ peers_reply(struct node *n, const struct message *reply)
 		/* The request was answered already, because it had expired. */
 		return;
 	if (m.type == MESSAGE_APPEND_REPLY)
-		m.as.append_reply.is_watched = n->watcher_count > 0;
+		m.as.append_reply.is_watched = n->peers->watcher_count > 0;
 	peer_encode(&body, &n->self, &m, (struct slice){0});
 	inbound_reply(h.request, 200, "application/json", &body);
 }

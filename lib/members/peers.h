@@ -26,6 +26,11 @@ void peers_reply(struct node *n, const struct message *reply);
 void peers_refuse(struct node *n, const struct message *reply,
 		  enum problem_kind kind, const char *why);
 
+/* Count the clients that follow the log at this member. While there are any,
+ * the leader reports the commit index promptly. */
+void peers_watcher_came(struct node *n);
+void peers_watcher_left(struct node *n);
+
 /* ---- which members can be reached ---- */
 
 void contact_lost(struct node *n, rk_id id, const char *why);

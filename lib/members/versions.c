@@ -143,7 +143,7 @@ versions_want_authors(const struct node *n)
 {
 	if (n->trust == NULL || n->settings.authors == 0)
 		return false;
-	return n->settings.authors != SETTING_AUTO || n->began_empty;
+	return n->settings.authors != SETTING_AUTO || n->origin.began_empty;
 }
 
 void

@@ -14,7 +14,8 @@ states_heard(struct node *n, const struct peer_message *m)
 	size_t kept = 0, i;
 
 	if (s->term != core_term(n->core))
-		*s = (struct states){.term = core_term(n->core)};
+		*s = (struct states){.is_wanted = s->is_wanted,
+				     .term = core_term(n->core)};
 	/* A member that was removed may come back with another disk. */
 	for (i = 0; i < s->count; i++) {
 		if (s->items[i].id != m->message.from &&

@@ -15,8 +15,10 @@
 struct node;
 struct peer_message;
 
-/* What other members have answered in `term`. */
 struct states {
+	/* A backup has found no state of this member that it can use. */
+	bool is_wanted;
+	/* What other members have answered in `term`. */
 	rk_term term;
 	size_t count;
 	struct saved_state {

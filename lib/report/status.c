@@ -10,6 +10,7 @@
 #include "entry/line.h"
 #include "feed/feed.h"
 #include "leader/key_room.h"
+#include "members/access_lists.h"
 #include "members/bootstrap.h"
 #include "members/incarnations.h"
 #include "members/members.h"
@@ -139,8 +140,8 @@ status_disk(const struct node *n, const struct core_status *s)
 const char *
 status_trust_error(const struct node *n)
 {
-	if (n->lists_error[0] != '\0')
-		return n->lists_error;
+	if (access_lists_error(n) != NULL)
+		return access_lists_error(n);
 	if (n->trust_error[0] != '\0')
 		return n->trust_error;
 	return n->trust != NULL ? trust_own_fault(n->trust) : NULL;
@@ -313,8 +314,7 @@ add_lists(json_t *o, const struct node *n)
 		return;
 	put_text(o, "authority", trust_authority_pin(n->trust));
 	put_text(o, "lists", trust_digest(n->trust));
-	put_text(o, "lists_error",
-		 n->lists_error[0] != '\0' ? n->lists_error : NULL);
+	put_text(o, "lists_error", access_lists_error(n));
 }
 
 /* The newest head that this member has signed or verified. */
@@ -334,12 +334,12 @@ add_head(json_t *o, const struct node *n)
 static void
 add_machine(json_t *o, const struct node *n)
 {
-	struct feed_progress place;
+	struct feed_progress progress;
 
-	if (!feed_progress(n, &place))
+	if (!feed_progress(n, &progress))
 		return;
-	put(o, "machine_done", number(place.done));
-	put_known(o, "machine_failed", place.failed, place.failed);
+	put(o, "machine_done", number(progress.done));
+	put_known(o, "machine_failed", progress.failed, progress.failed);
 }
 
 static json_t *

@@ -30,6 +30,19 @@
 /* The shortest time between two writes of the history. */
 #define FLUSH_MS 10
 
+struct applier {
+	struct bytes slice;  /* Lines that are being applied. */
+	uint64_t flushed_ms; /* When the history was written last. */
+	/* The history's size as noted in DIR/log.begun. */
+	uint64_t checkpoint_bytes;
+};
+
+void
+apply_open(struct node *n)
+{
+	n->applier = mem_alloc(1, sizeof *n->applier);
+}
+
 /* The index after the next slice. A slice ends at each index at which a
  * snapshot is taken. */
 static rk_index
@@ -55,7 +68,7 @@ wait_for_space(struct node *n, const struct rk_error *err)
 }
 
 /* Find the lines of the next slice. If enough of them are in one place in
- * memory, they are used from there, else copied to n->apply.slice. After a
+ * memory, they are used from there, else copied to n->applier->slice. After a
  * failed machine_apply(), the next call must have the same lines again, and may
  * have more. */
 static enum rk_code
@@ -70,14 +83,14 @@ read_slice(struct node *n, rk_index from, struct slice *lines, rk_index *end,
 		if (*end == to || lines->len >= ENOUGH_BYTES)
 			return RK_OK;
 	}
-	n->apply.slice.len = 0;
+	n->applier->slice.len = 0;
 	*end = from;
 	do /* Some of the lines may be in memory, and others only on disk. */
 		rc = node_read_lines(n, *end, to,
-				     SLICE_BYTES - n->apply.slice.len,
-				     &n->apply.slice, end, err);
-	while (!rc && *end < to && n->apply.slice.len < SLICE_BYTES);
-	*lines = (struct slice){n->apply.slice.data, n->apply.slice.len};
+				     SLICE_BYTES - n->applier->slice.len,
+				     &n->applier->slice, end, err);
+	while (!rc && *end < to && n->applier->slice.len < SLICE_BYTES);
+	*lines = (struct slice){n->applier->slice.data, n->applier->slice.len};
 	return rc;
 }
 
@@ -132,7 +145,7 @@ flush(struct node *n)
 		wait_for_space(n, &err);
 	else if (rc)
 		node_fail(n, &err);
-	n->apply.flushed_ms = n->now_ms;
+	n->applier->flushed_ms = n->now_ms;
 }
 
 /* With a checkpoint, a start can take lines from the history that the log has
@@ -144,9 +157,9 @@ note_checkpoint(struct node *n)
 	struct piece last = history_piece(h, history_written(h));
 	struct log_checkpoint now = {.bytes = last.to, .crc32c = last.crc32c};
 
-	if (now.bytes == n->apply.checkpoint_bytes)
+	if (now.bytes == n->applier->checkpoint_bytes)
 		return;
-	n->apply.checkpoint_bytes = now.bytes;
+	n->applier->checkpoint_bytes = now.bytes;
 	log_begun_checkpoint(n->dir, now, n->now_ms);
 }
 
@@ -190,7 +203,7 @@ apply_some(struct node *n)
 		install_yield(n);
 	applied = can_apply(n) && apply_slices(n);
 	if (has_held(n) && n->apply.retry_ms == 0 &&
-	    n->now_ms >= n->apply.flushed_ms + FLUSH_MS)
+	    n->now_ms >= n->applier->flushed_ms + FLUSH_MS)
 		flush(n);
 	if (!has_held(n) && n->apply.retry_ms == 0)
 		space_note(n, &n->apply.is_unwritten, false, NULL);
@@ -212,7 +225,7 @@ apply_deadline_ms(const struct node *n)
 	if (n->apply.to > machine_applied(n->machine) + 1)
 		deadline_ms = n->now_ms;
 	else if (has_held(n))
-		deadline_ms = n->apply.flushed_ms + FLUSH_MS;
+		deadline_ms = n->applier->flushed_ms + FLUSH_MS;
 	else
 		return 0;
 	return deadline_ms > n->apply.retry_ms ? deadline_ms
@@ -228,5 +241,6 @@ apply_close(struct node *n)
 	if (n->machine != NULL && !n->apply.is_paused &&
 	    history_flush(machine_history(n->machine), &ignored) == RK_OK)
 		note_checkpoint(n);
-	bytes_close(&n->apply.slice);
+	bytes_close(&n->applier->slice);
+	mem_free(n->applier);
 }

@@ -19,6 +19,20 @@
 #include "node/node.h"
 #include "raftkit_machine.h"
 
+/* The state that only this module uses. */
+struct passes {
+	int lock_fd;       /* Of the data directory; -1: not locked yet. */
+	uint64_t wake_ms;  /* The next pass was to begin by then. */
+	bool has_deferred; /* The last pass has skipped the background parts. */
+	rk_index told;     /* Readers were woken for entries up to here. */
+	/* When a member that retires ends at the latest; 0: not begun. */
+	uint64_t retire_ms;
+	/* What the trace has said last. */
+	rk_id known_leader;
+	enum role known_role;
+	bool is_lost; /* There is no leader. */
+};
+
 struct server_start {
 	const struct rk_member *member;
 	bool new_cluster; /* --new-cluster was given. */

@@ -121,7 +121,7 @@ open_identity(struct node *n, struct recovery *r,
 		rc = derive_cluster(n, r, addresses, wanted, err);
 	if (!rc)
 		rc = identity_open(dir, wanted, &n->identity, &r->created,
-				   &n->lock_fd, err);
+				   &n->passes->lock_fd, err);
 	if (rc != RK_USAGE || r->member->join != NULL)
 		return rc;
 	if (bootstrap_reset_unused(dir, &is_forgotten, &why))
@@ -137,7 +137,7 @@ open_identity(struct node *n, struct recovery *r,
 	r->is_relisted = true;
 	memcpy(wanted->cluster, there.cluster, sizeof wanted->cluster);
 	return identity_open(dir, wanted, &n->identity, &r->created,
-			     &n->lock_fd, err);
+			     &n->passes->lock_fd, err);
 }
 
 /* A directory never changes its role. A data member would lose its history, and
@@ -538,7 +538,7 @@ start_core(struct node *n, struct recovery *r)
 	limit_inflight(&n->settings.core);
 	record_start(n->record, &n->settings.core, &start);
 	n->core = core_new(&n->settings.core, &start);
-	n->began_empty = is_new_cluster(n);
+	n->origin.began_empty = is_new_cluster(n);
 	n->deadline_ms = n->now_ms;
 	campaign_seed(n, n->settings.core.seed);
 	campaign_soon(n);
@@ -590,7 +590,7 @@ read_directory(struct node *n, struct recovery *r,
 	rc = file_find(path_join(n->dir, RESTORED_NAME).text, err);
 	if (rc && rc != RK_ABSENT)
 		return rc;
-	n->is_restored = !rc;
+	n->origin.is_restored = !rc;
 	rc = try_repaired_log(n, r, err);
 	if (rc == RK_ABSENT)
 		rc = fill_gap(n, r, err);

@@ -130,21 +130,22 @@ static void
 pass_over(struct node *n)
 {
 	rk_index from = machine_applied(n->machine) + 1, end = n->apply.to;
-	struct bytes *lines = &n->apply.slice;
+	struct bytes lines = {.data = NULL};
 	struct rk_error err;
 
 	if (end <= from)
 		return;
 	if (core_configuration(n->core)->index >= from) {
-		lines->len = 0;
-		if (node_read_lines(n, from, end, SLICE_BYTES, lines, &end,
+		if (node_read_lines(n, from, end, SLICE_BYTES, &lines, &end,
 				    &err)) {
+			bytes_close(&lines);
 			node_retire(n, &err);
 			n->witness.retry_ms = n->now_ms + RETRY_MS;
 			return;
 		}
-		erase_applied(n, (struct slice){lines->data, lines->len}, from,
+		erase_applied(n, (struct slice){lines.data, lines.len}, from,
 			      end);
+		bytes_close(&lines);
 	}
 	history_skip(machine_history(n->machine), end - 1);
 	disk_trim(n);

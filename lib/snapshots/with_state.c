@@ -36,7 +36,7 @@ void
 with_state_refuse(struct node *n, struct inbound_request *r,
 		  const struct rk_error *err)
 {
-	n->is_state_wanted = true;
+	n->states.is_wanted = true;
 	node_wake(n);
 	reply_problem(n, r, PROBLEM_CONFLICT,
 		      "try again, or ask another member; raft-status shows "

@@ -69,7 +69,7 @@ other_reads_are_answered_during_a_search(void **state)
 	assert_int_equal(f->timeout_us, 0);
 	hurry_until(f, &f->clients[1], "\"type\":\"delete\"");
 	assert_int_equal(http_count(&f->clients[1], MORE_LINE), 0);
-	assert_int_equal(f->node->waiter_count, 0);
+	assert_int_equal(f->node->schedule.waiter_count, 0);
 }
 
 static void
@@ -120,7 +120,7 @@ search_ends_when_its_client_has_left(void **state)
 		alone_now_ms += ALONE_STEP_MS;
 		alone_pass(f);
 	}
-	assert_int_equal(f->node->waiter_count, 0);
+	assert_int_equal(f->node->schedule.waiter_count, 0);
 	assert_int_equal(inbound_counts(f->http.in).open, LEN(f->clients));
 }
 
@@ -143,11 +143,11 @@ idle_poll_ends_when_its_connection_is_reset(void **state)
 	http_connect(&f->http, &c);
 	begin(f, &c, SEARCH "&from=1000");
 	alone_wait_ms(f, 2000);
-	assert_int_equal(f->node->waiter_count, 1);
+	assert_int_equal(f->node->schedule.waiter_count, 1);
 	assert_in_range(alone_count_busy(f), 0, 10);
 	http_reset(&c);
 	alone_wait_ms(f, 2000);
-	assert_int_equal(f->node->waiter_count, 0);
+	assert_int_equal(f->node->schedule.waiter_count, 0);
 }
 
 /* Otherwise its step would not count, and it would be first in each pass. */
@@ -168,7 +168,7 @@ poll_that_has_read_in_vain_goes_behind_the_others(void **state)
 	begin(f, &f->clients[1], SEARCH "&from=1000");
 	assert_int_equal(alone_ask(f, "POST /v1/log", "x"), 200);
 	alone_wait_ms(f, 0);
-	assert_int_equal(f->node->waiter_count, 2);
+	assert_int_equal(f->node->schedule.waiter_count, 2);
 	assert_ptr_equal(f->node->waiters->waiting.head->next, first);
 	http_hang_up(&c);
 }

@@ -172,6 +172,7 @@ setup(void **state)
 	f->node.scrub = scrub_new();
 	installs_open(&f->node);
 	erase_open(&f->node);
+	apply_open(&f->node);
 	*state = f;
 	return 0;
 }
@@ -181,12 +182,12 @@ teardown(void **state)
 {
 	struct fixture *f = *state;
 
+	apply_close(&f->node);
 	installs_close(&f->node);
 	erase_close(&f->node);
 	scrub_free(f->node.scrub);
 	disk_close(&f->node);
 	tail_close(&f->node.tail);
-	bytes_close(&f->node.apply.slice);
 	member_close(&f->member);
 	mem_free(f);
 	return 0;

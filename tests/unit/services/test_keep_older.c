@@ -105,7 +105,7 @@ after(struct alone *f, uint64_t ms)
 		was = last(f);
 		f->node->forgetting->next_ms = 0;
 		alone_wait_ms(f, 1000);
-		while (f->node->waiter_count != 0 ||
+		while (f->node->schedule.waiter_count != 0 ||
 		       machine_applied(f->node->machine) < last(f))
 			alone_pass(f);
 	} while (last(f) != was);
@@ -767,7 +767,7 @@ assert_comes_to_rest(struct alone *f)
 		wall_ms += 2 * DAY_MS;
 		f->node->forgetting->next_ms = 0;
 		alone_wait_ms(f, 1000);
-		while (f->node->waiter_count != 0 ||
+		while (f->node->schedule.waiter_count != 0 ||
 		       machine_applied(f->node->machine) < last(f))
 			alone_pass(f);
 	}

@@ -6,6 +6,7 @@
 
 #include "alone.h"
 #include "leader/proposals_parts.h"
+#include "server/server.h"
 
 static void
 lease_ends_when_nobody_has_renewed_it_for_its_time(void **state)
@@ -57,7 +58,7 @@ lease_ends_at_a_member_that_replicates_in_every_pass(void **state)
 	       alone_find(f)) {
 		f->node->schedule.is_replicating = true;
 		alone_pass(f);
-		if (!f->node->schedule.has_deferred)
+		if (!f->node->passes->has_deferred)
 			continue;
 		deferred++;
 		assert_in_range(f->timeout_us, 0, 10000);
