@@ -78,6 +78,8 @@ long_data_has_the_same_checksum_either_way(void **state)
 	prng_init(&random, unit_seed());
 	for (i = 0; i < sizeof data; i++)
 		data[i] = (uint8_t)prng_next(&random);
+	assert_int_equal(crc32c_portable(0, data, sizeof data),
+			 reference(0, data, sizeof data));
 	for (i = 300; i + 8 <= sizeof data; i++)
 		assert_int_equal(crc32c((uint32_t)i, data + i % 9, i),
 				 crc32c_portable((uint32_t)i, data + i % 9, i));
