@@ -125,7 +125,8 @@ struct rk_program {
 
 /* The strings, except `dir`, must stay valid. */
 RK_API struct rk_machine *rk_program_new(const struct rk_program *program);
-RK_API void rk_program_free(struct rk_machine *machine); /* Accepts NULL. */
+/* Accepts NULL. In a child of fork(), it ignores the parent's machines. */
+RK_API void rk_program_free(struct rk_machine *machine);
 
 /* Get the reply to the i-th entry of the last rk_client_append(), counting from
  * 0. False: the cluster has no machine that replies. `reply->data` is NULL if

@@ -7,8 +7,8 @@
  *
  * Any thread may call these functions, also several at once, but no call may
  * overlap or follow rk_member_stop(). The child of a fork() has no members: it
- * must not use the handles, and keeps the ports open until it execs or
- * exits. */
+ * must not use the handles. The parent can stop and start members while such
+ * children run; see rk_member_start(3). */
 
 #ifndef RAFTKIT_MEMBER_H
 #define RAFTKIT_MEMBER_H

@@ -77,12 +77,26 @@ conn_init(struct conn *c, struct conn_pool *pool, int fd, uint64_t tag)
 	c->is_broken = !poller_add(pool->poller, fd, WATCHED, tag);
 }
 
+/* Do what closing does, which has no effect while a child of fork() has a copy
+ * of the socket. Connecting to AF_UNSPEC resets a TCP connection. A unix socket
+ * has no reset, and fails with EINVAL. */
+static void
+disconnect(const struct conn *c)
+{
+	const struct sockaddr none = {.sa_family = AF_UNSPEC};
+
+	if (!c->must_reset ||
+	    (connect(c->fd, &none, sizeof none) < 0 && errno == EINVAL))
+		shutdown(c->fd, SHUT_RDWR);
+}
+
 void
 conn_close(struct conn *c)
 {
 	if (c->fd < 0)
 		return;
 	poller_remove(c->pool->poller, c->fd);
+	disconnect(c);
 	close(c->fd);
 	c->used = c->in.len;
 	conn_release_input(c);
@@ -329,6 +343,7 @@ conn_reset_on_close(struct conn *c, bool is_on)
 {
 	const struct linger linger = {.l_onoff = is_on};
 
+	c->must_reset = is_on;
 	(void)setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &linger, sizeof linger);
 }
 

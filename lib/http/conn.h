@@ -37,6 +37,7 @@ struct conn {
 	bool has_ended;      /* `is_shut`, and all input was read. */
 	bool is_broken;      /* Nothing can be read or sent any more. */
 	bool is_finished;    /* See conn_finish(). */
+	bool must_reset;     /* See conn_reset_on_close(). */
 	bool is_in_handshake;
 	const char *tls_fault;   /* Why TLS has failed; NULL: it has not. */
 	struct tls_session *tls; /* NULL: clear text. */

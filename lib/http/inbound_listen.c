@@ -333,6 +333,21 @@ is_own(const struct inbound_listener *listener)
 	       st.st_dev == listener->device && st.st_ino == listener->inode;
 }
 
+/* Closing is not enough while a child of fork() has a copy of `fd`. After
+ * shutdown(), Linux refuses clients, and lets another socket listen on the
+ * port. It also resets the TCP clients in the backlog; those of a unix socket
+ * would keep waiting. */
+static void
+stop_listening(int fd)
+{
+	int client;
+
+	shutdown(fd, SHUT_RDWR);
+	while ((client = accept4(fd, NULL, NULL, SOCK_CLOEXEC)) >= 0)
+		close(client);
+	close(fd);
+}
+
 void
 listeners_close(struct inbound *in)
 {
@@ -341,7 +356,7 @@ listeners_close(struct inbound *in)
 	for (i = 0; i < in->listener_count; i++) {
 		if (is_own(&in->listeners[i]))
 			unlink(in->listeners[i].path);
-		close(in->listeners[i].fd);
+		stop_listening(in->listeners[i].fd);
 	}
 	in->listener_count = 0;
 }

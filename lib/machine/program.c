@@ -375,6 +375,7 @@ rk_program_new(const struct rk_program *program)
 	assert(program->reply != RK_REPLY_MARKER ||
 	       strstr(program->marker, "%m") != NULL);
 	pthread_mutex_init(&p->logger.lock, NULL);
+	p->process = getpid();
 	p->config = *program;
 	if (p->config.limit_ms == 0)
 		p->config.limit_ms = LIMIT_MS;
@@ -412,7 +413,8 @@ rk_program_free(struct rk_machine *machine)
 {
 	struct program *p = (struct program *)machine;
 
-	if (p == NULL)
+	/* A child of fork() would kill the program of its parent. */
+	if (p == NULL || p->process != getpid())
 		return;
 	program_end(p);
 	if (p->setup_error.code == RK_OK)

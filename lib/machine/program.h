@@ -20,6 +20,7 @@
 struct program_group {
 	pid_t guard; /* 0: there is no group. */
 	int lifeline;
+	int lock; /* Of the directory; or -1. */
 };
 
 /* The running program and its two pipes. */
@@ -53,6 +54,7 @@ struct program {
 	char **command; /* A relative path in command[0] is made absolute. */
 	char *home;     /* `HOME=` and the directory's absolute path. */
 	int stop;       /* An eventfd, readable when everything must stop. */
+	pid_t process;  /* The one that has created it. */
 	struct program_logger logger;
 	struct rk_error setup_error; /* Why setup failed; or RK_OK. */
 

@@ -108,7 +108,16 @@ spawn(const struct program *p, pid_t leader, char *const *command,
 	return rc;
 }
 
-/* The guard keeps `lock` open; -1: none. */
+/* Closing is not enough while a child of fork() has a copy of `*fd`. */
+static void
+unlock(int *fd)
+{
+	if (*fd >= 0)
+		(void)flock(*fd, LOCK_UN);
+	program_close(fd);
+}
+
+/* The guard keeps `lock` open; -1: none. On success the group owns it. */
 static enum rk_code
 group_open(const struct program *p, struct program_group *g, int lock,
 	   struct rk_error *err)
@@ -127,6 +136,7 @@ group_open(const struct program *p, struct program_group *g, int lock,
 		&g->guard);
 	close(ends[0]);
 	g->lifeline = ends[1];
+	g->lock = lock;
 	if (rc == 0)
 		return RK_OK;
 	close(g->lifeline);
@@ -145,6 +155,7 @@ program_group_end(struct program_group *g)
 	while (waitpid(g->guard, NULL, 0) < 0 && errno == EINTR)
 		continue;
 	close(g->lifeline);
+	unlock(&g->lock);
 	g->guard = 0;
 }
 
@@ -319,7 +330,8 @@ program_claim_dir(struct program *p, bool clears, struct rk_error *err)
 			       strerror(errno));
 	if (!rc)
 		rc = group_open(p, &p->group, fd, err);
-	close(fd);
+	if (rc)
+		unlock(&fd);
 	return rc;
 }
 

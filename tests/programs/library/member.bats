@@ -51,6 +51,10 @@ passes() { # PART
 	passes program
 }
 
+@test "member: a forked child neither disturbs it nor prevents its restart" {
+	passes fork
+}
+
 @test "member: ready_fd 0 is none, and a start that fails closes the descriptor" {
 	"$LIBRARY_TESTS/member" ready-fd
 }

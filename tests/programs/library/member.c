@@ -16,6 +16,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -513,6 +514,118 @@ try_program(void)
 	rk_program_free(machine);
 }
 
+/* A connection that the member has accepted, and keeps open. */
+static int
+open_idle(const void *address, socklen_t len)
+{
+	static const char request[] =
+		"GET /v1/status HTTP/1.1\r\nHost: localhost\r\n\r\n";
+	const struct sockaddr *to = address;
+	int fd = socket(to->sa_family, SOCK_STREAM, 0);
+
+	EXPECT(connect(fd, to, len) == 0);
+	EXPECT(write(fd, request, strlen(request)) > 0);
+	EXPECT(is_readable(fd, PATIENCE_MS));
+	return fd;
+}
+
+static void
+expect_closed(int fd)
+{
+	char reply[4096];
+
+	do
+		EXPECT(is_readable(fd, PATIENCE_MS));
+	while (read(fd, reply, sizeof reply) > 0);
+	close(fd);
+}
+
+/* Fork a child that does nothing until `*lifeline` is closed. */
+static pid_t
+fork_worker(int *lifeline)
+{
+	int ends[2];
+	pid_t child;
+
+	EXPECT(pipe(ends) == 0);
+	child = fork();
+	if (child == 0) {
+		close(ends[1]);
+		_exit(!is_readable(ends[0], -1));
+	}
+	close(ends[0]);
+	*lifeline = ends[1];
+	return child;
+}
+
+static void
+expect_success(pid_t child)
+{
+	int status;
+
+	EXPECT(waitpid(child, &status, 0) == child && status == 0);
+}
+
+/* Its program fails if it is started twice. */
+static struct rk_machine *
+single_use_machine(void)
+{
+	static char sh[] = "sh", c[] = "-c", text[] = "mkdir ../used && cat";
+	char *command[] = {sh, c, text, NULL};
+
+	return rk_program_new(
+		&(struct rk_program){.command = command, .dir = "p"});
+}
+
+static void
+try_fork(void)
+{
+	const int port = free_port(10000 + getpid() % 3000 * 3);
+	const struct sockaddr_in tcp = {.sin_family = AF_INET,
+					.sin_port = htons((uint16_t)port),
+					.sin_addr = {htonl(INADDR_LOOPBACK)}};
+	const struct sockaddr_un path = {AF_UNIX, "socket"};
+	struct rk_machine *machine = single_use_machine();
+	int by_tcp, by_path, lifeline;
+	pid_t child, worker;
+	char listen[64];
+	struct node n;
+
+	init(&n, 1);
+	snprintf(listen, sizeof listen, "127.0.0.1:%d,unix:socket", port);
+	n.member.listen = listen;
+	n.options.machine = machine;
+	OK(start(&n));
+	append_at(&n, 1);
+
+	/* A child that cleans up takes nothing away. */
+	child = fork();
+	if (child == 0) {
+		EXPECT(stop(&n) == RK_USAGE);
+		rk_program_free(machine);
+		_exit(0);
+	}
+	expect_success(child);
+	append_at(&n, 2);
+	by_tcp = open_idle(&tcp, sizeof tcp);
+	by_path = open_idle(&path, sizeof path);
+
+	/* A child that stays keeps nothing in use. */
+	worker = fork_worker(&lifeline);
+	OK(stop(&n));
+	EXPECT(rmdir("used") == 0);
+	OK(start(&n));
+	expect_closed(by_tcp);
+	expect_closed(by_path);
+	append_at(&n, 3);
+	close(lifeline);
+	expect_success(worker);
+	close(open_idle(&tcp, sizeof tcp));
+	close(open_idle(&path, sizeof path));
+	OK(stop(&n));
+	rk_program_free(machine);
+}
+
 static void *
 terminate_when_listening(void *unused)
 {
@@ -594,6 +707,7 @@ main(int argc, char **argv)
 		     {"process", try_process},
 		     {"end", try_end},
 		     {"program", try_program},
+		     {"fork", try_fork},
 		     {"ready-fd", try_ready_fd},
 		     {"beside", run_beside}};
 

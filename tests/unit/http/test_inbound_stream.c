@@ -2,8 +2,12 @@
 
 #include "unit.h"
 
+#include <signal.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "http.h"
 
@@ -242,6 +246,29 @@ http_1_0_is_reset_if_its_stream_fails(void **state)
 	http_wait_closed(&w->http, &w->client);
 	assert_int_equal(http_count(&w->client, "half\n"), 1);
 	assert_true(w->client.is_reset);
+}
+
+static void
+http_1_0_is_reset_although_a_child_has_its_socket(void **state)
+{
+	struct world *w = *state;
+	pid_t child;
+
+	http_say(&w->client, "GET /follow HTTP/1.0\r\n\r\n");
+	http_wait(&w->http, &w->client, "\r\n\r\n");
+	child = fork();
+	assert_true(child >= 0);
+	if (child == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		pause();
+		_exit(0);
+	}
+	w->source.fails = true;
+	give(&w->source, "half\n");
+	http_wait_closed(&w->http, &w->client);
+	assert_true(w->client.is_reset);
+	assert_int_equal(kill(child, SIGKILL), 0);
+	assert_int_equal(waitpid(child, NULL, 0), child);
 }
 
 static void
@@ -495,6 +522,7 @@ main(void)
 		IN_WORLD(stream_that_is_not_modified_has_no_body),
 		IN_WORLD(http_1_0_gets_a_stream_without_chunks),
 		IN_WORLD(http_1_0_is_reset_if_its_stream_fails),
+		IN_WORLD(http_1_0_is_reset_although_a_child_has_its_socket),
 		IN_WORLD(stream_that_fails_is_cut_off_after_what_there_was),
 		IN_WORLD(stream_that_is_woken_while_asked_is_asked_again),
 		IN_WORLD(wake_without_anything_new_is_harmless),
