@@ -95,7 +95,7 @@ main(int argc, char **argv)
 	const struct rk_tls files = {.dir = getenv("RAFT_TLS")};
 	struct load_settings settings = {.what = LOAD_ENTRY,
 					 .level = "stale",
-					 .places = 1,
+					 .start_count = 1,
 					 .batch = 1,
 					 .timeout_ms = PATIENCE_MS};
 	size_t count = argc == 3 ? strtoul(argv[2], NULL, 10) : 0;
