@@ -22,6 +22,8 @@ libraft_client=$tests/bench-libraft
 TMPDIR=${TMPDIR:-/var/tmp}
 export PATH LENGTH TMPDIR delay idle_client threads_client metered
 export etcd_client libraft_client
+# The settings and sockets of this host are for its real cluster.
+export RAFT_CONFIG='' RAFT_SOCKET_DIR='' RAFT_TLS='' RAFT_CLUSTER='' RAFT_TOKEN_FILE=''
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -33,7 +35,7 @@ if [ "${OLD:-}" ]; then
 		exit 2
 	}
 	# Only the members are old; all clients are those of this tree, but
-	# for the raft-append of a loop.
+	# for the commands of loop.sh and short.sh.
 	mkdir "$work/old"
 	ln -s "$(realpath "$OLD/raft-node")" "$work/old/raft-node"
 fi
@@ -61,6 +63,7 @@ measure_old() ( # As measure.
 	shift
 	case $name in
 	etcd* | libraft* | redis*) return ;;
+	cpu) return ;; # It takes turns with the old programs by itself.
 	esac
 	[ "${OLD:-}" ] || return 0
 	PATH=$work/old:$PATH

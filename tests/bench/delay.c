@@ -1,9 +1,13 @@
 /* delay.c - forward TCP connections, each byte so much later.
  *
- *	bench-delay MILLISECONDS PORT TARGET [PORT TARGET]...
+ *	bench-delay [-c] MILLISECONDS PORT TARGET [PORT TARGET]...
  *
  * On 127.0.0.1. What two machines far from one another have between them, for
- * measurements: latency, and as much bandwidth as there is. */
+ * measurements: latency, and as much bandwidth as there is.
+ *
+ * The kernel completes connect() at once. With -c, a client's first bytes are
+ * a round trip later instead. That is what TCP's handshake costs a client that
+ * sends as soon as it is connected, as with TLS. */
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -36,8 +40,9 @@ struct way {
 	int to;
 	struct piece *first;
 	struct piece **last;
-	struct way *next; /* Of all. */
-	bool closed;      /* Nothing more can be written. */
+	struct way *next;  /* Of all. */
+	uint64_t extra_ns; /* More delay, for the next piece only. */
+	bool closed;       /* Nothing more can be written. */
 };
 
 /* A listening socket, and where its connections lead. */
@@ -49,6 +54,7 @@ struct door {
 struct proxy {
 	int epoll;
 	uint64_t delay_ns;
+	uint64_t connect_ns;
 	struct way *ways;
 	struct door doors[16];
 	size_t door_count;
@@ -100,7 +106,7 @@ address(uint16_t port)
 }
 
 static void
-add_way(struct proxy *p, int from, int to)
+add_way(struct proxy *p, int from, int to, uint64_t extra_ns)
 {
 	struct way *w = calloc(1, sizeof *w);
 
@@ -108,6 +114,7 @@ add_way(struct proxy *p, int from, int to)
 		die("memory");
 	w->from = from;
 	w->to = to;
+	w->extra_ns = extra_ns;
 	w->last = &w->first;
 	w->next = p->ways;
 	p->ways = w;
@@ -129,8 +136,8 @@ take(struct proxy *p, const struct door *d)
 		return;
 	}
 	setsockopt(near, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-	add_way(p, near, far);
-	add_way(p, far, near);
+	add_way(p, near, far, p->connect_ns);
+	add_way(p, far, near, 0);
 }
 
 static void
@@ -146,8 +153,9 @@ hear(struct proxy *p, struct way *w)
 		free(piece);
 		return;
 	}
-	*piece = (struct piece){.due_ns = now_ns() + p->delay_ns,
+	*piece = (struct piece){.due_ns = now_ns() + p->delay_ns + w->extra_ns,
 				.len = n > 0 ? (size_t)n : 0};
+	w->extra_ns = 0;
 	*w->last = piece;
 	w->last = &piece->next;
 	if (n <= 0)
@@ -217,17 +225,23 @@ int
 main(int argc, char **argv)
 {
 	struct proxy p = {.epoll = epoll_create1(EPOLL_CLOEXEC)};
+	bool slow_connect = argc > 1 && strcmp(argv[1], "-c") == 0;
 	struct epoll_event events[EVENTS];
 	struct timespec wait;
 	uint64_t wait_ns;
 	int count, i;
 
+	if (slow_connect) {
+		argc--;
+		argv++;
+	}
 	if (argc < 4 || argc % 2 != 0 || argc > 34) {
-		fprintf(stderr, "usage: bench-delay MILLISECONDS PORT TARGET "
-				"[PORT TARGET]...\n");
+		fprintf(stderr, "usage: bench-delay [-c] MILLISECONDS "
+				"PORT TARGET [PORT TARGET]...\n");
 		return 2;
 	}
 	p.delay_ns = strtoull(argv[1], NULL, 10) * 1000000;
+	p.connect_ns = slow_connect ? 2 * p.delay_ns : 0;
 	for (i = 2; i < argc; i += 2)
 		add_door(&p, argv[i], argv[i + 1]);
 	for (;;) {

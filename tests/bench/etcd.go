@@ -7,11 +7,13 @@
 // over HTTP with JSON, which etcd speaks, too, each has its own, and BATCH is 1.
 // With read and stale, which are over HTTP, they get keys that
 // `bench-etcd 16 125 BYTES 100000 URL...` has put. Prints JSON as raft-bench
-// does.
+// does. For https, $RAFT_TLS has the certificates.
 package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"log"
@@ -38,12 +40,30 @@ func number(text string) int {
 	return n
 }
 
+func certificates(dir string) *tls.Config {
+	own, err := tls.LoadX509KeyPair(dir+"/cert.pem", dir+"/key.pem")
+	if err != nil {
+		log.Fatal(err)
+	}
+	authority, err := os.ReadFile(dir + "/ca.pem")
+	if err != nil {
+		log.Fatal(err)
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(authority)
+	return &tls.Config{Certificates: []tls.Certificate{own}, RootCAs: roots}
+}
+
 func connect(urls ...string) *clientv3.Client {
-	c, err := clientv3.New(clientv3.Config{
+	config := clientv3.Config{
 		Endpoints:          urls,
 		DialTimeout:        patience,
 		MaxCallSendMsgSize: 64 << 20,
-	})
+	}
+	if strings.HasPrefix(urls[0], "https:") {
+		config.TLS = certificates(os.Getenv("RAFT_TLS"))
+	}
+	c, err := clientv3.New(config)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -130,6 +150,10 @@ func main() {
 	shared := make([]*clientv3.Client, connections)
 	for i := range shared {
 		shared[i] = connect(url)
+		// As in raft-bench, handshakes end before the time is taken.
+		if _, err := shared[i].MemberList(context.Background()); err != nil {
+			log.Fatal(err)
+		}
 	}
 	putters := make([]putter, clients)
 	for i := range putters {

@@ -1,15 +1,35 @@
 #!/bin/sh
-# far.sh - three members that are 25 ms from one another; for row.sh
+# far.sh - three members far from one another and from clients; for row.sh
 # shellcheck disable=SC2154 # work and delay are row.sh's.
 
-# A member is known by a port at which all that it gets is late.
+# PART with so long a round trip to each member of its own clusters.
+with_rtt() { # MILLISECONDS PART [ARG...]
+	rtt_ms=$1
+	shift
+	"$@"
+}
+
+# A member is known by the port $base + OFFSET, at which all that it gets and
+# answers is late. It listens $behind ports above that.
+start_delay() { # OFFSET...
+	behind=0 ports=''
+	[ "${rtt_ms-}" ] || return 0
+	behind=20
+	for offset; do
+		ports="$ports $((base + offset)) $((base + behind + offset))"
+	done
+	# shellcheck disable=SC2086 # Words.
+	"$delay" ${RAFT_TLS:+-c} "$((rtt_ms / 2))" $ports &
+	# shellcheck disable=SC2034 # It is for end_own.
+	delay_pid=$!
+}
+
 far_cluster() {
 	base=$(shuf -n 1 -i 20000-32000)
-	"$delay" 25 "$((base + 1))" "$((base + 11))" "$((base + 2))" \
-		"$((base + 12))" "$((base + 3))" "$((base + 13))" &
-	pids=$! list='' RAFT_ENDPOINTS=''
+	pids='' list='' RAFT_ENDPOINTS=''
 	trap end_own EXIT
 	trap 'exit 130' INT TERM
+	start_delay 1 2 3
 	for id in 1 2 3; do
 		url=127.0.0.1:$((base + id))
 		list=$list${list:+,}$id=$url
@@ -18,11 +38,17 @@ far_cluster() {
 	export RAFT_ENDPOINTS
 	for id in 1 2 3; do
 		raft-node serve -D "$work/own$id" --id="$id" --cluster="$list" \
-			-l "127.0.0.1:$((base + 10 + id))" \
+			-l "127.0.0.1:$((base + behind + id))" \
+			${RAFT_TLS:+--require-tls --tls="$RAFT_TLS/member-$id"} \
 			>"$work/own$id.trace" 2>&1 &
 		pids="$pids $!"
 	done
 	raft-status --wait=leader -t 30s >/dev/null
+}
+
+far_load() { # RAFT-BENCH-OPTION...
+	far_cluster
+	measure_own raft-bench -J -d "$LENGTH" "$@"
 }
 
 # The load on members that speak only TLS, so a client in clear text would fail.

@@ -1,6 +1,6 @@
 #!/bin/sh
 # lib.sh - what the rows of the benchmark are measured with; for row.sh
-# shellcheck disable=SC2154 # work is row.sh's.
+# shellcheck disable=SC2154 # work and row are row.sh's.
 
 now() {
 	date +%s.%N
@@ -25,6 +25,16 @@ follower() {
 others_than() { # ID
 	sed -n "/^$1 /d; s/^.* //p" "$RAFT_CLUSTER_DIR/members" | paste -sd ,
 }
+# curl, but with https and the certificates of $RAFT_TLS if there are any.
+ask() { # URL [CURL-OPTION...]
+	if [ "${RAFT_TLS:-}" ]; then
+		address=${1#*://}
+		shift
+		set -- "https://$address" --cacert "$RAFT_TLS/ca.pem" \
+			--cert "$RAFT_TLS/cert.pem" --key "$RAFT_TLS/key.pem" "$@"
+	fi
+	curl -fs "$@"
+}
 applied() { # URL
 	curl -fsS "$1/v1/status" | sed 's/.*"applied":\([0-9]*\).*/\1/'
 }
@@ -35,11 +45,44 @@ until_applied() { # ID INDEX [SECONDS]; asks that often
 
 # Members that a row starts by itself: of $pids, with their files in $work/own*.
 end_own() {
-	for pid in $pids; do
+	for pid in $pids ${delay_pid-}; do
 		{ kill -9 "$pid"; wait "$pid"; } 2>/dev/null || :
 	done
-	pids=''
+	pids='' delay_pid=''
 	rm -rf "$work"/own*
+}
+
+cpu_seconds() { # PID...
+	for pid; do sed 's/.*) //' "/proc/$pid/stat"; done |
+		awk -v ticks="$(getconf CLK_TCK)" '{ n += $12 + $13 }
+			END { print n / ticks }'
+}
+
+# A load on those members, and what it costs them. COMMAND prints JSON as
+# raft-bench does.
+# shellcheck disable=SC2086 # Words.
+measure_own() { # COMMAND [ARG...]
+	before=$(cpu_seconds $pids)
+	"$@" >"$work/json"
+	after=$(cpu_seconds $pids)
+	rss=$(for pid in $pids; do cat "/proc/$pid/status"; done |
+		awk '/^VmHWM/ && $2 > n { n = $2 } END { print n / 1000 }')
+	end_own
+	jq -c --arg row "$row" --argjson cpu "$before" --argjson to "$after" \
+		--argjson rss "$rss" '{row: $row, unit: "entries/s",
+		value: .rate, p50_ms, p99_ms, errors, rss_mb: $rss,
+		cpu_s_per_1000: (($to - $cpu) / .entries * 1000)}' "$work/json"
+}
+
+# PART with mutual TLS in its own clusters; the files are as of raft-cluster -s.
+with_tls() { # PART [ARG...]
+	mkdir "$work/c"
+	export RAFT_TLS="$work/c/tls"
+	raft-cert new -q "$RAFT_TLS"
+	for id in 1 2 3; do
+		raft-cert member "$RAFT_TLS" "$id" 127.0.0.1 >/dev/null
+	done
+	"$@"
 }
 
 # So many lines of 100 bytes, and into the log with them.
@@ -69,7 +112,7 @@ usage() {
 		printf '%s ' "$((id == leads))"
 		sed 's/.*) //' "/proc/$pid/stat" | awk '{ printf "%d ", $12 + $13 }'
 		awk '/^VmHWM/ { printf "%d ", $2 }' "/proc/$pid/status"
-		curl -fsS "$(url_of "$id")/metrics" |
+		ask "$(url_of "$id")/metrics" -S |
 			awk '/^raftkit_log_write_seconds_count/ { print $2 }'
 	done | awk -v ticks="$(getconf CLK_TCK)" '
 	{ cpu += $2 / ticks; syncs += $4 }

@@ -8,7 +8,7 @@ set -eu
 work=$1 part=$2
 shift 2
 here=$(dirname "$0")
-for part_of_it in lib print read loop life far busy etcd etcd_life; do
+for part_of_it in lib print read loop life far busy etcd etcd_life short; do
 	# shellcheck disable=SC1090
 	. "$here/$part_of_it.sh"
 done
@@ -124,7 +124,7 @@ libraft_load() { # CLIENTS BATCH BYTES
 # clients can do that wait for one round trip to the leader, and it for one to
 # another member.
 wan() { # RAFT-BENCH-OPTION...
-	far_cluster
+	with_rtt 50 far_cluster
 	raft-bench -J -d "$LENGTH" "$@" >"$work/json"
 	end_own
 	jq -c --arg row "$row" '{row: $row, unit: "entries/s", value: .rate,

@@ -44,6 +44,9 @@ bench: all $B/tests/bench-delay $B/tests/bench-idle $B/tests/bench-threads \
 # minute.
 PEER_ROWS = 1 etcd-1 etcd-64 64 etcdhttp-64 keys64 libraft-64 \
 	etcd-256 256 etcdhttp-256 etcd-bulk bulk libraft-bulk append \
+	mtls1 etcd-mtls1 etcd-mtls64 mtls64 mtls256 etcd-mtls256 \
+	etcd-mtlsbulk mtlsbulk far1 etcd-far1 etcd-far64 far64 cpu \
+	trips-append trips-lock trips-once trips-notdue trips-work \
 	loop etcd-loop redis-loop loopcurl loopname looptls \
 	1MiB etcd-1MiB 8x1MiB etcd-8x1MiB kill etcd-kill hang start etcd-start \
 	catchup etcd-catchup snapshot beside besidelog \
