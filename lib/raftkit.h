@@ -66,7 +66,8 @@ RK_CALL rk_quantity_read(enum rk_quantity what, const char *text, uint64_t *n,
 			 struct rk_error *err);
 
 /* Write `text` as one word for a shell, in quotes if it needs them; `...` if it
- * does not fit. `size` is at least 4. Returns `word`. */
+ * does not fit, or "" if that does not fit either. Returns `word`; "" if `size`
+ * is 0. */
 RK_API const char *rk_shell_word(const char *text, char *word, size_t size);
 
 enum rk_entry_type {

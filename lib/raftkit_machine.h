@@ -61,7 +61,8 @@ struct rk_machine {
 	bool takes_lines;
 };
 
-/* Reply to the next entry. The data is copied. */
+/* Reply to the next entry. The data is copied. A reply of 2 GiB or more is
+ * dropped, so the callback fails for lack of a reply. */
 RK_API void rk_reply(struct rk_replies *replies, const void *data, size_t len);
 
 /* Like rk_serve() and rk_serve_new_cluster(), with this machine, which must
@@ -123,7 +124,8 @@ struct rk_program {
 #endif
 };
 
-/* The strings, except `dir`, must stay valid. */
+/* The strings, except `dir`, must stay valid. If `program` is invalid, the
+ * machine's `begin` and the start of a member return RK_USAGE. */
 RK_API struct rk_machine *rk_program_new(const struct rk_program *program);
 /* Accepts NULL. In a child of fork(), it ignores the parent's machines. */
 RK_API void rk_program_free(struct rk_machine *machine);

@@ -98,6 +98,9 @@
  * bytes each, must fit into LIMIT_JSON_BYTES. */
 #define LIMIT_ERASED 10000
 
+/* Entries that one request erases. It becomes one entry of the log. */
+#define LIMIT_ERASE_INDEXES 1000
+
 /* Rules for keys in the setting `keep`: each entry is compared with all. */
 #define LIMIT_KEEP_RULES 64
 

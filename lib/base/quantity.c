@@ -3,7 +3,6 @@
  * Only unambiguous text is accepted. Otherwise the error says what the text
  * could mean, or suggests a valid form. */
 
-#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
@@ -198,12 +197,15 @@ enum rk_code
 rk_quantity_read(enum rk_quantity what, const char *text, uint64_t *n,
 		 struct rk_error *err)
 {
-	const struct kind *kind = &kinds[what];
 	const struct unit *unit = NULL, *last;
+	const struct kind *kind;
 	const char *p = text + strspn(text, BLANKS);
 	uint64_t sum = 0;
 
-	assert((size_t)what < LEN(kinds));
+	if ((size_t)what >= LEN(kinds))
+		return error_set(err, RK_USAGE, "%d is not an enum rk_quantity",
+				 (int)what);
+	kind = &kinds[what];
 	do {
 		last = unit;
 		unit = NULL;

@@ -1,6 +1,5 @@
 /* shell_word.c - quote text for a command that a user may paste. */
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,8 +14,10 @@ rk_shell_word(const char *text, char *word, size_t size)
 	const bool is_plain =
 		text[0] != '\0' && text[strspn(text, plain)] == '\0';
 	struct bytes out = {.data = NULL};
+	const char *too_long = size >= sizeof "..." ? "..." : "";
 
-	assert(size >= sizeof "...");
+	if (size == 0)
+		return "";
 	if (!is_plain)
 		bytes_append_char(&out, '\'');
 	for (; *text != '\0'; text++) {
@@ -30,7 +31,7 @@ rk_shell_word(const char *text, char *word, size_t size)
 	bytes_append_char(&out, '\0');
 	/* A part of a name would be another name. */
 	snprintf(word, size, "%s",
-		 out.len <= size ? (const char *)out.data : "...");
+		 out.len <= size ? (const char *)out.data : too_long);
 	bytes_close(&out);
 	return word;
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/mem.h"
 #include "base/path.h"
 #include "base/quantity.h"
 #include "client/client.h"
@@ -168,10 +169,14 @@ rk_client_member_add(struct rk_client *c, rk_id id, const char *url,
 {
 	struct admin_request d = {
 		.method = "POST", .path = "/v1/members", .dry_run = dry_run};
-	json_t *text = json_string(url);
+	json_t *text;
 
+	if ((size_t)kind >= LEN(kind_name))
+		return error_set(err, RK_USAGE,
+				 "%d is not an enum rk_member_kind", (int)kind);
 	/* json_string() fails if the URL is not UTF-8. Then send another
 	 * invalid URL, so that the server reports the error. */
+	text = json_string(url);
 	d.body = json_pack("{s:I, s:o, s:s}", "id", (json_int_t)id, "url",
 			   text != NULL ? text : json_string("?"), "role",
 			   kind_name[kind]);
@@ -481,6 +486,10 @@ forget(struct rk_client *client, const struct rk_forget *what,
 
 	if (c == NULL)
 		return err->code;
+	if (what->erase_count > LIMIT_ERASE_INDEXES)
+		return error_set(err, RK_USAGE,
+				 "erase: from 1 to %d indexes, not %zu",
+				 LIMIT_ERASE_INDEXES, what->erase_count);
 	if (done == NULL)
 		done = &unwanted;
 	d.body = forget_body(what);

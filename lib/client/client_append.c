@@ -239,13 +239,37 @@ fitting_count(struct piece p, size_t max_count, uint64_t lines_bytes)
 		/* The size in base64, the longest form. */
 		size_t size = len / 3 * 4 + ENTRY_OVERHEAD;
 
-		if (size > room || len + overhead > lines_bytes)
+		if (len > room || size > room || len + overhead > lines_bytes)
 			break;
 		room -= size;
 		lines_bytes -= len + overhead;
 		count++;
 	}
 	return count > 0 ? count : 1;
+}
+
+/* Refuse what fits into no request, with the code that a member would give. It
+ * may be too large to copy. If `p.count` is 0, check only the first entry. */
+static enum rk_code
+check_size(struct piece p, struct rk_error *err)
+{
+	const struct rk_data *e = p.batch->entries + p.from;
+	size_t count = p.count > 0 ? p.count : 1;
+	size_t room = LIMIT_CLIENT_BODY_BYTES;
+
+	if (count > LIMIT_REQUEST_ENTRIES)
+		return error_set(err, RK_REJECTED,
+				 "%zu entries in one request; at most %d",
+				 count, LIMIT_REQUEST_ENTRIES);
+	for (; count > 0; count--, e++) {
+		if (e->len > room)
+			return error_set(err, RK_REJECTED,
+					 "an entry of %zu bytes does not fit "
+					 "into a request of at most %u",
+					 e->len, LIMIT_CLIENT_BODY_BYTES);
+		room -= e->len;
+	}
+	return RK_OK;
 }
 
 /* The next piece of the batch, of at most `max_count` entries. */
@@ -473,6 +497,10 @@ append_pieces(struct client *c, struct piece all, struct rk_appended *done,
 
 	while (done->count < all.batch->count) {
 		all.from = (size_t)done->count;
+		if (check_size(all, err)) {
+			c->reply.status = 0; /* It is of an earlier request. */
+			return err->code;
+		}
 		p = is_whole ? all : next_piece(c, all, max_count);
 		rc = append_piece(c, p, &deadline, done, &last);
 		if (!rc) {

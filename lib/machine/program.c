@@ -3,7 +3,6 @@
 
 #include "machine/program.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -290,10 +289,8 @@ begin(void *user, struct rk_error *err)
 	enum rk_code rc;
 
 	program_end(p);
-	if (p->setup_error.code) {
-		*err = p->setup_error;
+	if (program_check(&p->machine, err))
 		return err->code;
-	}
 	/* Reset the stop event: a member can be restarted. */
 	(void)!read(p->stop, &count, sizeof count);
 	rc = program_claim_dir(p, true, err);
@@ -337,7 +334,6 @@ copy_command(struct program *p)
 
 	while (command[count] != NULL)
 		count++;
-	assert(count > 0);
 	p->command = mem_alloc(count + 1, sizeof *p->command);
 	memcpy(p->command, command, count * sizeof *command);
 	p->command[0] = strchr(command[0], '/') != NULL
@@ -367,18 +363,55 @@ set_functions(struct program *p)
 		.takes_lines = !is_once};
 }
 
+static enum rk_code
+check_config(const struct rk_program *config, struct rk_error *err)
+{
+	if (config->command == NULL || config->command[0] == NULL)
+		return error_set(err, RK_USAGE, "a program needs a command");
+	/* "" would be the working directory, which would then be emptied. */
+	if (config->dir == NULL || config->dir[0] == '\0')
+		return error_set(err, RK_USAGE, "a program needs a directory");
+	if ((unsigned)config->reply > RK_REPLY_ONE_SHOT)
+		return error_set(err, RK_USAGE,
+				 "%d is not an enum rk_program_reply",
+				 (int)config->reply);
+	if (config->reply == RK_REPLY_MARKER &&
+	    (config->marker == NULL || strstr(config->marker, "%m") == NULL))
+		return error_set(
+			err, RK_USAGE,
+			"RK_REPLY_MARKER needs a marker that contains %%m");
+	return RK_OK;
+}
+
+/* The `apply` of a program that is invalid. */
+static enum rk_code
+refuse(void *user, const struct rk_entry *entries, size_t count,
+       struct rk_replies *replies, struct rk_error *err)
+{
+	(void)entries;
+	(void)count;
+	(void)replies;
+	return program_check(user, err);
+}
+
 struct rk_machine *
 rk_program_new(const struct rk_program *program)
 {
 	struct program *p = mem_alloc(1, sizeof *p);
 
-	assert(program->reply != RK_REPLY_MARKER ||
-	       strstr(program->marker, "%m") != NULL);
 	pthread_mutex_init(&p->logger.lock, NULL);
 	p->process = getpid();
+	if (check_config(program, &p->setup_error)) {
+		p->machine = (struct rk_machine){
+			.user = p, .begin = begin, .apply = refuse};
+		p->stop = -1;
+		return &p->machine;
+	}
 	p->config = *program;
 	if (p->config.limit_ms == 0)
 		p->config.limit_ms = LIMIT_MS;
+	if (p->config.limit_ms > INT_MAX) /* 24 days, the most for poll(2). */
+		p->config.limit_ms = INT_MAX;
 	p->home = absolute_path("HOME=", program->dir);
 	p->config.dir = p->home + strlen("HOME=");
 	copy_command(p);
@@ -393,6 +426,19 @@ rk_program_new(const struct rk_program *program)
 	else
 		(void)!logger_open(&p->logger, &p->setup_error);
 	return &p->machine;
+}
+
+enum rk_code
+program_check(const struct rk_machine *machine, struct rk_error *err)
+{
+	const struct program *p;
+
+	if (machine == NULL || machine->begin != begin)
+		return RK_OK;
+	p = machine->user;
+	if (p->setup_error.code)
+		*err = p->setup_error;
+	return p->setup_error.code;
 }
 
 void
@@ -423,7 +469,8 @@ rk_program_free(struct rk_machine *machine)
 	program_close(&p->stop);
 	bytes_close(&p->to_write);
 	bytes_close(&p->output);
-	mem_free(p->command[0]);
+	if (p->command != NULL)
+		mem_free(p->command[0]);
 	mem_free(p->command);
 	mem_free(p->home);
 	mem_free(p);

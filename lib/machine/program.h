@@ -85,6 +85,10 @@ struct program {
 
 /* ---- program.c ---- */
 
+/* If `machine` is from rk_program_new(), the error of that call. */
+RK_CHECKED enum rk_code program_check(const struct rk_machine *machine,
+				      struct rk_error *err);
+
 /* If `machine` is from rk_program_new(), send its messages to `trace` from now
  * on. NULL: discard them. */
 void program_trace_to(const struct rk_machine *machine,

@@ -27,6 +27,9 @@ rk_replies_free(struct rk_replies *r)
 void
 rk_reply(struct rk_replies *r, const void *data, size_t len)
 {
+	/* Probably a negative number. The member reports the missing reply. */
+	if (len > INT32_MAX)
+		return;
 	r->sizes = mem_grow(r->sizes, &r->cap, r->count + 1, sizeof *r->sizes);
 	r->sizes[r->count++] = (uint32_t)len;
 	bytes_append(&r->data, data, len);

@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/poller.h"
 #include "leader/proposals.h"
+#include "machine/program.h"
 #include "members/peers.h"
 #include "members/repair.h"
 #include "node/disk.h"
@@ -53,7 +54,7 @@ check_call(const struct rk_member *member, const struct rk_machine *machine,
 	    (machine->begin == NULL || machine->apply == NULL))
 		return error_set(err, RK_USAGE,
 				 "a machine needs `begin' and `apply'");
-	return RK_OK;
+	return program_check(machine, err);
 }
 
 static enum rk_code

@@ -26,7 +26,7 @@
 
 /* What is known so far about the erasure of the entries `named`. */
 struct erase_plan {
-	rk_index named[ERASE_INDEXES_MOST];
+	rk_index named[LIMIT_ERASE_INDEXES];
 	size_t count;
 	uint64_t version; /* Of the tally, which changes with each erasure. */
 	uint64_t step_ms; /* When it was used last. */
@@ -138,7 +138,7 @@ static size_t
 count_with_data(const struct erase_plan *p)
 {
 	const struct derived_set *found = &p->search.found;
-	bool has_data[ERASE_INDEXES_MOST] = {false};
+	bool has_data[LIMIT_ERASE_INDEXES] = {false};
 	const struct derived *d;
 	size_t count = 0;
 

@@ -7,9 +7,6 @@
 
 #include "leader/changes.h"
 
-/* More entries need several requests: each is one entry of the log. */
-#define ERASE_INDEXES_MOST 1000
-
 /* Which entries' data to erase: the `detail` of a CHANGE_ERASE. */
 struct erase_spec {
 	rk_index *indexes;
