@@ -21,7 +21,8 @@
 
 #define PEM_BYTES (64U << 10)
 
-/* Longer lists are put into an answer on a thread. */
+/* If revocations and tokens have more bytes, a thread puts them into an
+ * answer. */
 #define SHORT_LISTS_BYTES (1U << 20)
 
 struct invitation {
@@ -34,7 +35,7 @@ struct invitation {
 	size_t asker_revocations;
 };
 
-/* The oldest first. They are lost when the process ends. */
+/* The open invitations, oldest first. They are lost when the process ends. */
 struct invites {
 	struct invitation open[INVITES_MOST];
 	size_t count;
@@ -125,8 +126,8 @@ copy_host(const char *url, char host[LIMIT_URL_BYTES])
 	snprintf(host, LIMIT_URL_BYTES, "%.*s", (int)(end - start), start);
 }
 
-/* How the new member recognises this one, of whose authority it knows nothing
- * yet. */
+/* Write the pin of this member's certificate. A new member recognises this
+ * member by the pin, as it does not know the authority yet. */
 static bool
 own_pin(const struct node *n, struct bytes *pin)
 {

@@ -49,7 +49,7 @@ add_key(struct json_lines *j, const json_t *root, struct rk_error *err)
 	return RK_OK;
 }
 
-/* False: no further line is to be read. */
+/* Add the entry in the line `text`. False: no further line is to be read. */
 static bool
 decode_line(struct json_lines *j, struct slice text)
 {

@@ -208,7 +208,8 @@ find_thread(const struct queries *qs)
 	return slots < SLOTS ? idle : THREADS;
 }
 
-/* False: no thread could be started, and the query was refused. */
+/* Give the query to a thread. False: no thread could be started, and the query
+ * was refused. */
 static bool
 ask(struct node *n, struct query *q, size_t thread)
 {

@@ -12,7 +12,8 @@
 #include "members/versions.h"
 #include "node/reply.h"
 
-/* Each needs one of the descriptors that are kept from clients. */
+/* The most calls at a time. Each needs one of the descriptors that are kept
+ * from clients. */
 #define RELAYS_MAX 256
 
 /* With this much that the client has not taken, the other member waits. */
@@ -32,7 +33,8 @@ struct sender {
 	rk_term term;
 };
 
-/* It is freed when it has neither a call nor a stream. */
+/* A read that is passed on. It is freed when it has neither a call nor a
+ * stream. */
 struct relay {
 	struct node *node;
 	struct relay *next;
@@ -269,7 +271,8 @@ choose_data_member(const struct node *n, rk_id other)
 	return 0;
 }
 
-/* The library follows the address in this problem. */
+/* Refuse `r` at a witness, with the address of a data member. The library
+ * follows that address. */
 static void
 refer(struct node *n, struct inbound_request *r, const char *why)
 {

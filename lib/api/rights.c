@@ -260,7 +260,8 @@ postpone(struct node *n, struct inbound_request *r, const struct rk_error *why)
 		      "try again, or ask another member", "%s", why->text);
 }
 
-/* A witness knows no groups. It passes the request on to a member that does. */
+/* If allow_job() fails for `key`, answer the request and return false. A
+ * witness knows no groups, and passes the request on to a member that does. */
 static bool
 check_job(struct node *n, struct inbound_request *r, const struct who *client,
 	  struct slice key)

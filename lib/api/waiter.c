@@ -61,7 +61,7 @@ drop(struct node *n, struct waiter *w)
 		mem_free(w);
 }
 
-/* True: the waiter is done. */
+/* Do the next step of `w`; true if it is done. */
 static bool
 step(struct node *n, struct waiter *w)
 {
@@ -87,7 +87,8 @@ advance_waiting(struct node *n, struct waiter_list *list)
 	}
 }
 
-/* Each gets one step at most, as the clock of a simulation stands still. */
+/* Advance the waiters that have work. Each gets one step at most, as the clock
+ * of a simulation stands still. */
 static void
 advance_working(struct node *n, struct waiter_list *list)
 {

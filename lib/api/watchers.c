@@ -13,8 +13,8 @@
  * the member is alive. */
 #define PING_MS 15000
 
-/* The library's client, which sends Raft-Wait-Ms, gets one this often while a
- * search finds nothing. Otherwise it would give up on the member. */
+/* The library's client, which sends Raft-Wait-Ms, gets a blank line this often
+ * while a search finds nothing. Otherwise it would give up on the member. */
 #define SEARCH_PING_MS 1000
 
 /* If this member has not heard from the leader, or a leader from a majority,

@@ -24,7 +24,8 @@ static const uint8_t letter_of[256] = {
 	['\n'] = 'n', ['\r'] = 'r',  ['\t'] = 't',
 };
 
-/* The reverse: the byte for each such character. */
+/* The byte for the character after the backslash, in escapes of two
+ * characters. */
 static const uint8_t byte_of[256] = {
 	['"'] = '"',  ['\\'] = '\\', ['b'] = '\b', ['f'] = '\f',
 	['n'] = '\n', ['r'] = '\r',  ['t'] = '\t',

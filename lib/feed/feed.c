@@ -282,7 +282,7 @@ submit_entries(struct node *n)
 /* The machine's state is saved periodically, to keep startup short and to allow
  * old entries to be forgotten. */
 
-/* After a failure. */
+/* The pause after the state could not be saved. */
 #define RETRY_MS 10000
 
 /* Save a new state once the lines since the last save exceed its size by this
@@ -417,8 +417,8 @@ feed_may_forget(struct node *n, rk_index first, bool *may_come,
 
 #define PREFIX "@machine/skip/"
 
-/* Another member's state may also include an entry to skip until it sees the
- * key. */
+/* The pause before a restart that skips an entry. Another member's state may
+ * include that entry, too, until that member sees the key. */
 #define LATE_MS 100
 
 bool

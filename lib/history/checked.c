@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "history/linefile.h"
 
-/* Single entries are read often, so a piece is small. */
+/* The pieces in a block. Single entries are read often, so a piece is small. */
 #define PIECES      1024
 #define PIECE_BYTES (LIMIT_SUMS_BLOCK_BYTES / PIECES)
 

@@ -9,8 +9,8 @@
 /* Bytes to read from the history at a time. */
 #define PIECE_BYTES (64U << 10)
 
-/* Fewer entries get no summary. Otherwise short searches could fill the memory
- * with tiny ones. */
+/* The fewest entries that get a summary. Otherwise short searches could fill
+ * the memory with tiny summaries. */
 #define ENTRIES_LEAST 64
 
 static enum rk_code

@@ -113,8 +113,9 @@ is_of_backend(const struct inbound_request *r)
 	       inbound_header(r, "Content-MD5") != NULL;
 }
 
-/* A browser sends a password by itself, also for the pages of others. So a
- * password allows no write that such a page could cause. */
+/* The request's Basic credentials; NULL: it has none that count. A browser
+ * sends a password by itself, also for the pages of others. So a password
+ * allows no write that such a page could cause. */
 static const char *
 login_of(const struct inbound_request *r)
 {

@@ -63,7 +63,8 @@ oldest(const struct link_list *list, uint64_t grace_ms)
 	return l != NULL && l->since_ms + grace_ms <= clock_now_ms() ? l : NULL;
 }
 
-/* On a busy member, the event of a link may not have been handled yet. */
+/* The oldest link that has sent nothing in its grace period; or NULL. Peek to
+ * be sure: on a busy member, its event may not have been handled yet. */
 static struct link *
 oldest_silent(const struct link_list *list)
 {
@@ -92,7 +93,8 @@ grace_for(size_t slots, size_t waiting)
 	return grace_ms > SILENT_GRACE_MS ? grace_ms : SILENT_GRACE_MS;
 }
 
-/* A handshake needs its round trips however many clients wait. */
+/* Like oldest(), but a link in its handshake always gets GRACE_MS: it needs its
+ * round trips however many clients wait. */
 static struct link *
 oldest_anonymous(const struct link_list *list, uint64_t grace_ms)
 {

@@ -114,9 +114,9 @@ link_schedule(struct link *l)
 		suspend_deadline(l);
 }
 
-/* On a busy member, a whole request may wait unread until its deadline. That is
- * not the fault of its client either. It gets only one turn, or a client that
- * keeps sending would keep its connection for ever. */
+/* On a busy member, a whole request may wait unread until its deadline, which
+ * is not the fault of its client. The link gets only one more turn, or a client
+ * that keeps sending would keep its connection for ever. */
 bool
 link_grant_last_turn(struct link *l)
 {

@@ -165,7 +165,7 @@ inbound_set_trust(struct inbound *in, struct trust *trust)
 
 /* ---- runs ---- */
 
-/* True: there may be more events. */
+/* Take one batch of events from the poller. True: there may be more. */
 static bool
 take_some_events(struct inbound *in)
 {
@@ -189,7 +189,7 @@ take_some_events(struct inbound *in)
 	return count == POLLER_EVENTS;
 }
 
-/* Take all, as that of a member may be behind thousands. */
+/* Take all events, as that of a member may be behind thousands. */
 static void
 take_events(struct inbound *in)
 {

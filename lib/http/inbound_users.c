@@ -76,8 +76,9 @@ read_number(const char *path, int n, uint32_t otherwise)
 	return number;
 }
 
-/* The overflow id is a real user's, usually nobody's, only if all ids are
- * mapped. */
+/* The id that stands for unmapped users or groups: the overflow id. NO_ID if
+ * all ids are mapped, as the overflow id is then a real one, usually
+ * nobody's. */
 static uint32_t
 unmapped_id(const char *map, const char *overflow)
 {
@@ -209,7 +210,8 @@ users_explain(const struct link *l, enum who_scope wanted, char *text,
 
 /* ---- names ---- */
 
-/* A name of digits would read as another user's uid. */
+/* The thread that finds a user's name. A name of only digits is ignored: it
+ * would read as another user's uid. */
 static void *
 look_up(void *user)
 {

@@ -46,9 +46,8 @@ own_change(const struct node *n, enum change_type type)
 	return c;
 }
 
-/* Whether a member's incarnation or version is missing from the configuration,
- * and whether a member is joining. These are checked in each tick, so they must
- * be fast. */
+/* Whether a member's incarnation, version or role as a witness is missing from
+ * the configuration. This is checked in each tick, so it must be fast. */
 static bool
 some_unrecorded(const struct node *n)
 {

@@ -161,7 +161,8 @@ add_entries(struct program *p)
 	}
 }
 
-/* False if there is nothing to write, or the pipe is full. */
+/* Write more input to the program. False if there is nothing to write, or the
+ * pipe is full. */
 static bool
 write_more(struct program *p)
 {

@@ -132,8 +132,7 @@ expired_has(const struct expired *e, uint64_t hash)
 	return at != 0;
 }
 
-/* Write the hashes in order of expiry, little-endian, in base64; and read them
- * into an empty `e`: false if `text` is not valid. */
+/* Write the hashes in order of expiry, little-endian, in base64. */
 static void
 expired_encode(const struct expired *e, struct bytes *out)
 {
@@ -149,6 +148,8 @@ expired_encode(const struct expired *e, struct bytes *out)
 	bytes_close(&raw);
 }
 
+/* Read the hashes that expired_encode() wrote into an empty `e`. False if
+ * `text` is not valid. */
 static bool
 expired_decode(struct expired *e, const char *text)
 {

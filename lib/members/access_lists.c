@@ -19,7 +19,7 @@
 #define DEADLINE_MS 10000
 #define RETRY_MS    1000
 
-/* After an answer that a prompt retry would not change. */
+/* The pause after an answer that a prompt retry would not change. */
 #define REFUSED_MS 30000
 
 /* Between attempts to store lists that are only in memory. */

@@ -177,8 +177,8 @@ check_role_is_free(const struct node *n, const struct addresses *a, rk_id id,
 	return RK_OK;
 }
 
-/* Check both, and ask the leader to be sure: the asked member may not know yet
- * that the old member was removed. */
+/* Check that this member's id and role are free. If not, ask the leader to be
+ * sure: the asked member may not know yet that the old member was removed. */
 static enum rk_code
 check_with_leader(struct node *n, const struct rk_member *member,
 		  struct membership *m, char cluster[17], struct rk_error *err)

@@ -73,7 +73,7 @@ wanted_entry(const struct inbound_request *r)
 		       : 0;
 }
 
-/* The lines are committed up to `*commit`. */
+/* Append the lines that `r` asks for. They are committed up to `*commit`. */
 static enum rk_code
 read_wanted(struct log_salvage *s, const struct inbound_request *r,
 	    struct bytes *out, rk_index *commit, struct rk_error *err)

@@ -145,7 +145,8 @@ need_snapshot(struct repair *r, const struct rk_member_status *m,
 	snprintf(r->need.url, sizeof r->need.url, "%s", m->address);
 }
 
-/* Call this for each reply that may lead to a copy or a snapshot. */
+/* Note the reply's Raft-Torn-Term, if any. Call this for each reply that may
+ * lead to a copy or a snapshot. */
 static void
 note_torn_term(struct repair *r, struct outbound_call *call,
 	       const struct outbound_reply *reply)

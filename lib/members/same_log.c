@@ -77,7 +77,8 @@ diverged_agreed(struct node *n, rk_index index)
 	n->members->diverged = (struct diverged){.is_unsaved = true};
 }
 
-/* raft-status shows the first 127 bytes, and 63 in its table. */
+/* The most important words come first: raft-status shows the first 127 bytes of
+ * the text, and 63 in its table. */
 const char *
 diverged_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 {

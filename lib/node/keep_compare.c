@@ -10,7 +10,7 @@
 #include "core/configuration.h"
 #include "node/node.h"
 
-/* Not 0, and fit for a message. */
+/* Reduce `hash` to a number that is not 0, and fits into a message. */
 static uint64_t
 shorten(uint64_t hash)
 {

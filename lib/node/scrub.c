@@ -270,7 +270,7 @@ give_up(struct node *n)
 
 /* ---- reading ---- */
 
-/* Whether the entries there are forgotten. */
+/* Whether the piece begins in the forgotten part of the history. */
 static bool
 is_forgotten(const struct node *n, const struct piece *p)
 {

@@ -192,7 +192,8 @@ parse_duration(const char *text, uint64_t *n, struct rk_error *err)
 			 text, text);
 }
 
-/* Less than this would forget entries before anybody has read them. */
+/* Read a size or an age to keep. Too small a value is refused: entries would be
+ * forgotten before anybody has read them. */
 static enum rk_code
 parse_keep(const char *text, uint64_t *bytes, uint64_t *ms,
 	   struct rk_error *err)

@@ -289,7 +289,8 @@ space_tick(struct node *n)
 
 /* Warn this long before the disk is full, so that an operator can act. */
 #define LOW_MS (UINT64_C(24) * 3600000)
-/* One of 20 is 5 %, as much as ext4 keeps for root. */
+/* Space is low below this part of the disk: 5 %, as much as ext4 keeps for
+ * root. */
 #define LOW_PART 20
 /* The log takes its space by whole segments, and makes two ahead of time. */
 #define LOW_SEGMENTS 4

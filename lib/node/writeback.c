@@ -12,7 +12,7 @@
 
 #define KERNEL_BYTES (UINT64_C(256) << 20)
 #define PIECE_BYTES  (UINT64_C(8) << 20)
-/* Not more, as other jobs wait for this one. */
+/* The most bytes that one job writes back, as other jobs wait for it. */
 #define JOB_BYTES (UINT64_C(64) << 20)
 
 struct writeback_job {

@@ -5,7 +5,8 @@
  * proofs:
  *
  *   - The newer snapshot has the last entry of the older one, at the same
- * offset in the history. Its line has the term, and the time in milliseconds.
+ *     offset in the history. Its line has the term, and the time in
+ *     milliseconds.
  *   - If that entry is forgotten: a majority of the older one's voters still
  *     vote, with the same data directories, whose incarnations are random. One
  *     directory is too few: a survivor may be added to a new cluster. */
@@ -19,7 +20,8 @@
 #include "offline/saved.h"
 #include "store/file.h"
 
-/* Most lines are shorter. */
+/* Bytes to read at first in the search for the last line. Most lines are
+ * shorter. */
 #define FIRST_READ_BYTES 4096
 
 static bool

@@ -32,7 +32,8 @@ struct pass {
 	rk_index reach; /* The archive is intact up to here; or 0. */
 };
 
-/* After a difference, only the archive's last line can be located reliably. */
+/* Compare a line of the log with the archive. After a difference, only the
+ * archive's last line can be located reliably. */
 static void
 compare(struct pass *p, struct slice text, rk_index index)
 {

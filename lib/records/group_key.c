@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* No index has more. */
+/* The most digits of an index. */
 #define DIGITS_MOST 16
 
 /* The length of the key without the digits at its end. */

@@ -46,14 +46,14 @@ put(json_t *o, const char *name, json_t *value)
 	json_object_set_new(o, name, value);
 }
 
-/* null, unless it `is_known`. */
+/* Add the number `n`; or null, unless it `is_known`. */
 static void
 put_known(json_t *o, const char *name, bool is_known, uint64_t n)
 {
 	put(o, name, is_known ? number(n) : json_null());
 }
 
-/* null for NULL. */
+/* Add `text`; or null, if it is NULL. */
 static void
 put_text(json_t *o, const char *name, const char *text)
 {

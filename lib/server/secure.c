@@ -174,8 +174,8 @@ ask(struct node *n, const char *url, const struct bytes *cert,
 	bytes_close(&body);
 }
 
-/* Certificates that are given as single files must be renewed by the
- * operator. */
+/* Whether this member renews its certificate itself. One that is given as
+ * single files must be renewed by the operator. */
 static bool
 is_ours(const struct node *n)
 {
@@ -183,7 +183,8 @@ is_ours(const struct node *n)
 	       n->settings.tls_key[0] == '\0';
 }
 
-/* Sign a new one and write it, only if this member has the authority's key. */
+/* Sign and write a new certificate for this member, if it has the authority's
+ * key. */
 static enum rk_code
 renew_alone(const struct node *n, struct rk_error *err)
 {
@@ -255,7 +256,8 @@ would_outlast_log(struct node *n)
 	       last_ms + EARLY_S * 1000 < clock_wall_ms() + life_ms;
 }
 
-/* The others would refuse this member for as long as its clock was ahead. */
+/* Replace a certificate that was signed while the clock was ahead. The others
+ * would refuse this member until that certificate becomes valid. */
 static void
 take_back_future(struct node *n)
 {

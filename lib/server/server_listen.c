@@ -23,8 +23,8 @@
 #include "members/repair.h"
 #include "raftkit.h"
 
-/* Most connections may follow the log, or wait for a key. With fewer than the
- * second number, clients may soon have to wait. */
+/* The limit for clients' connections, most of which may follow the log or wait
+ * for a key. With fewer than CONNECTIONS_FEW, clients may soon have to wait. */
 #define CONNECTIONS_MOST 16384
 #define CONNECTIONS_FEW  4096
 
@@ -83,7 +83,7 @@ is_loopback(const char *number)
 	       strncmp(number, "127.", 4) == 0;
 }
 
-/* Whether only this machine can connect to it. */
+/* Whether only this machine can connect to the endpoint. */
 static bool
 is_private(const struct endpoint *p)
 {
@@ -358,7 +358,7 @@ connections_most(const struct node *n, bool raises_limit)
 	return (unsigned)most;
 }
 
-/* These stand for all addresses: nobody can connect to them. */
+/* Whether `host` stands for all addresses, so that nobody can connect to it. */
 static bool
 is_any(const char *host)
 {

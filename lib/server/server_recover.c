@@ -411,8 +411,9 @@ try_repaired_log(struct node *n, struct recovery *r, struct rk_error *err)
 	return rc || n->repair != NULL ? rc : try_log(n, r, err);
 }
 
-/* The others may be named by no option and no entry of the log, but only by a
- * snapshot whose payload is damaged. Its header is not. */
+/* Take the members' addresses from the header of the newest snapshot; false if
+ * that fails. A snapshot whose payload is damaged may be all that names
+ * them. */
 static bool
 find_others(struct node *n)
 {

@@ -85,7 +85,7 @@ add(struct derived_set *set, struct derived item)
 
 /* ---- what a line says about its source ---- */
 
-/* Initialize with zeros. */
+/* An entry that view_read() has read, and its source. Initialize with zeros. */
 struct view {
 	struct line_cursor cursor;
 	bool has_read; /* Set by view_read(). */
@@ -155,7 +155,8 @@ view_read(struct view *v, struct node *n, rk_index at, struct rk_error *err)
 	return RK_OK;
 }
 
-/* The message is the last line of a record, and has no newline. */
+/* Whether the entry is a record without a message. A message is the last line
+ * of a record, and has no newline. */
 static bool
 is_silent_record(const struct view *v)
 {

@@ -7,7 +7,7 @@
 #include "feed/feed.h"
 #include "services/forget_parts.h"
 
-/* Whether the setting ever forgets anything. */
+/* Whether the setting `keep` ever forgets anything. */
 static bool
 is_used(const struct node *n)
 {
@@ -17,7 +17,8 @@ is_used(const struct node *n)
 	       keep_rules_have_age(&s->keep_rules);
 }
 
-/* NULL: nothing holds it up. The result may point into `err`. */
+/* What holds up the setting `keep`; NULL: nothing. The result may point into
+ * `err`. */
 static const char *
 find_reason(const struct node *n, struct rk_error *err)
 {

@@ -94,7 +94,8 @@ note_line(const struct keys *table, const struct line *line, struct keys *names)
 	}
 }
 
-/* These bytes fail their checksum, so they serve only to name keys. */
+/* Add the keys in the lost pieces to `names`. The pieces fail their checksums,
+ * so they serve only to name keys. */
 static void
 search_gap(const struct node *n, const struct keys *table, struct keys *names)
 {

@@ -232,8 +232,8 @@ await_snapshot(struct node *n)
 	}
 }
 
-/* One block in each pass. A damaged one is repaired from the log, and then read
- * again. */
+/* Verify one block of the history, and after the last one compact the log. A
+ * damaged block is repaired from the log, and then read again. */
 static void
 verify(struct node *n)
 {

@@ -357,7 +357,8 @@ answer_at_once(struct node *n)
 	}
 }
 
-/* A repair may take a minute if another member hangs. */
+/* Refuse the requests that wait for a snapshot: the repair of the history may
+ * take a minute if another member hangs. */
 static void
 refuse_for_damage(struct node *n)
 {

@@ -41,9 +41,9 @@
 #define RETRY_MIN_MS UINT64_C(50)
 #define RETRY_MAX_MS UINT64_C(1000)
 
-/* While entries are appended, a transfer pauses after each chunk, RESTS times
- * as long as the chunk took, but at most PAUSE_MAX_MS. This leaves network,
- * disk and processor capacity for appends. */
+/* While entries are appended, a transfer pauses after each chunk, PAUSE_FACTOR
+ * times as long as the chunk took, but at most PAUSE_MAX_MS. This leaves
+ * network, disk and processor capacity for appends. */
 #define PAUSE_FACTOR 3
 #define PAUSE_MAX_MS 50
 

@@ -133,8 +133,8 @@ truncate_from(struct log_recovered *now, rk_index from)
 		now->configuration_count--;
 }
 
-/* False if the record is inconsistent with the log. Its checksum is correct, so
- * the disk is not the cause. */
+/* Apply a record. False if it is inconsistent with the log: its checksum is
+ * correct, so the disk is not the cause. */
 static bool
 apply(struct walk *w, const struct pending *p)
 {

@@ -33,7 +33,7 @@
 #include "store/snapshot_files.h"
 
 /* The name of a payload that is being received. If entries were forgotten, its
- * offset is inserted between the two. */
+ * offset is inserted before the suffix. */
 #define PART_NAME   "payload"
 #define PART_SUFFIX ".part"
 

@@ -27,7 +27,7 @@ struct holders {
 	bool is_second_up;    /* A data member other than the leader is up. */
 };
 
-/* 0 if the reply has no such number. */
+/* The number in the field `name` of a member's status; 0: there is none. */
 static uint64_t
 number_of(const struct rk_member_status *m, const char *name)
 {

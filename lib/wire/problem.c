@@ -215,7 +215,7 @@ code_of_problem(const json_t *object, int status)
 	return status == 507 ? RK_REJECTED : code_of_status(status);
 }
 
-/* NULL, which has no fields, if the body is not JSON. */
+/* Parse `body`. Returns NULL, which has no fields, if it is not JSON. */
 static json_t *
 parse(struct slice body)
 {
