@@ -54,6 +54,7 @@ endif
 B ?= build/$(KIND)
 
 DEPS = libcurl jansson gnutls
+DEPS_LEAST = libcurl >= 7.87 jansson >= 2.13 gnutls >= 3.7
 DEPS_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(DEPS) 2>/dev/null)
 DEPS_LIBS := $(shell $(PKG_CONFIG) --libs $(DEPS) 2>/dev/null)
 # The others are loaded when they are used; see lib/base/lazy.h.
@@ -125,6 +126,7 @@ libraries:
 	@$(PKG_CONFIG) --exists $(DEPS) || { \
 		echo 'first install what is missing: sh tests/tools/deps.sh'; \
 		exit 1; }
+	@$(PKG_CONFIG) --print-errors '$(DEPS_LEAST)'
 
 $B/%.o: %.c | libraries
 	$(call begin,CC)

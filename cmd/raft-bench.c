@@ -49,12 +49,15 @@ add_endpoints(struct bench *b, struct load *l, struct rk_error *err)
 	char url[256];
 	size_t len;
 
+	/* The load needs addresses. */
+	p += strncmp(p, "only=", 5) == 0 ? 5 : 0;
 	for (; !rc && *p != '\0'; p += len + strspn(p + len, ", ")) {
 		len = strcspn(p, ", ");
 		snprintf(url, sizeof url, "%s%.*s",
 			 strspn(p, "0123456789") == len ? "127.0.0.1:" : "",
 			 (int)len, p);
-		rc = load_target(l, 0, url, err);
+		if (strncmp(p, "unix:", 5) != 0 || p[len] == '\0')
+			rc = load_target(l, 0, url, err);
 	}
 	return rc;
 }

@@ -452,6 +452,8 @@ add_keys(struct cert_cmd *o, char *list)
 	o->keys = o->patterns;
 }
 
+#define NO_LIBRARY "cannot load "
+
 /* Find the cluster as other programs do. */
 static enum rk_code
 configure(struct cert_cmd *o, const struct cmd_command *c, struct rk_error *err)
@@ -484,7 +486,7 @@ main(int argc, char **argv)
 	const struct cmd_command *c;
 	struct rk_error err;
 	enum rk_code rc;
-	int option;
+	int option, status;
 
 	cmd_begin(&o.cmd, &spec);
 	while ((option = cmd_option(&o.cmd, argc, argv)) >= 0) {
@@ -524,7 +526,11 @@ main(int argc, char **argv)
 	if (!rc)
 		rc = c->run(&o, argv + optind, &err);
 	rk_client_config_free(o.config);
-	if (rc)
-		return cmd_finish(&o.cmd, cmd_fail(&o.cmd, &err));
-	return cmd_finish(&o.cmd, RK_OK);
+	if (!rc)
+		return cmd_finish(&o.cmd, RK_OK);
+	status = cmd_fail(&o.cmd, &err);
+	/* Without GnuTLS, exit as the dynamic linker would. */
+	if (strncmp(err.text, NO_LIBRARY, strlen(NO_LIBRARY)) == 0)
+		status = 127;
+	return cmd_finish(&o.cmd, status);
 }

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "once/jobs.h"
-#include "once/record.h"
 #include "records/own_session.h"
+#include "records/run_due.h"
 #include "shared/hold.h"
 #include "shared/progress.h"
 
@@ -82,7 +82,7 @@ struct once {
 	int action; /* OPTION_LIST, _CHECK or _REMOVE; 0: run the command. */
 	const char *name;
 	char key[RK_KEY_BYTES + 1]; /* Of the record. */
-	struct record_call call;
+	struct run_call call;
 	bool no_wait;
 	unsigned failed_starts; /* They count as tries for this host only. */
 	uint64_t check_ms;
@@ -135,6 +135,26 @@ put_record(struct once *o, const struct run_record *r, bool *is_lost,
 		} while (rc == RK_UNKNOWN);
 	} while (own_session_note(&session, rc, done.expired));
 	*is_lost = rc == RK_REJECTED && there != RK_KEY_NO_INDEX;
+	return rc;
+}
+
+/* Like put_record(), for the last one of a run. The cluster may release the
+ * lock with it. */
+static enum rk_code
+put_last_record(struct once *o, const struct run_record *r, bool *is_lost,
+		struct rk_error *err)
+{
+	struct cmd_lease *l = &o->hold.lease;
+	char answer[RK_JOB_ANSWER];
+	enum rk_code rc;
+
+	rk_client_set_job(l->client, RUN_END, answer);
+	rc = put_record(o, r, is_lost, err);
+	rk_client_set_job(l->client, NULL, NULL);
+	if (!rc && strcmp(answer, RUN_RELEASED) == 0) {
+		rk_lock_close(l->lock);
+		l->lock = NULL;
+	}
 	return rc;
 }
 
@@ -221,7 +241,7 @@ not_waiting(struct once *o)
 	o->call.made_ms = cmd_unix_ms();
 	if (get_record(o, &r, &ignored) == RK_OK && r.state == RUN_BEGAN) {
 		jobs_describe(&r, true, text);
-		is_skipped |= record_is_old(&r, &o->call);
+		is_skipped |= run_is_old(&r, &o->call);
 	}
 	if (is_skipped || is_watched(o))
 		cmd_note(&o->cmd, "%s: %s", is_skipped ? "skipped" : "not due",
@@ -249,7 +269,7 @@ static bool
 wait_for_other(struct once *o, int *status)
 {
 	struct cmd_lease *l = &o->hold.lease;
-	struct record_call call = o->call;
+	struct run_call call = o->call;
 	struct run_record r;
 	struct rk_error err;
 	uint64_t now_ms;
@@ -263,13 +283,13 @@ wait_for_other(struct once *o, int *status)
 	 * guess does no harm: run() then decides. Too early a guess would skip
 	 * a run, so make none with a clock that the record contradicts. */
 	now_ms = cmd_unix_ms();
-	if (record_is_ahead(&r, &call, now_ms))
+	if (run_is_ahead(&r, &call, now_ms))
 		return false;
 	if (now_ms < r.changed_ms)
 		now_ms = r.changed_ms;
 	if (call.made_ms == 0)
 		call.made_ms = now_ms - (cmd_boot_ms() - o->blocked_ms);
-	if (r.index < l->other || record_is_due(&r, &call, status))
+	if (r.index < l->other || run_is_due(&r, &call, status))
 		return false;
 	not_due(o, &r, *status);
 	return true;
@@ -305,9 +325,9 @@ run_command(struct once *o, struct run_record *r, uint64_t now_ms, bool *again)
 	cmd_hold_await_signal(h);
 	has_started = has_guard && h->result.error == 0;
 	r->state = end_state(h, r->status, has_started);
-	record_end(r, now_ms + (cmd_boot_ms() - began_ms));
+	run_end(r, now_ms + (cmd_boot_ms() - began_ms));
 	cmd_hold_set_deadline(h, h->lease.state.renewed_ms + h->lease.ttl_ms);
-	rc = put_record(o, r, &is_lost, &err);
+	rc = put_last_record(o, r, &is_lost, &err);
 	if (rc)
 		cmd_warn(&o->cmd,
 			 "%s\n  the end of the command is not recorded, so "
@@ -349,17 +369,17 @@ run(struct once *o, bool *again)
 	/* The clock may have been set back since the last try. */
 	if (o->call.made_ms == 0 || o->call.made_ms > now_ms)
 		o->call.made_ms = now_ms;
-	if (record_drop_future(&r, &o->call, now_ms))
+	if (run_drop_future(&r, &o->call, now_ms))
 		cmd_warn(&o->cmd,
 			 "the record of %s is from the future, so a clock is "
 			 "or was wrong; starting a new period",
 			 o->name);
-	if (!record_is_due(&r, &o->call, &status))
+	if (!run_is_due(&r, &o->call, &status))
 		return not_due(o, &r, o->no_wait ? 0 : status);
-	if (is_watched(o) && record_is_early(&r, &o->call))
+	if (is_watched(o) && run_is_early(&r, &o->call))
 		cmd_note(&o->cmd, "this run replaces the next scheduled one; "
 				  "with --force it would not");
-	record_begin(&r, &o->call, now_ms, h->holder);
+	run_begin(&r, &o->call, now_ms, h->holder);
 	if (put_record(o, &r, &is_lost, &err))
 		return fail(o, &err);
 	return run_command(o, &r, now_ms, again);
@@ -372,12 +392,48 @@ note_first(struct once *o, rk_index lock)
 		o->call.first = lock;
 }
 
+/* Request the lock. With a call's first request, the cluster may also decide
+ * whether a run is due, and record that it has begun. `r` is then the record,
+ * and the call is made at the cluster's time; otherwise `r` has RUN_NONE. */
+static enum rk_code
+acquire(struct once *o, struct run_record *r, struct rk_error *err)
+{
+	struct cmd_hold *h = &o->hold;
+	char call[RUN_CALL_BYTES], answer[RK_JOB_ANSWER];
+	struct run_call asked;
+	uint64_t now_ms;
+	enum rk_code rc;
+	int ignored;
+
+	r->state = RUN_NONE;
+	if (o->call.first != 0 || o->call.is_forced)
+		return cmd_hold_acquire(h, true, err);
+	run_call_format(&o->call, call);
+	rk_client_set_job(h->lease.client, call, answer);
+	rc = cmd_hold_acquire(h, true, err);
+	rk_client_set_job(h->lease.client, NULL, NULL);
+	if (run_answer_parse(answer, r, &now_ms) &&
+	    run_call_parse(call, now_ms, &asked) &&
+	    (rc ? rc == RK_REJECTED && !run_is_due(r, &asked, &ignored)
+		: r->index == h->lease.entry + 1)) {
+		o->call = asked;
+		o->call.first = rc ? asked.first : h->lease.entry;
+		return rc;
+	}
+	r->state = RUN_NONE;
+	/* An older member passes a refusal on without the record. */
+	return rc == RK_REJECTED && h->lease.other == 0
+		       ? cmd_hold_acquire(h, true, err)
+		       : rc;
+}
+
 /* Returns the exit status. */
 static int
 participate(struct once *o)
 {
 	struct cmd_hold *h = &o->hold;
 	struct rk_key_value ignored;
+	struct run_record r;
 	struct rk_error err;
 	bool again;
 	int status;
@@ -385,10 +441,13 @@ participate(struct once *o)
 	for (;;) {
 		cmd_hold_set_deadline(h, CMD_NEVER);
 		o->asked_ms = cmd_boot_ms();
-		if (cmd_hold_acquire(h, true, &err) == RK_OK) {
+		if (acquire(o, &r, &err) == RK_OK) {
 			note_first(o, h->lease.entry);
 			again = false;
-			status = run(o, &again);
+			status = r.state != RUN_NONE
+					 ? run_command(o, &r, o->call.made_ms,
+						       &again)
+					 : run(o, &again);
 			if (!again)
 				return status;
 			cmd_hold_release(h);
@@ -398,6 +457,8 @@ participate(struct once *o)
 						 &ignored, &err);
 			continue;
 		}
+		if (r.state != RUN_NONE && !run_is_due(&r, &o->call, &status))
+			return not_due(o, &r, o->no_wait ? 0 : status);
 		if (h->lease.other == 0 || h->idle_signal != 0)
 			return fail(o, &err);
 		note_first(o, h->lease.other);

@@ -111,7 +111,8 @@ struct rk_entry {
 struct rk_client;
 struct rk_client_options {
 	/* Comma-separated `host:port`, `http://host:port`, or local port
-	 * numbers. NULL or empty: http://127.0.0.1:7400. Copied. */
+	 * numbers. NULL or empty: http://127.0.0.1:7400. After a leading
+	 * `only=`, the client uses no others. Copied. */
 	const char *endpoints;
 	/* Time limit for a call, or for resuming a stream that has broken; 0:
 	 * none. It does not end the wait for new entries in a followed log. If
@@ -132,6 +133,9 @@ RK_CALL rk_client_open(const struct rk_client_options *options,
 RK_CALL rk_client_open_env(struct rk_client **c, struct rk_error *err);
 RK_API void rk_client_close(struct rk_client *c); /* Accepts NULL. */
 
+/* Change `timeout_ms` of the options. Returns the old value. */
+RK_API uint64_t rk_client_set_timeout(struct rk_client *c, uint64_t timeout_ms);
+
 /* The cluster id, or "" until an endpoint has replied. Do not free it. */
 RK_API const char *rk_client_cluster(const struct rk_client *c);
 
@@ -142,9 +146,9 @@ enum rk_watch {
 };
 
 /* While a call waits for the cluster, call `ready` whenever `fd` is readable,
- * for example to read input ahead or to handle a signalfd. At most two
- * descriptors can be watched; a second call for the same one replaces the
- * first. A cancelled call returns RK_FAILED, or RK_UNKNOWN if it may have been
+ * for example to read input ahead or to handle a signalfd. A second call for
+ * the same descriptor replaces the first, and removes it if `ready` is NULL. A
+ * cancelled call returns RK_FAILED, or RK_UNKNOWN if it may have been
  * committed. */
 RK_API void rk_client_watch(struct rk_client *c, int fd,
 			    enum rk_watch (*ready)(void *user), void *user);

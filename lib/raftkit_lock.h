@@ -104,13 +104,21 @@ RK_CALL rk_lock_renew(struct rk_client *c, struct rk_lock *lock,
 
 /* Release the lock with a call of `c`, and close it in any case. Accepts NULL
  * for `lock`. RK_REJECTED: another may have held it meanwhile. After any other
- * failure it expires with its lease. */
+ * failure it expires with its lease. This also works if `c` was cancelled. */
 RK_CALL rk_lock_release(struct rk_client *c, struct rk_lock *lock,
 			struct rk_error *err);
 
 /* Stop renewing and free the lock, which stays taken until its lease expires.
  * Accepts NULL. */
 RK_API void rk_lock_close(struct rk_lock *lock);
+
+/* For raft-once(1): give the parameter `job` of raft-http(5) to each later
+ * append with a key, including that of a lock. The reply's header Raft-Job goes
+ * to `answer`, which is "" without one. Neither is copied. NULL for `job` ends
+ * this. */
+#define RK_JOB_ANSWER 512
+RK_API void rk_client_set_job(struct rk_client *c, const char *job,
+			      char answer[RK_JOB_ANSWER]);
 
 #ifdef __cplusplus
 }

@@ -3,7 +3,9 @@
 #ifndef ONCE_JOBS_H
 #define ONCE_JOBS_H
 
-#include "once/record.h"
+#include "raftkit_keys.h"
+#include "records/run_due.h"
+#include "shared/cmd.h"
 
 /* Write for example `host1 ran it at 03:00, status 1`. `is_locked`: a host
  * holds the job's lock. */

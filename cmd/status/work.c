@@ -193,6 +193,9 @@ work_clear(struct work *w)
 	*w = (struct work){.count = 0};
 }
 
+/* The time for a first try, if the timeout leaves enough for the others. */
+#define SOON_MS 600
+
 enum rk_code
 work_get(struct work *w, struct rk_client *client, enum rk_level level,
 	 struct rk_error *err)
@@ -236,6 +239,25 @@ choose_level(const struct cmd *c, struct rk_client *client)
 		rk_cluster_status_free(s);
 	}
 	return level;
+}
+
+/* A sound cluster answers at once, on one connection. Only if it does not are
+ * all members asked whether a majority is up. */
+static enum rk_code
+get_soon(const struct cmd *c, struct work *w, struct rk_client *client,
+	 struct rk_error *err)
+{
+	const uint64_t timeout_ms = c->client.timeout_ms;
+	enum rk_code rc;
+
+	if (timeout_ms == 0 || timeout_ms >= 4 * SOON_MS) {
+		rk_client_set_timeout(client, SOON_MS);
+		rc = work_get(w, client, RK_LINEARIZABLE, err);
+		rk_client_set_timeout(client, timeout_ms);
+		if (!rc)
+			return RK_OK;
+	}
+	return work_get(w, client, choose_level(c, client), err);
 }
 
 static int
@@ -378,7 +400,7 @@ work_show(const struct cmd *c, struct rk_client *client, bool prints,
 	struct work w = {.count = 0};
 	struct rk_error err;
 	int status = RK_OK;
-	enum rk_code rc = work_get(&w, client, choose_level(c, client), &err);
+	enum rk_code rc = get_soon(c, &w, client, &err);
 
 	if (rc == RK_NO_LEADER && !w.is_stale)
 		rc = work_get(&w, client, RK_STALE, &err);

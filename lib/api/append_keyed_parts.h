@@ -27,12 +27,6 @@ struct key_request {
 	bool was_confirmed; /* `round` was done in the last keyed_tick(). */
 };
 
-static inline struct slice
-slice_of(const char *key)
-{
-	return (struct slice){(const uint8_t *)key, strlen(key)};
-}
-
 /* Read the request. If it is not valid, answer it and return false. Some of its
  * keys may be left `unchecked`. */
 bool key_request_read(struct node *n, struct key_request *q);

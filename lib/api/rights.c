@@ -31,12 +31,6 @@ static const struct tree {
 
 /* ---- keys ---- */
 
-static struct slice
-slice_of(const char *text)
-{
-	return (struct slice){(const uint8_t *)text, strlen(text)};
-}
-
 static bool
 begins_with(struct slice text, struct slice prefix)
 {

@@ -25,6 +25,13 @@ struct slice {
 	size_t len;
 };
 
+/* The bytes of `text`, without its NUL. */
+static inline struct slice
+slice_of(const char *text)
+{
+	return (struct slice){(const uint8_t *)text, strlen(text)};
+}
+
 /* Frees what `b` holds and zeroes it. */
 void bytes_close(struct bytes *b);
 

@@ -24,6 +24,25 @@ static const struct {
  * handle. */
 static void *_Atomic handles[LAZY_GNUTLS + 1];
 
+/* At exit(3), OpenSSL and GnuTLS free their state, which threads of a lock or a
+ * member may still use. OpenSSL can be told not to, unless the program has
+ * initialised it before; GnuTLS frees it only when its last user has gone. */
+static void
+keep_at_exit(void *handle)
+{
+	const uint64_t no_atexit = 0x80000; /* OPENSSL_INIT_NO_ATEXIT */
+	int (*const init_openssl)(uint64_t options, const void *settings) =
+		__extension__(int (*)(uint64_t, const void *))
+			dlsym(handle, "OPENSSL_init_crypto");
+	int (*const init_gnutls)(void) = __extension__(int (*)(void))
+		dlsym(handle, "gnutls_global_init");
+
+	if (init_openssl != NULL)
+		init_openssl(no_atexit, NULL);
+	if (init_gnutls != NULL)
+		init_gnutls();
+}
+
 enum rk_code
 lazy_load(enum lazy_library library, struct rk_error *err)
 {
@@ -38,6 +57,7 @@ lazy_load(enum lazy_library library, struct rk_error *err)
 		error_set(err, RK_FAILED, "cannot load %s", dlerror());
 		return error_hint(err, "install the package that has %s", file);
 	}
+	keep_at_exit(handle);
 	handles[library] = handle;
 	return RK_OK;
 }

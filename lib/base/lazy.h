@@ -1,7 +1,8 @@
 /* lazy.h - shared libraries that are loaded when they are first used.
  *
  * libcurl and GnuTLS bring some thirty libraries with them. Loading those takes
- * several times as long as an append, which in clear text needs none of them.
+ * several times as long as an append, which needs no libcurl, and in clear text
+ * no GnuTLS either.
  * A library is never unloaded. Any thread may call these functions.
  *
  * Each function that is called needs a line in wire/lazy_curl.h or

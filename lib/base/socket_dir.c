@@ -206,7 +206,7 @@ is_rival(const char *dir, struct entry *e, const struct socket_owner *owner)
 	if (e->id != owner->id)
 		return is_listening(dir, e->id);
 	return !is_same_dir(data_dir, owner->data_dir) &&
-	       (access(data_dir, F_OK) == 0 || errno != ENOENT);
+	       (stat(data_dir, &(struct stat){0}) == 0 || errno != ENOENT);
 }
 
 enum rk_code

@@ -1,13 +1,9 @@
-/* client.c - open a client, manage its endpoints, wait for events, and parse
- * replies. */
+/* client.c - open, copy and close a client, and parse replies. */
 
 #include "client/client.h"
 
-#include <assert.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -17,98 +13,13 @@
 #include "entry/line.h"
 #include "raftkit_config.h"
 #include "raftkit_tls.h"
-#include "tls/lists.h"
 #include "wire/codec_members.h"
 #include "wire/codec_status.h"
-
-#define ENDPOINT_DEFAULT "http://127.0.0.1:7400"
-
-#define DISCOVER_MS   1000
-#define REDISCOVER_MS 2000
-
-/* Find or add an endpoint; returns `otherwise` if the table is full. */
-static size_t
-find_or_add_endpoint(struct client *c, const char *url, size_t otherwise)
-{
-	size_t i;
-
-	for (i = 0; i < c->endpoint_count; i++) {
-		if (strcmp(c->endpoints[i].url, url) == 0)
-			return i;
-	}
-	if (i == CLIENT_ENDPOINTS)
-		return otherwise;
-	c->endpoints[i] = (struct endpoint){.is_given = false};
-	snprintf(c->endpoints[i].url, LIMIT_URL_BYTES, "%s", url);
-	return c->endpoint_count++;
-}
-
-size_t
-client_endpoint(struct client *c, const char *url, size_t otherwise)
-{
-	return url_is_valid(url) ? find_or_add_endpoint(c, url, otherwise)
-				 : otherwise;
-}
-
-/* The path of a unix socket, or an address that may lack its port. */
-static bool
-read_endpoint(const char *text, size_t len, char url[LIMIT_URL_BYTES])
-{
-	size_t prefix = strlen(URL_OF_PATH);
-
-	if (len <= prefix || memcmp(text, URL_OF_PATH, prefix) != 0)
-		return url_complete(text, len, url) && url_is_valid(url);
-	snprintf(url, LIMIT_URL_BYTES, "%.*s", (int)len, text);
-	return len - prefix < sizeof((struct sockaddr_un *)0)->sun_path;
-}
 
 static bool
 is_set(const char *text)
 {
 	return text != NULL && text[0] != '\0';
-}
-
-static enum rk_code
-endpoints_parse(struct client *c, const char *list, struct rk_error *err)
-{
-	char url[LIMIT_URL_BYTES];
-	struct slice part;
-	const char *text;
-	bool is_https;
-	size_t at;
-
-	if (!is_set(list))
-		list = ENDPOINT_DEFAULT;
-	while (list != NULL) {
-		list = bytes_list_part(list, &part);
-		text = (const char *)part.data;
-		is_https = part.len >= 8 && memcmp(text, "https://", 8) == 0;
-		if (is_https && !c->is_tls) {
-			error_set(err, RK_USAGE,
-				  "endpoint '%.*s': https needs certificates",
-				  (int)part.len, text);
-			return error_hint(err, "give --tls=DIR; see "
-					       "raft-cert(1)");
-		}
-		if (is_https) {
-			part.len -= 8;
-			text += 8;
-		}
-		if (!read_endpoint(text, part.len, url))
-			return error_set(
-				err, RK_USAGE,
-				"endpoint '%.*s' is not HOST:PORT, "
-				"http://HOST:PORT or unix:PATH, with up "
-				"to 107 bytes in PATH",
-				(int)part.len, text);
-		at = find_or_add_endpoint(c, url, CLIENT_ENDPOINTS);
-		if (at == CLIENT_ENDPOINTS)
-			return error_set(err, RK_USAGE,
-					 "more than %d endpoints",
-					 CLIENT_ENDPOINTS);
-		c->endpoints[at].is_given = true;
-	}
-	return RK_OK;
 }
 
 enum rk_code
@@ -137,22 +48,11 @@ client_check(const char *endpoints, const char *cluster, struct rk_error *err)
 	enum rk_code rc;
 
 	c->is_tls = true;
-	rc = endpoints_parse(c, endpoints, err);
+	rc = client_add_given(c, endpoints, err);
 	if (!rc)
 		rc = set_cluster(c, cluster, err);
 	mem_free(c);
 	return rc;
-}
-
-static struct watch *
-watches_new(void)
-{
-	struct watch *watches = mem_alloc(CLIENT_WATCHES, sizeof *watches);
-	size_t i;
-
-	for (i = 0; i < CLIENT_WATCHES; i++)
-		watches[i].fd = -1;
-	return watches;
 }
 
 static bool
@@ -161,26 +61,10 @@ has_only_sockets(const struct client *c)
 	size_t i;
 
 	for (i = 0; i < c->endpoint_count; i++) {
-		if (strncmp(c->endpoints[i].url, URL_OF_PATH,
-			    strlen(URL_OF_PATH)) != 0)
+		if (!url_is_path(c->endpoints[i].url))
 			return false;
 	}
 	return true;
-}
-
-/* Load libcurl if it will be needed, before the caller starts threads or
- * changes its root directory. */
-static enum rk_code
-prepare_calls(struct client *c, struct rk_error *err)
-{
-	size_t i;
-
-	for (i = 0; i < c->endpoint_count; i++) {
-		if (c->is_tls ||
-		    !outbound_is_direct(c->out, c->endpoints[i].url))
-			return outbound_load(c->out, err);
-	}
-	return RK_OK;
 }
 
 enum rk_code
@@ -190,10 +74,9 @@ client_open(const struct rk_client_options *options, bool is_tls,
 	struct client *c = mem_alloc(1, sizeof *c);
 
 	c->is_tls = is_tls;
-	if (endpoints_parse(c, options->endpoints, err) ||
+	if (client_add_given(c, options->endpoints, err) ||
 	    set_cluster(c, options->cluster, err) ||
-	    outbound_open_client(&c->out, err) || prepare_calls(c, err)) {
-		outbound_close(c->out);
+	    outbound_open_client(&c->out, err)) {
 		mem_free(c);
 		return err->code;
 	}
@@ -202,21 +85,45 @@ client_open(const struct rk_client_options *options, bool is_tls,
 	c->timeout_ms = options->timeout_ms;
 	prng_init(&c->prng, prng_entropy());
 	c->process = getpid();
-	c->watches = watches_new();
+	c->watches = mem_alloc(1, sizeof *c->watches);
 	*out = client_handle(c);
 	return RK_OK;
 }
 
-/* The files are moved. */
-static void
-use_tls(struct client *c, struct tls_files *files, const char *token)
+enum rk_code
+client_use_trust(struct client *c, struct trust *trust, struct rk_error *err)
 {
-	struct rk_error ignored;
+	/* Otherwise load GnuTLS now, before the caller changes its root. */
+	const enum rk_code rc =
+		client_is_at_socket(c) ? RK_OK : trust_prepare(&trust, err);
 
-	tls_files_copy(&c->files, files);
-	if (list_read(files->revoked, &c->revoked, &ignored) == RK_OK)
-		c->revoked_count = list_size(LIST_REVOKED, &c->revoked);
-	outbound_use_tls(c->out, files, token, false);
+	outbound_use_trust(c->out, trust);
+	return rc;
+}
+
+/* Give the client its certificates, and its token. */
+static enum rk_code
+use_tls(struct client *c, const struct rk_tls *tls, struct rk_error *err)
+{
+	const bool has_token = is_set(tls->token_file);
+	struct tls_files files;
+	char token[RK_TOKEN];
+	struct trust *trust;
+	enum rk_code rc = RK_OK;
+
+	/* A token replaces the certificate, but the directory may still have
+	 * one. */
+	if (tls_files_find(tls->dir, tls->cacert, tls->cert, tls->key,
+			   has_token, &files, err) ||
+	    trust_read_client(&files, NULL, NULL, &trust, err) ||
+	    client_use_trust(c, trust, err) ||
+	    (has_token && rk_token_read(tls->token_file, token, err)))
+		rc = err->code;
+	else if (has_token)
+		outbound_use_token(c->out, token);
+	tls_files_free(&files);
+	explicit_bzero(token, sizeof token);
+	return rc;
 }
 
 enum rk_code
@@ -224,27 +131,27 @@ rk_client_open_tls(const struct rk_client_options *options,
 		   const struct rk_tls *tls, struct rk_client **out,
 		   struct rk_error *err)
 {
-	char token[RK_TOKEN];
-	bool has_token = is_set(tls->token_file);
-	struct tls_files files;
-	enum rk_code rc;
+	struct rk_client *client = NULL;
 
-	/* A token replaces the certificate, but the directory may still have
-	 * one. */
-	rc = tls_files_find(tls->dir, tls->cacert, tls->cert, tls->key,
-			    has_token, &files, err);
-	if (!rc)
-		rc = tls_files_check(&files, err);
-	if (!rc && has_token)
-		rc = rk_token_read(tls->token_file, token, err);
-	if (!rc)
-		rc = client_open(options, true, out, err);
-	if (!rc)
-		use_tls(client_of(*out), &files, has_token ? token : NULL);
-	else
-		tls_files_free(&files);
-	explicit_bzero(token, sizeof token);
-	return rc;
+	if (client_open(options, true, &client, err) ||
+	    use_tls(client_of(client), tls, err)) {
+		rk_client_close(client);
+		return err->code;
+	}
+	*out = client;
+	return RK_OK;
+}
+
+uint64_t
+rk_client_set_timeout(struct rk_client *client, uint64_t timeout_ms)
+{
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+	const uint64_t old_ms = c != NULL ? c->timeout_ms : 0;
+
+	if (c != NULL)
+		c->timeout_ms = timeout_ms;
+	return old_ms;
 }
 
 void
@@ -267,105 +174,14 @@ rk_client_cluster(const struct rk_client *client)
 	return c != NULL ? c->cluster : "";
 }
 
-void
-rk_client_watch(struct rk_client *client, int fd,
-		enum rk_watch (*ready)(void *user), void *user)
-{
-	struct client *c = client_of(client);
-	CLIENT_HELD struct client *taken = NULL;
-	struct watch *found = NULL;
-	size_t i;
-
-	if (!client_borrow(c, &taken))
-		return;
-	for (i = CLIENT_WATCHES; i-- > 0;) {
-		if (c->watches[i].fd == fd) {
-			found = &c->watches[i];
-			break;
-		}
-		if (c->watches[i].fd < 0)
-			found = &c->watches[i];
-	}
-	assert(found != NULL); /* raftkit.h allows only CLIENT_WATCHES. */
-	*found = (struct watch){fd, true, ready, user};
-}
-
-bool
-rk_client_cancelled(const struct rk_client *client)
-{
-	const struct client *c = client_of(client);
-
-	/* A forked child uses a clone, and starts uncancelled. */
-	while (c != NULL && c->process != getpid())
-		c = c->clone;
-	return c != NULL && c->is_cancelled;
-}
-
-static void
-serve_watch(struct client *c, struct watch *w)
-{
-	enum rk_watch next;
-
-	w->is_on = false; /* The callback may make a nested call. */
-	next = w->ready(w->user);
-	w->is_on = next != RK_WATCH_OFF;
-	for (; next == RK_WATCH_CANCEL && c != NULL; c = c->outer)
-		c->is_cancelled = true;
-}
-
 struct client_deadline
 client_deadline_begin(const struct client *c)
 {
 	uint64_t now_ms = clock_now_ms();
 
-	if (c->timeout_ms == 0)
+	if (c->timeout_ms == 0 || c->timeout_ms > LIMIT_NUMBER)
 		return (struct client_deadline){now_ms, CLIENT_NEVER};
 	return (struct client_deadline){now_ms, now_ms + c->timeout_ms};
-}
-
-void
-client_wait(struct client *c, uint64_t until_ms)
-{
-	struct pollfd polls[CLIENT_WATCHES + 1];
-	uint64_t now_ms = clock_now_ms();
-	int timeout_ms = outbound_timeout_ms(c->out);
-	int left_ms = INT32_MAX;
-	size_t i;
-
-	if (until_ms <= now_ms)
-		left_ms = 0;
-	else if (until_ms - now_ms < INT32_MAX)
-		left_ms = (int)(until_ms - now_ms);
-	if (timeout_ms < 0 || timeout_ms > left_ms)
-		timeout_ms = left_ms;
-	polls[0] = (struct pollfd){outbound_fd(c->out), POLLIN, 0};
-	for (i = 0; i < CLIENT_WATCHES; i++) {
-		polls[i + 1] = (struct pollfd){c->watches[i].fd, POLLIN, 0};
-		if (!c->watches[i].is_on)
-			polls[i + 1].fd = -1;
-	}
-	poll(polls, CLIENT_WATCHES + 1, timeout_ms);
-	/* Watched descriptors come last: their callbacks may be slow, and the
-	 * cluster should get its next request first. */
-	outbound_run(c->out);
-	for (i = 0; i < CLIENT_WATCHES; i++) {
-		/* A call in a callback may have served it in the meantime. */
-		if (polls[i + 1].revents != 0 && c->watches[i].is_on &&
-		    poll(&polls[i + 1], 1, 0) > 0)
-			serve_watch(c, &c->watches[i]);
-	}
-}
-
-void
-client_pause(struct client *c, uint64_t pause_ms,
-	     const struct client_deadline *deadline)
-{
-	uint64_t until_ms = clock_now_ms() + pause_ms;
-
-	if (until_ms > deadline->end_ms)
-		until_ms = deadline->end_ms;
-	while (clock_now_ms() < until_ms && !c->is_cancelled)
-		client_wait(c, until_ms);
 }
 
 enum rk_code
@@ -461,41 +277,6 @@ client_call_capable(struct client *c, const struct client_request *q,
 	return err->code;
 }
 
-void
-client_discover(struct client *c)
-{
-	const struct client_request request = {.path = "/v1/status",
-					       .once = true};
-	uint64_t now_ms = clock_now_ms();
-	struct client_deadline deadline = {
-		now_ms, now_ms + DISCOVER_MS + client_patience_ms(c)};
-	struct rk_error ignored;
-	const char *id, *leader;
-	json_t *addresses, *url;
-
-	c->discover_ms = now_ms + REDISCOVER_MS;
-	if (client_call_json(c, &request, &deadline, &ignored) ||
-	    json_get_object(c->reply.json, "addresses", &addresses, &ignored))
-		return;
-	json_object_foreach(addresses, id, url)
-	{
-		if (json_is_string(url))
-			client_endpoint(c, json_string_value(url), 0);
-	}
-	/* Through a relay, the way to the leader is no shorter. */
-	if (!outbound_has_relay(c->out) &&
-	    json_get_text(c->reply.json, "leader_url", &leader, &ignored) ==
-		    RK_OK)
-		c->at = client_endpoint(c, leader, c->at);
-}
-
-void
-client_rediscover(struct client *c)
-{
-	if (c->was_reached && clock_now_ms() >= c->discover_ms)
-		client_discover(c);
-}
-
 const char *
 client_level_name(enum rk_level level)
 {
@@ -514,10 +295,9 @@ rk_session_new(char id[17])
 
 /* A client's connections belong to the running call, and to the process that
  * opened them. After fork(2), two processes would read each other's replies,
- * and libcurl cannot even free what it shares with the parent: it may wait for
- * threads that the child does not have. So the child uses a clone with its own
- * connections, and leaves the inherited client untouched. A call from a
- * callback also uses a clone, because libcurl is not reentrant. */
+ * and share the poller. So the child uses a clone with its own connections, and
+ * leaves the inherited client untouched. A call from a callback also uses a
+ * clone, because struct outbound is not reentrant. */
 
 static bool
 acquire(struct client *c)
@@ -538,14 +318,14 @@ free_all(struct client *c)
 	for (; c != NULL; c = next) {
 		next = c->clone;
 		outbound_close(c->out);
-		tls_files_free(&c->files);
-		bytes_close(&c->revoked);
 		bytes_close(&c->reply.body);
 		json_decref(c->reply.json);
 		mem_free(c->runs);
 		json_decref(c->answers);
-		if (c->outer == NULL)
+		if (c->outer == NULL) {
+			mem_free(c->watches->items);
 			mem_free(c->watches);
+		}
 		mem_free(c);
 	}
 }
@@ -576,15 +356,13 @@ clone_new(struct client *c, struct rk_error *err)
 		mem_free(s);
 		return NULL;
 	}
-	outbound_use_tls_of(s->out, c->out);
-	tls_files_copy(&s->files, &c->files);
-	if (c->revoked_count > 0)
-		client_use_revoked(s, &c->revoked);
+	outbound_use_settings_of(s->out, c->out);
 	s->process = getpid();
 	s->outer = c;
 	s->is_tls = c->is_tls;
 	memcpy(s->endpoints, c->endpoints, sizeof s->endpoints);
 	s->endpoint_count = c->endpoint_count;
+	s->uses_only_given = c->uses_only_given;
 	s->at = c->at;
 	s->timeout_ms = c->timeout_ms;
 	s->uses_full_timeout = c->uses_full_timeout;
@@ -661,7 +439,7 @@ client_copy(struct rk_client *client, struct rk_client **copy,
 	if (s == NULL)
 		return err->code;
 	s->outer = NULL;
-	s->watches = watches_new();
+	s->watches = mem_alloc(1, sizeof *s->watches);
 	s->on_wrong_key = NULL;
 	*copy = client_handle(s);
 	return RK_OK;

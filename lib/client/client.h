@@ -20,13 +20,15 @@
 #include "base/prng.h"
 #include "raftkit.h"
 #include "raftkit_authors.h"
+#include "raftkit_lock.h"
 #include "records/own_session.h"
 #include "wire/outbound.h"
 
 /* The maximum number of endpoints, given or learned from the cluster. */
 #define CLIENT_ENDPOINTS 64
 
-#define CLIENT_WATCHES 2
+/* A list of endpoints that begins with this names all that may be used. */
+#define CLIENT_ONLY "only="
 
 /* A member that does not reply within this time counts as hung, and the next
  * one is tried. The time is enough for a committed write on a busy cluster. It
@@ -37,17 +39,24 @@
 
 struct endpoint {
 	char url[LIMIT_URL_BYTES];
+	/* A name with several addresses has an endpoint for each; see struct
+	 * outbound_request. */
+	unsigned first_address;
+	/* It was silent: do not switch to it as the leader before
+	 * `avoid_until_ms`, which was `avoid_ms` later. 0: it has replied
+	 * since. */
+	uint64_t avoid_ms, avoid_until_ms;
 	bool is_given;   /* Given by the user, not learned from the cluster. */
 	bool has_denied; /* Its last reply was RK_DENIED. */
 	bool is_silent;  /* Its last attempt without a reply has timed out. */
 	char why[128];   /* Why the last attempt to reach it failed, or "". */
 };
 
-struct watch {
-	int fd; /* -1: free. */
-	bool is_on;
-	enum rk_watch (*ready)(void *user);
-	void *user;
+/* The watched descriptors: client_watch.c. */
+struct watches {
+	struct watch *items;
+	size_t count;
+	size_t cap;
 };
 
 /* The last reply. */
@@ -63,9 +72,10 @@ struct client_reply {
 	rk_id node;
 	rk_id leader;
 	char etag[64];
-	bool is_partial; /* It has a Content-Range. */
-	bool is_witness; /* A witness has relayed or refused a read. */
-	bool marks_end;  /* It is whole only if END_LINE comes. */
+	char job[RK_JOB_ANSWER]; /* From Raft-Job. */
+	bool is_partial;         /* It has a Content-Range. */
+	bool is_witness;         /* A witness has relayed or refused a read. */
+	bool marks_end;          /* It is whole only if END_LINE comes. */
 	/* Describe the newest entry of a key; 0: absent. */
 	rk_index index;
 	uint64_t time_ms;
@@ -96,12 +106,11 @@ struct client {
 	struct client *outer;
 	struct outbound *out;
 	bool is_tls;
-	struct tls_files files; /* As they were given. */
-	struct bytes revoked;   /* The revocation list in use. */
-	uint64_t revoked_count; /* The list_size() of `revoked`. */
 	uint64_t revoked_tried; /* The size of the last list asked for. */
 	struct endpoint endpoints[CLIENT_ENDPOINTS];
 	size_t endpoint_count;
+	bool uses_only_given; /* See CLIENT_ONLY. */
+	uint64_t call_count;
 	size_t at; /* The endpoint to try first: the leader, if known. */
 	/* A reply from `referrer` has led to `referred`; equal: none has. */
 	size_t referrer, referred;
@@ -110,14 +119,15 @@ struct client {
 	char cluster[LIMIT_SESSION_ID + 1];
 	atomic_bool has_cluster; /* `cluster` is set, and will not change. */
 	bool was_reached; /* An endpoint has replied to this client before. */
-	uint64_t discover_ms; /* When to refresh the list of members. */
+	uint64_t discover_ms;    /* When to refresh the list of members. */
+	uint64_t stays_until_ms; /* It does not go to the leader before. */
 	/* After a slow reply, calls wait `patience_ms` for theirs, until
 	 * `patient_until_ms`. */
 	uint64_t patience_ms, patient_until_ms;
 	struct own_session session; /* For locks and deletions. */
 	atomic_bool is_cancelled;
 	struct prng prng;
-	struct watch *watches; /* CLIENT_WATCHES, shared with clones. */
+	struct watches *watches; /* Shared with clones. */
 	struct client_reply reply;
 	uint64_t batch_bytes; /* Size limit for one append; 0: none. */
 	struct rk_run *runs;  /* The indexes of the last append. */
@@ -127,6 +137,8 @@ struct client {
 	 * null where a reply is unavailable. */
 	json_t *answers;
 	struct client *appended; /* Holds `answers`: this client or a clone. */
+	const char *job;         /* See rk_client_set_job(). */
+	char *job_answer;
 	/* See rk_client_ignore_wrong_keys(). */
 	void (*on_wrong_key)(void *user, const char *why);
 	void *wrong_key_user;
@@ -263,13 +275,6 @@ enum rk_code client_bad_reply(const struct client *c, struct rk_error *err);
 /* The name of a level in a query. */
 const char *client_level_name(enum rk_level level);
 
-/* Ask once for the leader and the members' addresses; errors are ignored. */
-void client_discover(struct client *c);
-
-/* Call client_discover() if the last refresh was a while ago. A long-lived
- * client should know the other members in case its endpoint fails. */
-void client_rediscover(struct client *c);
-
 /* Wait for `pause_ms`, but at most until the deadline. */
 void client_pause(struct client *c, uint64_t pause_ms,
 		  const struct client_deadline *deadline);
@@ -277,10 +282,6 @@ void client_pause(struct client *c, uint64_t pause_ms,
 /* Wait for the next event of a call or of a watched descriptor and handle it,
  * but at most until `until_ms`. */
 void client_wait(struct client *c, uint64_t until_ms);
-
-/* The index of `url` among the endpoints, where it is added if new. Returns
- * `otherwise` if the table is full or the URL is invalid. */
-size_t client_endpoint(struct client *c, const char *url, size_t otherwise);
 
 /* Ask all members for their state and fill `err`, as in `no leader: 1 of 3
  * members reachable (1 up; 2, 3: connection refused)`. If none replies, the
@@ -303,14 +304,47 @@ RK_CHECKED enum rk_code
 client_open_config(const struct rk_client_config *config,
 		   struct rk_client **client, struct rk_error *err);
 
+/* Encrypt all calls. The reference to `trust` is taken over. RK_USAGE: a file
+ * of it is wrong. If the first endpoint is a socket, that shows only when
+ * another one is used. */
+RK_CHECKED enum rk_code client_use_trust(struct client *c, struct trust *trust,
+					 struct rk_error *err);
+
+/* ---- client_endpoints.c ---- */
+
+/* Add the endpoints that the user has given; NULL or empty: the default. */
+RK_CHECKED enum rk_code client_add_given(struct client *c, const char *list,
+					 struct rk_error *err);
+
+/* The index of `url` among the endpoints, where it is added if new. Returns
+ * `otherwise` if that is not possible, or the URL is invalid. */
+size_t client_endpoint(struct client *c, const char *url, size_t otherwise);
+
+/* If the name at c->at has several addresses, add an endpoint for each. */
+void client_add_addresses(struct client *c);
+
+/* Whether the endpoint at c->at is a unix socket. */
+bool client_is_at_socket(const struct client *c);
+
+/* Note whether the endpoint at c->at was silent in an attempt. */
+void client_note_silence(struct client *c, bool was_silent);
+
+/* Ask once for the leader and the members' addresses; errors are ignored. */
+void client_discover(struct client *c);
+
+/* Call client_discover() if the last refresh was a while ago. A long-lived
+ * client should know the other members in case its endpoint fails. */
+void client_rediscover(struct client *c);
+
+/* Whether a connection to the leader would pay, instead of one to a member that
+ * forwards requests. */
+bool client_wants_leader(const struct client *c);
+
 /* ---- client_lists.c ---- */
 
 /* If the last reply announced a longer revocation list, get it from the
  * endpoint at c->at, verify it, use it, and store it if that is possible. */
 void client_learn_revoked(struct client *c);
-
-/* Verify members with this list from now on. */
-void client_use_revoked(struct client *c, const struct bytes *list);
 
 /* ---- client_keys.c: shared by all requests about keys ---- */
 

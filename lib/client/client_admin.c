@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/lazy.h"
 #include "base/mem.h"
 #include "base/path.h"
 #include "base/quantity.h"
@@ -355,7 +356,8 @@ ask_inviter(const struct invitation *i, const struct bytes *request,
 	if (client_open(&options, true, client, err))
 		return err->code;
 	c = client_of(*client);
-	outbound_use_pin(c->out, i->pin);
+	if (client_use_trust(c, trust_new_pinned(i->pin), err))
+		return err->code;
 	d.body = json_pack("{s:s, s:s#}", "secret", i->secret, "request",
 			   request->data, (int)request->len);
 	if (admin_send(c, &d, err))
@@ -384,6 +386,8 @@ rk_cert_join(const char *dir, const char *invitation, struct rk_error *err)
 			  ask_inviter(&i, &request, &c, &texts, err) ||
 			  cert_dir_keep(dir, &key, &texts, err);
 
+	if (lazy_load(LAZY_GNUTLS, err))
+		return err->code;
 	if (has_failed && made)
 		(void)rmdir(dir); /* Only if it is empty. */
 	rk_client_close(c);

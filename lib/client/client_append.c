@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "entry/key.h"
 #include "entry/line.h"
+#include "records/run_due.h"
 
 #define REPLY_BYTES (4U << 20)
 
@@ -162,6 +163,21 @@ rk_client_ignore_reserved_keys(struct rk_client *client,
 			       void *user)
 {
 	ignore_keys(client, true, ignored, user);
+}
+
+void
+rk_client_set_job(struct rk_client *client, const char *job,
+		  char answer[RK_JOB_ANSWER])
+{
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+
+	if (job != NULL)
+		answer[0] = '\0';
+	if (c == NULL)
+		return;
+	c->job = job;
+	c->job_answer = answer;
 }
 
 /* POST /v1/log ignores all keys, and POST /v1/keys rejects wrong ones. So split
@@ -447,6 +463,10 @@ append_piece(struct client *c, struct piece p, struct client_deadline *deadline,
 	rc = has_keys ? keys_put_query(&path, p.keyed, err) : RK_OK;
 	if (p.ticket != NULL)
 		bytes_printf(&path, "&ticket=%s", p.ticket);
+	if (has_keys && c->job != NULL) {
+		bytes_append_text(&path, "&" RUN_PARAMETER "=");
+		keys_put_text(&path, c->job);
+	}
 	bytes_append_char(&path, '\0');
 	if (!rc) {
 		request.path = (const char *)path.data;
@@ -454,6 +474,11 @@ append_piece(struct client *c, struct piece p, struct client_deadline *deadline,
 		request.body = (struct slice){body.data, body.len};
 		rc = client_call(c, &request, deadline, err);
 	}
+	if (c->job != NULL)
+		snprintf(c->job_answer, RK_JOB_ANSWER, "%s",
+			 !rc || (rc == RK_REJECTED && c->reply.status == 412)
+				 ? c->reply.job
+				 : "");
 	if (rc && has_keys)
 		rc = keys_explain(c, &request, err);
 	bytes_close(&path);
@@ -462,7 +487,8 @@ append_piece(struct client *c, struct piece p, struct client_deadline *deadline,
 		return rc;
 	/* A follower forwarded the request. Look up the leader, to send the
 	 * next request directly. */
-	if (c->reply.leader != 0 && c->reply.leader != c->reply.node)
+	if (c->reply.leader != 0 && c->reply.leader != c->reply.node &&
+	    client_wants_leader(c))
 		c->discover_ms = 0;
 	c->batch_bytes = c->reply.batch_bytes;
 	if (reply_decode(c, p.count, done, err) == RK_OK)
@@ -551,7 +577,8 @@ append_all(struct rk_client *client, struct piece all, struct rk_appended *done,
 	/* A single append can use any member, but later ones should go directly
 	 * to the leader. Refresh periodically, because the membership may
 	 * change. */
-	client_rediscover(c);
+	if (c->job == NULL)
+		client_rediscover(c);
 	rc = append_pieces(c, all, done, err);
 	done->replayed = done->replayed && done->count > 0;
 	done->expired = client_has_expired(c, rc);

@@ -13,7 +13,9 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "client/side_call.h"
 #include "entry/line.h"
+#include "records/run_due.h"
 #include "wire/codec_members.h"
 #include "wire/codec_status.h"
 #include "wire/problem.h"
@@ -122,6 +124,7 @@ send_probe(struct attempt *a, size_t to)
 	const struct outbound_request request = {
 		.method = "GET",
 		.url = a->c->endpoints[to].url,
+		.first_address = a->c->endpoints[to].first_address,
 		.path = a->request->needs_no_leader
 				? "/v1/log?limit=0&level=stale"
 				: "/v1/log?limit=0",
@@ -153,7 +156,7 @@ cancel_probes(struct attempt *a)
 static void
 step_probes(struct attempt *a, const struct outbound_call *call)
 {
-	const struct client *c = a->c;
+	struct client *c = a->c;
 	uint64_t now_ms = clock_now_ms();
 	size_t i;
 
@@ -168,6 +171,13 @@ step_probes(struct attempt *a, const struct outbound_call *call)
 	}
 	if (now_ms < a->due_ms)
 		return;
+	client_add_addresses(c);
+	/* A slow name server may yet name other addresses. */
+	if (c->endpoint_count == 1) {
+		a->due_ms = outbound_was_sent(call) ? CLIENT_NEVER
+						    : now_ms + a->silence_ms;
+		return;
+	}
 	if (!a->is_probed) {
 		a->is_probed = true;
 		/* Or it would only wait behind the call's own handshake. */
@@ -228,6 +238,8 @@ note_headers(struct client *c, const struct outbound_call *call)
 	r->is_partial = outbound_reply_header(call, "Content-Range") != NULL;
 	text = outbound_reply_header(call, "Raft-Author");
 	snprintf(r->author, sizeof r->author, "%s", text != NULL ? text : "");
+	text = outbound_reply_header(call, RUN_HEADER);
+	snprintf(r->job, sizeof r->job, "%s", text != NULL ? text : "");
 	text = outbound_reply_header(call, "ETag");
 	snprintf(r->etag, sizeof r->etag, "%s", text != NULL ? text : "");
 }
@@ -346,6 +358,7 @@ run_attempt(struct attempt *a)
 	struct outbound_request request = {
 		.method = q->method != NULL ? q->method : "GET",
 		.url = a->c->endpoints[a->c->at].url,
+		.first_address = a->c->endpoints[a->c->at].first_address,
 		.path = q->path,
 		.headers = headers,
 		.head = q->body,
@@ -370,7 +383,7 @@ run_attempt(struct attempt *a)
 	headers[count++] = cluster_header(a->c, cluster);
 	headers[count] = NULL;
 	a->active_ms = clock_now_ms();
-	if (!q->no_failover && !q->is_patient && a->c->endpoint_count > 1)
+	if (!q->no_failover && !q->is_patient)
 		a->due_ms = a->active_ms + a->silence_ms;
 	a->c->reply.revoked = 0;
 	wait_for_end(a, outbound_start(a->c->out, &request));
@@ -391,6 +404,9 @@ run_attempt(struct attempt *a)
 #define PAUSE_FIRST_MS 20U
 #define PAUSE_MAX_MS   400U
 #define ATTEMPT_MAX_MS 30000U
+
+/* How long to wait for the name server, if the wrong server has answered. */
+#define LOOKUP_MS 500
 
 /* The assumed throughput of a slow network. */
 #define BODY_BYTES_PER_MS 4096
@@ -666,6 +682,33 @@ is_cut(const struct attempt *a)
 	       !q->is_whole(q->user);
 }
 
+/* Whether the wrong server may have answered, and has done nothing. */
+static bool
+is_turned_away(const struct attempt *a)
+{
+	const struct client *c = a->c;
+	struct rk_error why;
+
+	if (a->outcome != OUTBOUND_OK)
+		return a->outcome == OUTBOUND_DISTRUSTED;
+	if (c->reply.status / 100 != 4 || is_from_stranger(c))
+		return false;
+	problem_decode(c->reply.status, client_body(c), &why, NULL);
+	return why.code == RK_DENIED;
+}
+
+/* Another server may have the address that the endpoint's name had. */
+static bool
+has_moved(struct client *c)
+{
+	struct endpoint *e = &c->endpoints[c->at];
+
+	if (!outbound_has_moved(c->out, e->url, LOOKUP_MS))
+		return false;
+	snprintf(e->why, sizeof e->why, "its address has changed");
+	return true;
+}
+
 static enum step
 after_attempt(struct tries *t, const struct attempt *a)
 {
@@ -680,6 +723,8 @@ after_attempt(struct tries *t, const struct attempt *a)
 		error_set(&t->last, RK_FAILED, "interrupted");
 		return STEP_FAIL;
 	}
+	if (is_turned_away(a) && has_moved(c))
+		return STEP_SAME;
 	if (is_cut(a)) {
 		c->reply.was_cut = true;
 		if (follow_probe(c, a) == STEP_NEXT)
@@ -694,8 +739,10 @@ after_attempt(struct tries *t, const struct attempt *a)
 	t->reply_count++;
 	c->was_reached = true;
 	c->endpoints[c->at].why[0] = '\0';
-	if (is_from_stranger(c))
+	if (is_from_stranger(c)) {
+		(void)has_moved(c); /* For the next attempt. */
 		return after_stranger(t, a);
+	}
 	return c->reply.status / 100 == 2 ? STEP_DONE : after_problem(t, a);
 }
 
@@ -718,7 +765,8 @@ describe_endpoints(const struct client *c, struct bytes *out)
 			bytes_append_text(out, "; ");
 		bytes_append_text(out, status_short_url(e[i].url));
 		for (j = i + 1; j < c->endpoint_count; j++) {
-			if (strcmp(e[i].why, e[j].why) == 0)
+			if (strcmp(e[i].why, e[j].why) == 0 &&
+			    e[j].first_address == 0)
 				bytes_printf(out, ", %s",
 					     status_short_url(e[j].url));
 		}
@@ -903,6 +951,14 @@ silence_ms(const struct client *c, const struct client_request *q,
 static void
 note_attempt(struct tries *t, const struct attempt *a, uint64_t took_ms)
 {
+	if (a->outcome == OUTBOUND_OK)
+		client_note_silence(a->c, false);
+	else if (side_found_silence(a->why) && !a->had_data)
+		client_note_silence(a->c, true);
+	/* Where no address has accepted the connection, all were tried. */
+	if (a->outcome == OUTBOUND_OK ? a->c->reply.status / 100 != 2
+				      : !side_found_nothing(a->why))
+		client_add_addresses(a->c);
 	if (a->found != PROBE_NONE && t->failovers < DOUBLINGS_MAX)
 		t->failovers++;
 	/* After a timeout, the next attempt costs a handshake, too. */
@@ -945,6 +1001,7 @@ client_call(struct client *c, const struct client_request *q,
 	if (deadline == NULL)
 		deadline = &own;
 	c->reply.was_cut = c->reply.is_other_cluster = false;
+	c->call_count++;
 	while (!c->is_cancelled) {
 		a = (struct attempt){.c = c,
 				     .request = q,

@@ -278,13 +278,16 @@ is_for_connection(enum setting s)
 
 /* If one of the endpoints is a member of this host, find its cluster. */
 static bool
-find_local_cluster(const char *list, char cluster[LIMIT_SESSION_ID + 1])
+find_local_cluster(const char *dir, const char *list,
+		   char cluster[LIMIT_SESSION_ID + 1])
 {
 	static const char scheme[] = "https://";
 	char url[LIMIT_URL_BYTES];
 	struct slice part;
 	size_t skip;
 
+	if (strncmp(list, CLIENT_ONLY, strlen(CLIENT_ONLY)) == 0)
+		list += strlen(CLIENT_ONLY);
 	while (list != NULL) {
 		list = bytes_list_part(list, &part);
 		skip = strlen(scheme);
@@ -292,7 +295,7 @@ find_local_cluster(const char *list, char cluster[LIMIT_SESSION_ID + 1])
 			skip = 0;
 		if (url_complete((const char *)part.data + skip,
 				 part.len - skip, url) &&
-		    socket_dir_cluster_at(socket_dir_default(), url, cluster))
+		    socket_dir_cluster_at(dir, url, cluster))
 			return true;
 	}
 	return false;
@@ -316,7 +319,7 @@ find_sockets(struct config *c, struct rk_error *err)
 			return RK_OK;
 	}
 	if (is_set(endpoints) && !is_set(cluster)) {
-		if (!find_local_cluster(endpoints, local))
+		if (!find_local_cluster(socket_dir_default(), endpoints, local))
 			return RK_OK;
 		cluster = local;
 	}
@@ -332,6 +335,39 @@ find_sockets(struct config *c, struct rk_error *err)
 	bytes_append_char(&list, '\0');
 	c->values[SETTING_ENDPOINTS] = (char *)list.data;
 	return RK_OK;
+}
+
+/* If the first endpoint is `unix:DIR/`, replace it by the sockets that the
+ * cluster has there. The other endpoints say which cluster is meant, and serve
+ * if it has no socket that can be trusted. A token goes to no socket. */
+static void
+put_sockets_first(struct config *c)
+{
+	const char *list = c->values[SETTING_ENDPOINTS], *rest;
+	const char *cluster = c->values[SETTING_CLUSTER];
+	const size_t prefix = strlen(URL_OF_PATH);
+	char dir[PATH_MAX], local[LIMIT_SESSION_ID + 1];
+	struct bytes all = {.data = NULL};
+	struct rk_error ignored;
+	struct slice first;
+
+	if (list == NULL || !url_is_path(list))
+		return;
+	rest = bytes_list_part(list, &first);
+	if (rest == NULL || first.data[first.len - 1] != '/')
+		return;
+	snprintf(dir, sizeof dir, "%.*s", (int)(first.len - prefix),
+		 list + prefix);
+	if (!is_set(cluster))
+		cluster = find_local_cluster(dir, rest, local) ? local : NULL;
+	if (cluster != NULL && !is_set(c->values[SETTING_TOKEN_FILE]) &&
+	    is_set(socket_dir_default()) &&
+	    socket_dir_find(dir, cluster, &all, &ignored) == RK_OK &&
+	    all.len > 0)
+		bytes_append_char(&all, ',');
+	bytes_append(&all, rest, strlen(rest) + 1);
+	mem_free(c->values[SETTING_ENDPOINTS]);
+	c->values[SETTING_ENDPOINTS] = (char *)all.data;
 }
 
 /* ---- all sources together ---- */
@@ -359,6 +395,7 @@ load(struct config *c, const char *given[SETTING_COUNT], struct rk_error *err)
 	}
 	if (find_sockets(c, err))
 		return err->code;
+	put_sockets_first(c);
 	c->public = (struct rk_client_config){
 		.options = {.endpoints = v[SETTING_ENDPOINTS],
 			    .timeout_ms = TIMEOUT_DEFAULT_MS,

@@ -44,6 +44,9 @@
 #define UNDO_CANCELLED_MS 1000
 #define UNDO_LATE_MS      200
 
+/* A lock that is held for less needs no second connection. */
+#define BRIEF_MS 500
+
 #define WHY_DELETED "its entry was deleted"
 
 struct rk_lock {
@@ -231,12 +234,16 @@ static void *
 keep_renewing(void *user)
 {
 	struct rk_lock *l = user;
+	struct client *c = client_of(l->client);
 	struct pollfd timers[] = {{l->loss, POLLIN, 0}, {l->due, POLLIN, 0}};
 	struct rk_error err;
 
 	rk_client_watch(l->client, l->loss, cancel_if_lost, l);
 	/* Learn of the other members before this one fails. */
-	client_rediscover(client_of(l->client));
+	if (c->is_tls || client_is_at_socket(c))
+		poll(timers, 2, BRIEF_MS);
+	if (rk_lock_until_ms(l) != 0)
+		client_rediscover(c);
 	for (;;) {
 		poll(timers, 2, -1);
 		if (rk_lock_until_ms(l) == 0)
@@ -325,19 +332,6 @@ send_request(struct rk_client *c, struct rk_lock *l, struct request *q,
 	return RK_OK;
 }
 
-/* Set the timeout of the calls that this thread makes; returns the old one. */
-static uint64_t
-swap_timeout(struct rk_client *client, uint64_t timeout_ms)
-{
-	struct rk_error ignored;
-	CLIENT_HELD struct client *c = client_begin(client, &ignored);
-	uint64_t old_ms = c != NULL ? c->timeout_ms : 0;
-
-	if (c != NULL)
-		c->timeout_ms = timeout_ms;
-	return old_ms;
-}
-
 /* Request the lock. While the outcome is unknown, repeat the request until the
  * client's timeout has passed. */
 static enum rk_code
@@ -350,18 +344,19 @@ request_lock(struct rk_client *c, struct rk_lock *l, struct request *q,
 
 	if (rc != RK_UNKNOWN || rk_client_cancelled(c))
 		return rc;
-	limit_ms = swap_timeout(c, 0);
+	limit_ms = rk_client_set_timeout(c, 0);
 	do {
 		took_ms = clock_boot_ms() - q->sent_ms;
 		if (limit_ms != 0 && took_ms >= limit_ms)
 			break;
-		swap_timeout(c, limit_ms != 0 ? limit_ms - took_ms : 0);
+		rk_client_set_timeout(c,
+				      limit_ms != 0 ? limit_ms - took_ms : 0);
 		rc = send_request(c, l, q, &last);
 		/* While the doubt remains, the first error says more. */
 		if (rc && !q->in_doubt)
 			*err = last;
 	} while (rc == RK_UNKNOWN && !rk_client_cancelled(c));
-	swap_timeout(c, limit_ms);
+	rk_client_set_timeout(c, limit_ms);
 	return q->in_doubt ? RK_UNKNOWN : rc;
 }
 
@@ -697,6 +692,26 @@ release(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
 	return error_hint(err, "the lock %s", fate(l));
 }
 
+/* A program that was told to stop must still be able to release its lock. The
+ * copy is not cancelled, and cannot be: so it stops when the lease would. */
+static enum rk_code
+release_by_copy(struct rk_client *client, struct rk_lock *l,
+		struct rk_error *err)
+{
+	struct rk_client *copy;
+	struct client *c;
+	enum rk_code rc;
+
+	if (client_copy(client, &copy, err))
+		return err->code;
+	c = client_of(copy);
+	if (c->timeout_ms == 0 || c->timeout_ms > l->ttl_ms)
+		c->timeout_ms = l->has_lease ? l->ttl_ms : TTL_DEFAULT_MS;
+	rc = release(copy, l, err);
+	rk_client_close(copy);
+	return rc;
+}
+
 enum rk_code
 rk_lock_release(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
 {
@@ -704,7 +719,10 @@ rk_lock_release(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
 
 	if (l == NULL)
 		return RK_OK;
-	rc = check_process(l, err) ? err->code : release(c, l, err);
+	rc = check_process(l, err);
+	if (!rc)
+		rc = rk_client_cancelled(c) ? release_by_copy(c, l, err)
+					    : release(c, l, err);
 	rk_lock_close(l);
 	return rc;
 }

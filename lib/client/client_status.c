@@ -26,11 +26,12 @@
 static struct census *
 begin_census(struct client *c)
 {
-	struct census *s =
-		census_new(&(struct census_options){.out = c->out,
-						    .lane = ASK_LANE,
-						    .cluster = c->cluster,
-						    .timeout_ms = CALL_MS});
+	struct census *s = census_new(&(struct census_options){
+		.out = c->out,
+		.lane = ASK_LANE,
+		.cluster = c->cluster,
+		.timeout_ms = CALL_MS,
+		.asks_only_given = c->uses_only_given});
 	size_t i;
 
 	for (i = 0; i < c->endpoint_count; i++)

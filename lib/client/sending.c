@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/lazy.h"
 #include "base/mem.h"
 #include "tls/cert_dir.h"
 
@@ -465,10 +466,11 @@ report(const struct sending *s, struct rk_error *err)
 static enum rk_code
 deliver(struct sending *s, struct rk_error *err)
 {
-	enum rk_code rc = cert_dir_merge(s->dir, &s->lists, err);
+	enum rk_code rc;
 	size_t i;
 
-	if (rc || sending_open(s, err))
+	if (lazy_load(LAZY_GNUTLS, err) ||
+	    cert_dir_merge(s->dir, &s->lists, err) || sending_open(s, err))
 		return err->code;
 	rc = sending_find_members(s, err);
 	if (rc && s->on_effect != NULL)

@@ -20,17 +20,16 @@ begins_with(const char *text, const char *prefix)
 enum rk_code
 sending_open(struct sending *s, struct rk_error *err)
 {
-	struct rk_client *client;
-	struct tls_files files;
+	struct rk_client *client = NULL;
+	struct trust *trust;
 
-	if (cert_dir_lend(s->dir, &files, err))
-		return err->code;
-	if (client_open(s->options, true, &client, err)) {
-		tls_files_free(&files);
+	if (client_open(s->options, true, &client, err) ||
+	    cert_dir_lend(s->dir, &trust, err) ||
+	    client_use_trust(client_of(client), trust, err)) {
+		rk_client_close(client);
 		return err->code;
 	}
 	s->c = client_of(client);
-	outbound_use_tls(s->c->out, &files, NULL, false);
 	return RK_OK;
 }
 

@@ -372,8 +372,9 @@ refuse_batch(struct node *n, uint64_t token, int rc)
 static bool
 joins_batch(const struct proposal *w, size_t bytes)
 {
-	return w != NULL && bytes < BATCH_BYTES &&
-	       (bytes == 0 || w->bytes < BATCH_BYTES);
+	if (w == NULL || w->is_sequel)
+		return w != NULL;
+	return bytes < BATCH_BYTES && (bytes == 0 || w->bytes < BATCH_BYTES);
 }
 
 /* Reserve memory for all lines of the next batch at once, so that they are not
@@ -632,8 +633,9 @@ proposals_tick(struct node *n)
 	while ((w = a->pending.head) != NULL) {
 		is_short = !w->uses_reserve && space_refuses(n, why);
 		/* Nothing may wait for a later term: its conditions, or the
-		 * keys that it copies or delivers, were checked in this one. */
-		if (!node_is_leader(n)) {
+		 * keys that it copies or delivers, were checked in this one.
+		 * A sequel comes first only if its predecessor was refused. */
+		if (!node_is_leader(n) || w->is_sequel) {
 			proposal_list_pop(&a->pending);
 			refuse(n, w, CORE_NOT_LEADER);
 		} else if (is_short && waits_for_free_disk(n, w)) {

@@ -51,6 +51,9 @@ struct proposal {
 	enum reservation reservation;
 	bool uses_reserve; /* Even on full disks: see services/keep_keys.c. */
 	bool is_copy; /* It is appended so that entries can be forgotten. */
+	/* It follows the small proposal that was admitted before it, in the
+	 * same batch; or is dropped with it. */
+	bool is_sequel;
 	size_t line_bytes; /* Exactly, once it is proposed. */
 	/* What services/keep_older.c copies; 0: it is no such copy. */
 	rk_index source;

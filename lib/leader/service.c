@@ -62,6 +62,7 @@ leader_append(struct node *n, const struct own_entry *e)
 	b->keys.time_ms = e->time_ms;
 	b->keys.ttl_ms = e->ttl_ms;
 	w->is_copy = e->is_copy;
+	w->is_sequel = e->is_sequel;
 	w->source = e->source;
 	w->uses_reserve = e->uses_reserve;
 	proposal_admit(n, w);

@@ -37,6 +37,7 @@ struct own_entry {
 	bool is_copy;    /* It is appended so that entries can be forgotten. */
 	rk_index source; /* For leader_take_lost(). */
 	bool uses_reserve; /* Even on full disks: see services/keep_keys.c. */
+	bool is_sequel;    /* As in struct proposal. */
 };
 
 /* Queue an entry for the log. Its bytes are copied. The configuration must be

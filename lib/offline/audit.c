@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/lazy.h"
 #include "base/mem.h"
 #include "entry/key.h"
 #include "offline/paper.h"
@@ -51,9 +52,12 @@ rk_head_line(const void *data, size_t len, char line[RK_HEAD_LINE_BYTES],
 	struct chain_head head = {.first = 0};
 	uint8_t hash[SECRET_HASH];
 	struct paper paper;
-	enum rk_code rc = chain_head_decode(
-		(struct slice){data, len}, (struct slice){NULL, 0}, &head, err);
+	enum rk_code rc;
 
+	if (lazy_load(LAZY_GNUTLS, err))
+		return err->code;
+	rc = chain_head_decode((struct slice){data, len},
+			       (struct slice){NULL, 0}, &head, err);
 	paper.last = head.last;
 	chain_head_close(&head);
 	if (rc)
@@ -430,7 +434,8 @@ rk_head_check(const struct rk_head_check *what, struct rk_head_result *result,
 	enum rk_code rc;
 
 	*result = (struct rk_head_result){.first = 0};
-	if (error_check_spare(what->spare, "rk_head_check", err))
+	if (error_check_spare(what->spare, "rk_head_check", err) ||
+	    lazy_load(LAZY_GNUTLS, err))
 		return err->code;
 	if (what->source == NULL || what->head_file == NULL)
 		return error_set(err, RK_USAGE,

@@ -3,6 +3,7 @@
 
 #include "offline/restore_state.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -81,7 +82,7 @@ refuse(const struct saved *s, struct rk_error *err)
 {
 	/* Only a state or the program's directory shows a machine. */
 	if (err->code == RK_ABSENT &&
-	    access(path_join(s->name, "program").text, F_OK) < 0)
+	    stat(path_join(s->name, "program").text, &(struct stat){0}) < 0)
 		return RK_OK;
 	if (err->code == RK_ABSENT)
 		err->code = RK_CORRUPT;

@@ -344,6 +344,7 @@ read_files(const struct node *n, rk_id id, bool has_revoked,
 {
 	const struct node_settings *s = &n->settings;
 	const struct who *own;
+	struct stat st;
 
 	if (tls_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
 			   false, files, err))
@@ -362,7 +363,7 @@ read_files(const struct node *n, rk_id id, bool has_revoked,
 				  files->cert,
 				  own->name[0] != '\0' ? own->name : "nobody",
 				  id);
-		else if (has_revoked && access(files->revoked, F_OK) < 0)
+		else if (has_revoked && stat(files->revoked, &st) < 0)
 			/* Without it, revoked certificates would be accepted
 			 * again. */
 			error_set(err, RK_USAGE, "%s: %s", files->revoked,
@@ -431,7 +432,7 @@ secure_open(struct node *n, const struct rk_member *member,
 	}
 	n->has_revoked = tls_files_revoked(&files) != NULL;
 	hold(n, &files);
-	outbound_use_tls(n->out, &files, NULL,
+	outbound_use_tls(n->out, &files,
 			 member->insecure && s->require_tls == 0);
 	return RK_OK;
 }

@@ -435,21 +435,28 @@ cert_read(struct slice cert, struct cert_info *facts)
 }
 
 bool
-cert_pin(struct slice cert, struct bytes *pin)
+cert_write_pin(gnutls_x509_crt_t crt, struct bytes *pin)
 {
-	gnutls_x509_crt_t crt = NULL;
 	uint8_t hash[32];
 	size_t size = sizeof hash;
-	const bool ok = cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
-			gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA256,
-						   hash, &size) >= 0;
 
-	gnutls_x509_crt_deinit(crt);
-	if (!ok)
+	if (gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA256, hash,
+				       &size) < 0)
 		return false;
 	bytes_append_text(pin, "sha256//");
 	bytes_append_base64(pin, hash, size);
 	return true;
+}
+
+bool
+cert_pin(struct slice cert, struct bytes *pin)
+{
+	gnutls_x509_crt_t crt = NULL;
+	const bool ok = cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
+			cert_write_pin(crt, pin);
+
+	gnutls_x509_crt_deinit(crt);
+	return ok;
 }
 
 void

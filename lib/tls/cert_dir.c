@@ -19,6 +19,8 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/lazy.h"
+#include "base/limits.h"
 #include "base/mem.h"
 #include "raftkit_tls.h"
 #include "store/file.h"
@@ -148,7 +150,7 @@ enum rk_code
 cert_dir_write(const char *dir, const char *name, const struct bytes *data,
 	       struct rk_error *err)
 {
-	return file_replace(dir, name, slice_of(data), err);
+	return file_replace(dir, name, slice_of_bytes(data), err);
 }
 
 /* ---- the authority ---- */
@@ -187,7 +189,7 @@ save_issued(const char *dir, const struct bytes *cert, struct rk_error *err)
 	bool made;
 
 	rc = file_make_dir(issued, &made, err);
-	if (!rc && !cert_read(slice_of(cert), &facts))
+	if (!rc && !cert_read(slice_of_bytes(cert), &facts))
 		rc = error_set(err, RK_FAILED, "read the new certificate");
 	if (!rc) {
 		snprintf(name, sizeof name, "%s.pem", facts.serial);
@@ -252,7 +254,8 @@ issue_files(const char *dir, const char *to, const struct cert_spec *spec,
 	if (!rc)
 		rc = request_make(&key, &request, err);
 	if (!rc)
-		rc = cert_dir_sign(dir, slice_of(&request), spec, &cert, err);
+		rc = cert_dir_sign(dir, slice_of_bytes(&request), spec, &cert,
+				   err);
 	if (!rc)
 		rc = cert_dir_write(to, TLS_KEY, &key, err);
 	if (!rc && strcmp(dir, to) != 0)
@@ -317,6 +320,8 @@ rk_cert_new(const char *dir, const char *const *hosts, uint64_t valid_ms,
 	size_t i;
 	bool made;
 
+	if (lazy_load(LAZY_GNUTLS, err))
+		return err->code;
 	rc = file_make_dir(dir, &made, err);
 	for (i = 0; i < LEN(names) && !rc; i++)
 		rc = check_absent(dir, names[i], err);
@@ -347,6 +352,11 @@ rk_cert_member(const char *dir, rk_id id, const char *const *hosts,
 		.who = who_member(id), .hosts = hosts, .valid_ms = valid_ms};
 	char name[40];
 
+	if (lazy_load(LAZY_GNUTLS, err))
+		return err->code;
+	if (id == 0 || id > LIMIT_NUMBER)
+		return error_set(err, RK_USAGE,
+				 "%" PRIu64 " is not the id of a member", id);
 	if (hosts == NULL || hosts[0] == NULL)
 		return error_set(
 			err, RK_USAGE,
@@ -364,6 +374,9 @@ cert_dir_owner(const char *name, enum rk_scope scope, const char *const *keys,
 				 "invalid name '%.64s': use up to 64 of A-Z "
 				 "a-z 0-9 . _ -",
 				 name);
+	if (scope < RK_SCOPE_READ || scope > RK_SCOPE_ADMIN)
+		return error_set(err, RK_USAGE, "%d is not an enum rk_scope",
+				 (int)scope);
 	*who = (struct who){.scope = (enum who_scope)scope};
 	snprintf(who->name, sizeof who->name, "%s", name);
 	if (keys != NULL && keys[0] == NULL)
@@ -373,7 +386,7 @@ cert_dir_owner(const char *name, enum rk_scope scope, const char *const *keys,
 		if (who_add_keys(who, *keys, err))
 			return err->code;
 	}
-	return RK_OK;
+	return lazy_load(LAZY_GNUTLS, err);
 }
 
 enum rk_code

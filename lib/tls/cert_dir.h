@@ -40,8 +40,8 @@ RK_CHECKED enum rk_code cert_dir_merge(const char *dir,
 				       const struct lists *other,
 				       struct rk_error *err);
 
-/* The files of an admin for an hour. Key and certificate are only in memory. */
-RK_CHECKED enum rk_code cert_dir_lend(const char *dir, struct tls_files *files,
+/* The trust of an admin for an hour. Key and certificate are only in memory. */
+RK_CHECKED enum rk_code cert_dir_lend(const char *dir, struct trust **trust,
 				      struct rk_error *err);
 
 /* See authority_pin(). */

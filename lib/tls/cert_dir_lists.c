@@ -6,10 +6,12 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/lazy.h"
 #include "base/mem.h"
 #include "entry/line.h"
 #include "store/file.h"
 #include "tls/cert_dir_parts.h"
+#include "tls/trust_client.h"
 #include "tls/trust_parts.h"
 
 /* ---- tokens ---- */
@@ -179,10 +181,10 @@ read_issued(const char *dir, struct issued *all, struct rk_error *err)
 			rc = RK_OK;
 		else if (rc)
 			*err = own;
-		else if (cert_read(slice_of(&cert), &c->facts))
+		else if (cert_read(slice_of_bytes(&cert), &c->facts))
 			all->certs[all->count++].is_revoked =
 				revocations_refuse(&all->revoked,
-						   slice_of(&cert));
+						   slice_of_bytes(&cert));
 		bytes_close(&cert);
 	}
 	file_list_free(names, count);
@@ -224,10 +226,13 @@ rk_cert_list(const char *dir,
 	     struct rk_error *err)
 {
 	struct issued all;
-	const enum rk_code rc = read_issued(dir, &all, err);
 	struct rk_cert c;
+	enum rk_code rc;
 	size_t i;
 
+	if (lazy_load(LAZY_GNUTLS, err))
+		return err->code;
+	rc = read_issued(dir, &all, err);
 	if (all.count != 0)
 		qsort(all.certs, all.count, sizeof *all.certs, by_name);
 	for (i = 0; i < all.count && !rc; i++) {
@@ -266,10 +271,14 @@ rk_cert_list_tokens(const char *dir,
 		    void *user, struct rk_error *err)
 {
 	struct token_listing l = {each, user};
-	char *path = file_path(dir, TLS_TOKENS);
 	struct bytes list = {.data = NULL};
-	enum rk_code rc = list_read(path, &list, err);
+	enum rk_code rc;
+	char *path;
 
+	if (lazy_load(LAZY_GNUTLS, err))
+		return err->code;
+	path = file_path(dir, TLS_TOKENS);
+	rc = list_read(path, &list, err);
 	if (!rc)
 		rc = tokens_list(&list, path, list_token, &l, err);
 	bytes_close(&list);
@@ -371,12 +380,15 @@ rk_cert_revoke(const char *dir, const char *name, size_t *count,
 {
 	struct bytes tokens = {.data = NULL};
 	struct issued all = {.certs = NULL};
-	const int lock = lists_lock(dir, true);
 	size_t token_count = 0;
 	struct authority a;
 	enum rk_code rc, tokens_rc = RK_OK;
+	int lock;
 
 	*count = 0;
+	if (lazy_load(LAZY_GNUTLS, err))
+		return err->code;
+	lock = lists_lock(dir, true);
 	rc = authority_read(dir, &a, err);
 	if (!rc)
 		rc = read_issued(dir, &all, err);
@@ -458,12 +470,13 @@ cert_dir_pin(const char *dir, char pin[PIN_TEXT])
 }
 
 enum rk_code
-cert_dir_lend(const char *dir, struct tls_files *files, struct rk_error *err)
+cert_dir_lend(const char *dir, struct trust **trust, struct rk_error *err)
 {
 	struct cert_spec spec = {.who.scope = SCOPE_ADMIN, .valid_ms = 3600000};
 	char random[SECRET_BYTES] = "";
 	struct bytes key = {.data = NULL}, request = {.data = NULL};
 	struct bytes cert = {.data = NULL};
+	struct tls_files files = {.dir = NULL};
 	struct authority a;
 	enum rk_code rc = authority_read(dir, &a, err);
 
@@ -471,13 +484,12 @@ cert_dir_lend(const char *dir, struct tls_files *files, struct rk_error *err)
 	(void)secret_make(random);
 	snprintf(spec.who.name, sizeof spec.who.name, "raft-cert.%.8s", random);
 	if (!rc && (key_make(&key, err) || request_make(&key, &request, err) ||
-		    authority_sign(&a.cert, &a.key, slice_of(&request), &spec,
-				   &cert, err) ||
-		    tls_files_find(dir, NULL, NULL, NULL, false, files, err)))
+		    authority_sign(&a.cert, &a.key, slice_of_bytes(&request),
+				   &spec, &cert, err) ||
+		    tls_files_find(dir, NULL, NULL, NULL, false, &files, err) ||
+		    trust_read_client(&files, &cert, &key, trust, err)))
 		rc = err->code;
-	/* Without /proc, the directory's own certificate serves. */
-	if (!rc && tls_files_put(files, &files->cert, &cert))
-		tls_files_put(files, &files->key, &key);
+	tls_files_free(&files);
 	authority_close(&a);
 	bytes_wipe(&key);
 	bytes_close(&request);

@@ -16,7 +16,7 @@ struct authority {
 };
 
 static inline struct slice
-slice_of(const struct bytes *b)
+slice_of_bytes(const struct bytes *b)
 {
 	return (struct slice){b->data, b->len};
 }

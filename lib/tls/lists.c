@@ -359,12 +359,6 @@ tokens_merge(struct bytes *out, const struct bytes *own,
 
 /* ---- signatures ---- */
 
-static gnutls_datum_t
-datum_of(const struct bytes *b)
-{
-	return (gnutls_datum_t){b->data, (unsigned)b->len};
-}
-
 enum rk_code
 tokens_sign(struct bytes *text, const struct bytes *key, struct rk_error *err)
 {

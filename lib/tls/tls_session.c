@@ -1,4 +1,4 @@
-/* tls_session.c - the server side of one TLS connection.
+/* tls_session.c - one TLS connection, of a server or a client.
  *
  * GnuTLS reads and writes memory here, not the socket. It would read a record
  * in two steps, and write each one separately: these are system calls, which
@@ -6,6 +6,7 @@
 
 #include "tls/tls_session.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>
 
@@ -22,6 +23,9 @@ struct tls_session {
 	gnutls_session_t gnutls;
 	struct trust *trust;
 	bool is_open; /* The handshake is complete. */
+	char *host;   /* The server that a client expects; NULL in a server. */
+	bool is_verified;  /* The client has accepted the server. */
+	const char *fault; /* Why the client has refused it; or NULL. */
 	/* The caller's, during a call. */
 	struct slice in;
 	struct bytes *out;
@@ -52,27 +56,79 @@ push(gnutls_transport_ptr_t session, const void *data, size_t len)
 	return (ssize_t)len;
 }
 
-struct tls_session *
-tls_session_new(struct trust *trust)
+static struct tls_session *
+session_new(struct trust *trust, unsigned flags)
 {
 	struct tls_session *s = mem_alloc(1, sizeof *s);
 
 	s->trust = trust_ref(trust);
-	if (gnutls_init(&s->gnutls, GNUTLS_SERVER | GNUTLS_NONBLOCK) < 0 ||
+	if (gnutls_init(&s->gnutls, flags | GNUTLS_NONBLOCK) < 0 ||
 	    gnutls_priority_set(s->gnutls, trust->priority) < 0 ||
 	    gnutls_credentials_set(s->gnutls, GNUTLS_CRD_CERTIFICATE,
 				   trust->credentials) < 0) {
 		tls_session_free(s);
 		return NULL;
 	}
-	gnutls_certificate_server_set_request(s->gnutls, GNUTLS_CERT_REQUEST);
-	/* Do not name our authority: the client would withhold a certificate of
-	 * another one, and never learn what is wrong with it. */
-	gnutls_certificate_send_x509_rdn_sequence(s->gnutls, 1);
 	gnutls_transport_set_ptr(s->gnutls, s);
 	gnutls_transport_set_pull_function(s->gnutls, pull);
 	gnutls_transport_set_push_function(s->gnutls, push);
 	return s;
+}
+
+struct tls_session *
+tls_session_new(struct trust *trust)
+{
+	struct tls_session *s = session_new(trust, GNUTLS_SERVER);
+
+	if (s == NULL)
+		return NULL;
+	gnutls_certificate_server_set_request(s->gnutls, GNUTLS_CERT_REQUEST);
+	/* Do not name our authority: the client would withhold a certificate of
+	 * another one, and never learn what is wrong with it. */
+	gnutls_certificate_send_x509_rdn_sequence(s->gnutls, 1);
+	return s;
+}
+
+/* GnuTLS calls this within the handshake, before the client's certificate is
+ * sent. */
+static int
+verify_server(gnutls_session_t gnutls)
+{
+	struct tls_session *s = gnutls_transport_get_ptr(gnutls);
+
+	s->fault = trust_server_fault(s->trust, gnutls, s->host);
+	s->is_verified = s->fault == NULL;
+	return s->is_verified ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
+}
+
+struct tls_session *
+tls_session_new_client(struct trust *trust, const char *host)
+{
+	/* By default GnuTLS computes the key shares of two groups. */
+	struct tls_session *s = session_new(
+		trust, GNUTLS_CLIENT | GNUTLS_KEY_SHARE_TOP |
+			       GNUTLS_NO_TICKETS | GNUTLS_FORCE_CLIENT_CERT);
+	struct in_addr ignored;
+
+	if (s == NULL)
+		return NULL;
+	s->host = mem_strdup(host);
+	gnutls_session_set_verify_function(s->gnutls, verify_server);
+	/* The caller has the deadline. */
+	gnutls_handshake_set_timeout(s->gnutls, 0);
+	/* A gateway may choose its certificate by the name, which must not be
+	 * an address (RFC 6066, section 3). */
+	if (strchr(host, ':') == NULL &&
+	    inet_pton(AF_INET, host, &ignored) != 1)
+		gnutls_server_name_set(s->gnutls, GNUTLS_NAME_DNS, host,
+				       strlen(host));
+	return s;
+}
+
+const char *
+tls_session_server_fault(const struct tls_session *s)
+{
+	return s->fault;
 }
 
 void
@@ -83,6 +139,7 @@ tls_session_free(struct tls_session *s)
 	if (s->gnutls != NULL)
 		gnutls_deinit(s->gnutls);
 	trust_unref(s->trust);
+	mem_free(s->host);
 	mem_free(s);
 }
 
@@ -95,6 +152,8 @@ advance(struct tls_session *s, struct bytes *clear)
 
 	if (!s->is_open) {
 		rc = gnutls_handshake(s->gnutls);
+		if (rc >= 0 && s->host != NULL && !s->is_verified)
+			rc = GNUTLS_E_NO_CERTIFICATE_FOUND;
 		s->is_open = rc >= 0;
 		return s->is_open ? 1 : rc;
 	}

@@ -77,6 +77,13 @@ drop_path(char **path)
 	*path = NULL;
 }
 
+/* Unlike access(), this asks for the effective user. */
+static bool
+is_readable(const char *path)
+{
+	return faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) == 0;
+}
+
 enum rk_code
 tls_files_find(const char *dir, const char *authority, const char *cert,
 	       const char *key, bool has_token, struct tls_files *files,
@@ -91,7 +98,7 @@ tls_files_find(const char *dir, const char *authority, const char *cert,
 		.tokens = choose_path(dir, TLS_TOKENS, NULL),
 	};
 	if (has_token && (files->cert == NULL || files->key == NULL ||
-			  access(files->cert, R_OK) < 0)) {
+			  !is_readable(files->cert))) {
 		drop_path(&files->cert);
 		drop_path(&files->key);
 	}
@@ -107,7 +114,9 @@ tls_files_find(const char *dir, const char *authority, const char *cert,
 const char *
 tls_files_revoked(const struct tls_files *files)
 {
-	return files->revoked != NULL && (access(files->revoked, F_OK) == 0 ||
+	struct stat st;
+
+	return files->revoked != NULL && (stat(files->revoked, &st) == 0 ||
 					  errno != ENOENT)
 		       ? files->revoked
 		       : NULL;
@@ -123,7 +132,7 @@ tls_files_put(struct tls_files *files, char **path, const struct bytes *data)
 		return false;
 	bytes_printf(&held, "/proc/self/fd/%d%c", fd, '\0');
 	if (write(fd, data->data, data->len) != (ssize_t)data->len ||
-	    access((char *)held.data, R_OK) < 0) {
+	    !is_readable((char *)held.data)) {
 		bytes_close(&held);
 		close(fd);
 		return false;
@@ -132,16 +141,6 @@ tls_files_put(struct tls_files *files, char **path, const struct bytes *data)
 	*path = (char *)held.data;
 	files->held[files->held_count++] = fd;
 	return true;
-}
-
-void
-tls_files_copy(struct tls_files *to, const struct tls_files *from)
-{
-	*to = (struct tls_files){.dir = copy_path(from->dir),
-				 .authority = copy_path(from->authority),
-				 .cert = copy_path(from->cert),
-				 .key = copy_path(from->key),
-				 .revoked = copy_path(from->revoked)};
 }
 
 void
@@ -436,74 +435,73 @@ trust_find_token(const struct trust *t, const char *token, struct who *who)
 static bool
 has_text(const struct bytes *b, const char *text)
 {
-	return memmem(b->data, b->len, text, strlen(text)) != NULL;
+	return b->len > 0 &&
+	       memmem(b->data, b->len, text, strlen(text)) != NULL;
 }
 
-/* GnuTLS has refused the file, which should hold `what` in a PEM block that
- * ends with `label`. Its own messages do not say what to do, so look for the
- * usual reasons. RK_OK if there is none. */
+/* GnuTLS has refused the `text` of a file, which should hold `what` in a PEM
+ * block that ends with `label`. Its own messages do not say what to do, so look
+ * for the usual reasons. RK_OK if there is none. */
 static enum rk_code
-diagnose(const char *path, const char *what, const char *label,
-	 struct rk_error *err)
+diagnose(const char *path, const struct bytes *text, const char *what,
+	 const char *label, struct rk_error *err)
 {
-	struct bytes text = {.data = NULL};
-	enum rk_code rc = tls_file_read(path, FILE_BYTES, &text, err);
-
-	if (rc == RK_ABSENT) {
-		error_hint(err,
-			   "`raft-cert new' creates the files of the first "
-			   "member, `raft-cert join' those of another, "
-			   "and `raft-cert client' those of a client");
-	} else if (!rc && !has_text(&text, label)) {
+	if (!has_text(text, label)) {
 		error_set(err, RK_USAGE, "%s: no %s in PEM format", path, what);
-		rc = error_hint(err,
-				"PEM is text with a line -----BEGIN %s; "
-				"openssl(1) converts DER and PKCS #12",
-				label);
-	} else if (!rc && strcmp(label, PEM_KEY) == 0 &&
-		   has_text(&text, "ENCRYPTED")) {
-		error_set(err, RK_USAGE,
-			  "%s: the key is protected by a password", path);
-		rc = error_hint(err, "write a copy without one: openssl pkey "
-				     "-in KEY -out COPY");
+		return error_hint(err,
+				  "PEM is text with a line -----BEGIN %s; "
+				  "openssl(1) converts DER and PKCS #12",
+				  label);
 	}
-	bytes_wipe(&text);
-	return !rc ? RK_OK : (err->code = RK_USAGE);
+	if (strcmp(label, PEM_KEY) != 0 || !has_text(text, "ENCRYPTED"))
+		return RK_OK;
+	error_set(err, RK_USAGE, "%s: the key is protected by a password",
+		  path);
+	return error_hint(err, "write a copy without one: openssl pkey "
+			       "-in KEY -out COPY");
+}
+
+static enum rk_code
+refuse_revoked(const struct tls_files *f, struct rk_error *err)
+{
+	return error_set(err, RK_USAGE, "%s: no list of this authority",
+			 f->revoked);
 }
 
 static enum rk_code
 load_authority(struct trust *t, const struct tls_files *f, struct rk_error *err)
 {
-	const char *revoked = tls_files_revoked(f);
+	const gnutls_datum_t authority = datum_of(&t->authority);
+	const gnutls_datum_t revoked =
+		datum_of(&t->sources[SOURCE_GIVEN].of[LIST_REVOKED]);
 
-	if (f->authority != NULL && gnutls_x509_trust_list_add_trust_file(
-					    t->list, f->authority, NULL,
-					    GNUTLS_X509_FMT_PEM, 0, 0) <= 0) {
-		if (diagnose(f->authority, "certificate", PEM_CERT, err))
+	if (gnutls_x509_trust_list_add_trust_mem(t->list, &authority, NULL,
+						 GNUTLS_X509_FMT_PEM, 0,
+						 0) <= 0) {
+		if (diagnose(f->authority, &t->authority, "certificate",
+			     PEM_CERT, err))
 			return err->code;
 		return error_set(err, RK_USAGE, "%s: damaged", f->authority);
 	}
-	if (revoked != NULL &&
-	    gnutls_x509_trust_list_add_trust_file(t->list, NULL, revoked,
-						  GNUTLS_X509_FMT_PEM,
-						  GNUTLS_TL_VERIFY_CRL, 0) <= 0)
-		return error_set(err, RK_USAGE, "%s: %s", revoked,
-				 access(revoked, R_OK) < 0
-					 ? strerror(errno)
-					 : "no list of this authority");
+	if (revoked.size > 0 &&
+	    gnutls_x509_trust_list_add_trust_mem(t->list, NULL, &revoked,
+						 GNUTLS_X509_FMT_PEM,
+						 GNUTLS_TL_VERIFY_CRL, 0) <= 0)
+		return refuse_revoked(f, err);
 	return RK_OK;
 }
 
 static enum rk_code
 load_key_pair(struct trust *t, const struct tls_files *f, struct rk_error *err)
 {
-	const int rc = gnutls_certificate_set_x509_key_file2(
-		t->credentials, f->cert, f->key, GNUTLS_X509_FMT_PEM, NULL, 0);
+	const gnutls_datum_t cert = datum_of(&t->cert), key = datum_of(&t->key);
+	const int rc = gnutls_certificate_set_x509_key_mem2(
+		t->credentials, &cert, &key, GNUTLS_X509_FMT_PEM, NULL, 0);
 
 	if (rc >= 0)
 		return RK_OK;
-	if (diagnose(f->cert, "certificate", PEM_CERT, err) ||
-	    diagnose(f->key, "private key", PEM_KEY, err))
+	if (diagnose(f->cert, &t->cert, "certificate", PEM_CERT, err) ||
+	    diagnose(f->key, &t->key, "private key", PEM_KEY, err))
 		return err->code;
 	if (rc == GNUTLS_E_CERTIFICATE_KEY_MISMATCH)
 		return error_set(err, RK_USAGE, "%s is not the key of %s",
@@ -512,47 +510,49 @@ load_key_pair(struct trust *t, const struct tls_files *f, struct rk_error *err)
 			 f->key, gnutls_strerror(rc));
 }
 
-/* Load those files that have a path, except the tokens. The caller releases
- * `*trust`, also after a failure. */
+/* Read a file that must exist, unless `path` is NULL. */
 static enum rk_code
-load(const struct tls_files *files, struct trust **trust, struct rk_error *err)
+read_needed(const char *path, struct bytes *text, struct rk_error *err)
 {
-	struct trust *t = mem_alloc(1, sizeof *t);
-
-	*trust = trust_ref(t);
-	if (gnutls_certificate_allocate_credentials(&t->credentials) < 0 ||
-	    gnutls_x509_trust_list_init(&t->list, 0) < 0 ||
-	    gnutls_priority_init2(&t->priority, PRIORITY, NULL, 0) < 0)
-		return error_set(err, RK_FAILED, "initialise GnuTLS");
-	if (load_authority(t, files, err))
-		return err->code;
-	return files->cert != NULL ? load_key_pair(t, files, err) : RK_OK;
-}
-
-static bool
-is_pipe(const char *path)
-{
-	struct stat st;
-
-	return path != NULL && stat(path, &st) == 0 && S_ISFIFO(st.st_mode);
+	if (path == NULL || tls_file_read(path, FILE_BYTES, text, err) == RK_OK)
+		return RK_OK;
+	if (err->code == RK_ABSENT)
+		error_hint(err,
+			   "`raft-cert new' creates the files of the first "
+			   "member, `raft-cert join' those of another, "
+			   "and `raft-cert client' those of a client");
+	return err->code = RK_USAGE;
 }
 
 enum rk_code
-tls_files_check(const struct tls_files *files, struct rk_error *err)
+trust_read_files(struct trust *t, const struct tls_files *f,
+		 struct rk_error *err)
 {
-	struct tls_files regular = *files;
-	struct trust *t;
-	enum rk_code rc;
+	struct bytes *revoked = &t->sources[SOURCE_GIVEN].of[LIST_REVOKED];
+	const char *revoked_path = tls_files_revoked(f);
 
+	if (read_needed(f->authority, &t->authority, err) ||
+	    read_needed(revoked_path, revoked, err) ||
+	    read_needed(f->cert, &t->cert, err) ||
+	    read_needed(f->key, &t->key, err))
+		return err->code;
+	return revoked_path != NULL && revoked->len == 0
+		       ? refuse_revoked(f, err)
+		       : RK_OK;
+}
+
+enum rk_code
+trust_load(struct trust *t, const struct tls_files *f, struct rk_error *err)
+{
 	if (lazy_load(LAZY_GNUTLS, err))
 		return err->code;
-	if (is_pipe(files->authority))
-		regular.authority = regular.revoked = NULL;
-	if (is_pipe(files->cert) || is_pipe(files->key))
-		regular.cert = NULL;
-	rc = load(&regular, &t, err);
-	trust_unref(t);
-	return rc;
+	if (gnutls_certificate_allocate_credentials(&t->credentials) < 0 ||
+	    gnutls_priority_init2(&t->priority, PRIORITY, NULL, 0) < 0)
+		return error_set(err, RK_FAILED, "initialise GnuTLS");
+	gnutls_certificate_get_trust_list(t->credentials, &t->list);
+	if (f->authority != NULL && load_authority(t, f, err))
+		return err->code;
+	return f->cert != NULL ? load_key_pair(t, f, err) : RK_OK;
 }
 
 enum rk_code
@@ -575,34 +575,14 @@ trust_verify_own(struct trust *t, struct rk_error *err)
 	return RK_OK;
 }
 
-static enum rk_code
-copy_files(struct trust *t, const struct tls_files *f, struct rk_error *err)
-{
-	t->kept = copy_path(f->kept);
-	if (list_read(f->authority, &t->authority, err) ||
-	    list_read(f->cert, &t->cert, err) ||
-	    list_read(f->key, &t->key, err))
-		return err->code;
-	return RK_OK;
-}
-
 enum rk_code
 trust_open(const struct tls_files *files, struct trust **trust,
 	   struct rk_error *err)
 {
-	struct bytes revoked = {.data = NULL};
-	struct rk_error unread;
-	struct trust *t;
-	/* It is read first, so that the member never reports a newer list than
-	 * it enforces. load() has the better message. */
-	const enum rk_code read_rc =
-		list_read(files->revoked, &revoked, &unread);
-	enum rk_code rc = load(files, &t, err);
+	struct trust *t = trust_ref(mem_alloc(1, sizeof *t));
 
-	t->sources[SOURCE_GIVEN].of[LIST_REVOKED] = revoked;
-	if (!rc && read_rc)
-		*err = unread;
-	if (rc || read_rc || copy_files(t, files, err) ||
+	t->kept = copy_path(files->kept);
+	if (trust_read_files(t, files, err) || trust_load(t, files, err) ||
 	    trust_load_lists(t, files, err) || trust_verify_own(t, err)) {
 		trust_unref(t);
 		return err->code;
@@ -623,14 +603,14 @@ unload(struct trust *t)
 {
 	if (t->credentials != NULL)
 		gnutls_certificate_free_credentials(t->credentials);
-	if (t->list != NULL)
-		gnutls_x509_trust_list_deinit(t->list, 1);
 	if (t->priority != NULL)
 		gnutls_priority_deinit(t->priority);
 	bytes_close(&t->authority);
 	bytes_close(&t->cert);
 	bytes_wipe(&t->key);
 	mem_free(t->kept);
+	tls_files_free(&t->files);
+	mem_free(t->cwd);
 }
 
 void

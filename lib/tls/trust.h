@@ -55,17 +55,10 @@ RK_CHECKED enum rk_code tls_files_find(const char *dir, const char *authority,
 /* The path of the revocation list; NULL if there is none. A list that cannot be
  * accessed counts as present: it may revoke a certificate. */
 const char *tls_files_revoked(const struct tls_files *files);
-/* Check a client's files before it connects. RK_USAGE names a file that cannot
- * be used, and the reason. A pipe can be read only once, so it is left to
- * libcurl. */
-RK_CHECKED enum rk_code tls_files_check(const struct tls_files *files,
-					struct rk_error *err);
 /* Make one of the paths that of a copy of `data` in memory. If the system has
  * no /proc, it stays, and the result is false. */
 bool tls_files_put(struct tls_files *files, char **path,
 		   const struct bytes *data);
-/* Copy the paths that a client needs. None may be held. */
-void tls_files_copy(struct tls_files *to, const struct tls_files *from);
 /* Set `kept` to a directory below `data_dir`. Its name depends on the
  * authority, as lists of an earlier one must not count. */
 void tls_files_keep_in(struct tls_files *files, const char *data_dir);

@@ -33,9 +33,15 @@ struct trust {
 	struct trust *base;
 	gnutls_certificate_credentials_t credentials;
 	gnutls_priority_t priority;
-	gnutls_x509_trust_list_t list;     /* Authorities, and revocations. */
+	/* Authorities, and revocations; a part of `credentials`. */
+	gnutls_x509_trust_list_t list;
 	struct bytes authority, cert, key; /* Their files. */
-	char *kept;                        /* As in struct tls_files. */
+	/* A client's: where to read the files again; and the public key that
+	 * it accepts instead of a certificate, or "". */
+	struct tls_files files;
+	char *cwd;
+	char pin[PIN_TEXT];
+	char *kept; /* As in struct tls_files. */
 	struct who own;
 	char fault[TLS_WHY_BYTES]; /* Of its certificate; "": none. */
 	uint64_t from_ms;          /* Unix time. */
@@ -57,6 +63,28 @@ datum(struct slice s)
 {
 	return (gnutls_datum_t){(uint8_t *)(uintptr_t)s.data, (unsigned)s.len};
 }
+
+static inline gnutls_datum_t
+datum_of(const struct bytes *text)
+{
+	return datum((struct slice){text->data, text->len});
+}
+
+/* Fill the texts of `t` from the files that have a path: authority, given
+ * revocations, certificate and key. RK_USAGE: one cannot be read. */
+RK_CHECKED enum rk_code trust_read_files(struct trust *t,
+					 const struct tls_files *f,
+					 struct rk_error *err);
+
+/* Give these texts to GnuTLS. `f` says which exist, and names them in messages.
+ * RK_USAGE: one is wrong. */
+RK_CHECKED enum rk_code trust_load(struct trust *t, const struct tls_files *f,
+				   struct rk_error *err);
+
+/* For a client's session, while it receives the server's certificate: why that
+ * is not accepted for `host`; NULL if it is. */
+const char *trust_server_fault(const struct trust *t, gnutls_session_t session,
+			       const char *host);
 
 /* Whether an authority has signed this chain for a client, or for a server. If
  * so, `*who` is its owner; otherwise `why` has the reason. */
@@ -87,6 +115,9 @@ void trust_close_lists(struct trust *t);
  * after a failure. */
 int cert_import(struct slice text, gnutls_x509_crt_fmt_t format,
 		gnutls_x509_crt_t *crt);
+
+/* As cert_pin(). */
+bool cert_write_pin(gnutls_x509_crt_t crt, struct bytes *pin);
 
 /* Find the URI that names the certificate's owner. */
 bool trust_read_owner(gnutls_x509_crt_t crt, struct who *who);

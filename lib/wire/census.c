@@ -76,7 +76,7 @@ store_reply(struct query *q, struct slice body)
 	 * queried in turn, each silent member would add its own timeout. */
 	json_object_foreach(json_object_get(q->root, "addresses"), id, url)
 	{
-		if (json_is_string(url))
+		if (json_is_string(url) && !q->census->options.asks_only_given)
 			census_ask(q->census, json_string_value(url), false);
 	}
 }
@@ -409,10 +409,13 @@ step_survey(struct census *s, uint64_t now_ms)
 	v->tries++;
 	v->to = to;
 	v->sent_ms = now_ms;
-	v->call = start(s, (struct outbound_request){.url = to->url,
-						     .path = "/v1/cluster",
-						     .user = s,
-						     .done = on_survey});
+	/* A silent name may have another address. */
+	v->call = start(
+		s, (struct outbound_request){.url = to->url,
+					     .first_address = to->root == NULL,
+					     .path = "/v1/cluster",
+					     .user = s,
+					     .done = on_survey});
 	return now_ms + limit_ms;
 }
 

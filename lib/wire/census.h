@@ -28,6 +28,8 @@ struct census_options {
 	/* If the best answer is from a repairing member, the result also has
 	 * those repairing members that it does not list; they are no voters. */
 	bool adds_repairing;
+	/* Ask no member that an answer names, but request a survey. */
+	bool asks_only_given;
 	void (*done)(void *user); /* All have answered. May be NULL. */
 	void *user;
 };

@@ -100,6 +100,12 @@ bool incarnation_is_valid(const char *text);
  * never the address of a member. */
 #define URL_OF_PATH "unix:"
 
+static inline bool
+url_is_path(const char *url)
+{
+	return strncmp(url, URL_OF_PATH, strlen(URL_OF_PATH)) == 0;
+}
+
 /* Replies on the socket for local users have the first header. There a request
  * may name another member in the second; the third says why that was not
  * reached. See api/relay.h. */

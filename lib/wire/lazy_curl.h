@@ -39,6 +39,7 @@
 #define curl_multi_socket_action LAZY(LAZY_CURL, curl_multi_socket_action)
 #define curl_slist_append LAZY(LAZY_CURL, curl_slist_append)
 #define curl_slist_free_all LAZY(LAZY_CURL, curl_slist_free_all)
+#define curl_version_info LAZY(LAZY_CURL, curl_version_info)
 /* clang-format on */
 
 #endif /* LINT_CURL_TYPES */

@@ -12,7 +12,9 @@
 #include <limits.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -39,6 +41,18 @@
  * below it, and both OpenSSL and GnuTLS accept it as an empty directory. */
 #define NO_AUTHORITIES "/dev/null"
 
+/* libcurl 7.87 has CURLOPT_QUICK_EXIT. The Makefile checks the same. */
+#define CURL_LEAST      0x075700
+#define CURL_LEAST_TEXT "7.87"
+
+/* For a multi handle. All versions have these options, so only a lack of memory
+ * makes a call fail, and that aborts. */
+#define MUST(call)                                                             \
+	do {                                                                   \
+		bool succeeded = (call) == 0;                                  \
+		assert(succeeded);                                             \
+	} while (0)
+
 static void lane_use_curl(struct outbound_lane *lane);
 
 /* ---- transfers ---- */
@@ -61,6 +75,22 @@ transfer_move(struct transfer *t, struct transfer **list)
 }
 
 void
+transfer_require(struct transfer *t, CURLcode result, const char *option)
+{
+	if (result != CURLE_OK && t->refused == NULL)
+		t->refused = option;
+}
+
+/* Like transfer_require(), for an option that turns a feature off: libcurl may
+ * lack the feature. */
+static void
+turn_off(struct transfer *t, CURLcode result, const char *option)
+{
+	if (result != CURLE_NOT_BUILT_IN)
+		transfer_require(t, result, option);
+}
+
+void
 transfer_init(struct transfer *t, struct outbound_lane *lane,
 	      void (*end)(struct transfer *t, CURLcode result))
 {
@@ -70,28 +100,25 @@ transfer_init(struct transfer *t, struct outbound_lane *lane,
 	if (lane->multi == NULL)
 		lane_use_curl(lane);
 	*t = (struct transfer){.lane = lane, .easy = e, .end = end};
-	MUST(curl_easy_setopt(e, CURLOPT_PRIVATE, t));
-	MUST(curl_easy_setopt(e, CURLOPT_ERRORBUFFER, t->why));
-	MUST(curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http"));
-	MUST(curl_easy_setopt(e, CURLOPT_HTTP_VERSION,
-			      (long)CURL_HTTP_VERSION_1_1));
-	MUST(curl_easy_setopt(e, CURLOPT_PROXY, ""));
-	MUST(curl_easy_setopt(e, CURLOPT_NOPROXY, "*"));
-	MUST(curl_easy_setopt(e, CURLOPT_FOLLOWLOCATION, 0L));
+	TRANSFER_SET(t, CURLOPT_PRIVATE, t);
+	TRANSFER_SET(t, CURLOPT_ERRORBUFFER, t->why);
+	TRANSFER_SET(t, CURLOPT_PROTOCOLS_STR, "http");
+	TRANSFER_SET(t, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	TRANSFER_SET(t, CURLOPT_PROXY, "");
+	TRANSFER_SET(t, CURLOPT_NOPROXY, "*");
+	TRANSFER_SET(t, CURLOPT_FOLLOWLOCATION, 0L);
 	/* Do not normalize a path with "..": its sender may have no access to
 	 * the resulting path. */
-	MUST(curl_easy_setopt(e, CURLOPT_PATH_AS_IS, 1L));
-	MUST(curl_easy_setopt(e, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED));
-	MUST(curl_easy_setopt(e, CURLOPT_NOSIGNAL, 1L));
+	TRANSFER_SET(t, CURLOPT_PATH_AS_IS, 1L);
+	TRANSFER_SET(t, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED);
+	TRANSFER_SET(t, CURLOPT_NOSIGNAL, 1L);
 	/* When a call ends, do not wait for a silent name server. */
-	MUST(curl_easy_setopt(e, CURLOPT_QUICK_EXIT, 1L));
+	TRANSFER_SET(t, CURLOPT_QUICK_EXIT, 1L);
 	/* Use an address until it fails; see outbound_host.c. */
-	MUST(curl_easy_setopt(e, CURLOPT_DNS_CACHE_TIMEOUT,
-			      OUTBOUND_FOR_EVER_S));
-	MUST(curl_easy_setopt(e, CURLOPT_TCP_NODELAY, 1L));
-	MUST(curl_easy_setopt(e, CURLOPT_TCP_KEEPALIVE, 1L));
-	MUST(curl_easy_setopt(e, CURLOPT_CONNECTTIMEOUT_MS,
-			      OUTBOUND_CONNECT_MS));
+	TRANSFER_SET(t, CURLOPT_DNS_CACHE_TIMEOUT, OUTBOUND_FOR_EVER_S);
+	TRANSFER_SET(t, CURLOPT_TCP_NODELAY, 1L);
+	TRANSFER_SET(t, CURLOPT_TCP_KEEPALIVE, 1L);
+	TRANSFER_SET(t, CURLOPT_CONNECTTIMEOUT_MS, OUTBOUND_CONNECT_MS);
 }
 
 static void
@@ -101,29 +128,25 @@ set_tls(struct transfer *t, const struct outbound_tls *tls)
 	const char *revoked = tls_files_revoked(f);
 	CURL *e = t->easy;
 
-	/* Plain HTTP remains for unix sockets, and for the migration to TLS. */
-	MUST(curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http,https"));
+	/* Plain HTTP remains for the migration to TLS. */
+	TRANSFER_SET(t, CURLOPT_PROTOCOLS_STR, "http,https");
 	/* Otherwise libcurl would not read a changed file again. */
-	MUST(curl_easy_setopt(e, CURLOPT_CA_CACHE_TIMEOUT, 0L));
-	MUST(curl_easy_setopt(e, CURLOPT_SSLVERSION,
-			      (long)CURL_SSLVERSION_TLSv1_2));
-	if (tls->pin != NULL) {
-		MUST(curl_easy_setopt(e, CURLOPT_SSL_VERIFYPEER, 0L));
-		MUST(curl_easy_setopt(e, CURLOPT_SSL_VERIFYHOST, 0L));
-		MUST(curl_easy_setopt(e, CURLOPT_PINNEDPUBLICKEY, tls->pin));
-	}
-	MUST(curl_easy_setopt(e, CURLOPT_CAINFO, f->authority));
-	MUST(curl_easy_setopt(e, CURLOPT_CAPATH, NO_AUTHORITIES));
-	if (f->cert != NULL) {
-		MUST(curl_easy_setopt(e, CURLOPT_SSLCERT, f->cert));
-		MUST(curl_easy_setopt(e, CURLOPT_SSLKEY, f->key));
-	}
-	MUST(curl_easy_setopt(e, CURLOPT_CRLFILE, revoked));
+	turn_off(t, curl_easy_setopt(e, CURLOPT_CA_CACHE_TIMEOUT, 0L),
+		 "CURLOPT_CA_CACHE_TIMEOUT");
+	TRANSFER_SET(t, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	TRANSFER_SET(t, CURLOPT_CAINFO, f->authority);
+	turn_off(t, curl_easy_setopt(e, CURLOPT_CAPATH, NO_AUTHORITIES),
+		 "CURLOPT_CAPATH");
+	TRANSFER_SET(t, CURLOPT_SSLCERT, f->cert);
+	TRANSFER_SET(t, CURLOPT_SSLKEY, f->key);
+	(revoked != NULL ? transfer_require : turn_off)(
+		t, curl_easy_setopt(e, CURLOPT_CRLFILE, revoked),
+		"CURLOPT_CRLFILE");
 	/* For transfer_check_name(). A resumed session has no certificate. */
 	t->has_revocations = revoked != NULL;
 	if (t->has_revocations) {
-		MUST(curl_easy_setopt(e, CURLOPT_CERTINFO, 1L));
-		MUST(curl_easy_setopt(e, CURLOPT_SSL_SESSIONID_CACHE, 0L));
+		TRANSFER_SET(t, CURLOPT_CERTINFO, 1L);
+		TRANSFER_SET(t, CURLOPT_SSL_SESSIONID_CACHE, 0L);
 	}
 }
 
@@ -181,7 +204,7 @@ transfer_set_url(struct transfer *t)
 	bytes_append_text(&url, t->is_clear ? "http://" : "https://");
 	bytes_append_text(&url, outbound_host(&t->url));
 	bytes_append_char(&url, '\0');
-	MUST(curl_easy_setopt(t->easy, CURLOPT_URL, (char *)url.data));
+	TRANSFER_SET(t, CURLOPT_URL, (char *)url.data);
 	bytes_close(&url);
 	if (tls->is_on)
 		set_tls(t, tls);
@@ -190,8 +213,7 @@ transfer_set_url(struct transfer *t)
 static void
 reset_state(struct transfer *t)
 {
-	t->is_queued = t->is_connected = t->is_unwatched = t->is_revoked =
-		false;
+	t->is_connected = t->is_unwatched = t->is_revoked = false;
 	t->why[0] = '\0';
 }
 
@@ -201,7 +223,11 @@ transfer_start(struct transfer *t)
 	reset_state(t);
 	t->started_ms = clock_now_ms();
 	transfer_move(t, &t->lane->out->transfers);
-	MUST(curl_multi_add_handle(t->lane->multi, t->easy));
+	t->is_added = t->refused == NULL;
+	if (t->is_added)
+		MUST(curl_multi_add_handle(t->lane->multi, t->easy));
+	else
+		t->lane->out->has_faulty = true;
 }
 
 void
@@ -212,20 +238,18 @@ transfer_queue(struct transfer *t)
 	while (*end != NULL)
 		end = &(*end)->next;
 	reset_state(t);
-	t->is_queued = true;
 	transfer_move(t, end);
 }
 
 void
 transfer_stop(struct transfer *t)
 {
-	const bool was_started = t->as_next != NULL && !t->is_queued;
-
 	transfer_move(t, NULL);
 	if (t->easy == NULL)
 		return;
-	if (was_started)
+	if (t->is_added)
 		curl_multi_remove_handle(t->lane->multi, t->easy);
+	t->is_added = false;
 	curl_slist_free_all(t->to);
 	curl_slist_free_all(t->unknown);
 	t->to = t->unknown = NULL;
@@ -280,10 +304,11 @@ transfer_explain(struct transfer *t, CURLcode result)
 		result = CURLE_PEER_FAILED_VERIFICATION;
 	if (result == CURLE_COULDNT_RESOLVE_HOST)
 		host_not_found(t);
-	if (t->is_unwatched)
+	if (t->refused != NULL)
+		snprintf(t->why, sizeof t->why, "libcurl refuses %s",
+			 t->refused);
+	else if (t->is_unwatched)
 		text = OUTBOUND_UNWATCHED;
-	else if (result == CURLE_SSL_PINNEDPUBKEYNOTMATCH)
-		text = "its public key is not the expected one";
 	else if (result == CURLE_PEER_FAILED_VERIFICATION)
 		text = certificate_fault(t);
 	else if (result == CURLE_COULDNT_CONNECT)
@@ -300,8 +325,7 @@ transfer_explain(struct transfer *t, CURLcode result)
 		snprintf(t->why, sizeof t->why, "%s", text);
 	if (result == CURLE_COULDNT_CONNECT)
 		t->why[0] = (char)tolower((unsigned char)t->why[0]);
-	return result == CURLE_SSL_PINNEDPUBKEYNOTMATCH ||
-	       result == CURLE_PEER_FAILED_VERIFICATION;
+	return result == CURLE_PEER_FAILED_VERIFICATION;
 }
 
 /* NULL for a handle that libcurl has made for itself. */
@@ -342,7 +366,7 @@ on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *known)
 	if (!ok && (known != NULL || errno == EEXIST))
 		ok = poller_change(poller, fd, wanted, tag);
 	if (!ok && t != NULL)
-		t->is_unwatched = lane->out->has_unwatched = true;
+		t->is_unwatched = lane->out->has_faulty = true;
 	else if (ok && known == NULL)
 		curl_multi_assign(lane->multi, fd, lane);
 	return 0;
@@ -422,17 +446,28 @@ outbound_lane(struct outbound *out, unsigned number)
 
 /* ---- opening and closing ---- */
 
-enum rk_code
-outbound_load(struct outbound *out, struct rk_error *err)
+static enum rk_code
+load_curl(struct rk_error *err)
 {
-	if (out->has_curl)
-		return RK_OK;
+	const curl_version_info_data *version;
+
+	/* libcurl reads it even then, and unsetenv() is not thread-safe. */
+	if (getauxval(AT_SECURE) != 0 && getenv("SSLKEYLOGFILE") != NULL)
+		return error_set(err, RK_FAILED,
+				 "a set-user-ID or set-group-ID program cannot "
+				 "run a member while SSLKEYLOGFILE is set");
 	if (lazy_load(LAZY_CURL, err))
 		return err->code;
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		return error_set(err, RK_FAILED, "initialise libcurl");
-	out->has_curl = true;
-	return RK_OK;
+	version = curl_version_info(CURLVERSION_FIRST);
+	if (version->version_num >= CURL_LEAST)
+		return RK_OK;
+	error_set(err, RK_FAILED,
+		  "libcurl %s is too old; a member needs " CURL_LEAST_TEXT,
+		  version->version);
+	curl_global_cleanup();
+	return err->code;
 }
 
 enum rk_code
@@ -441,6 +476,7 @@ outbound_open_client(struct outbound **out, struct rk_error *err)
 	struct outbound *o = mem_alloc(1, sizeof *o);
 
 	o->is_client = true;
+	o->ops = &direct_ops;
 	o->poller = poller_open();
 	if (o->poller < 0) {
 		error_set(err, RK_FAILED, "open a poller: %s", strerror(errno));
@@ -456,11 +492,12 @@ outbound_open(struct outbound **out, struct rk_error *err)
 {
 	struct outbound *o = NULL;
 
-	if (outbound_open_client(&o, err) || outbound_load(o, err)) {
+	if (outbound_open_client(&o, err) || load_curl(err)) {
 		outbound_close(o);
 		return err->code;
 	}
 	o->is_client = false;
+	o->ops = &peer_ops;
 	*out = o;
 	return RK_OK;
 }
@@ -471,7 +508,7 @@ tls_close(struct outbound_tls *tls)
 	tls_files_free(&tls->files);
 	tls_files_free(&tls->files_before);
 	mem_free(tls->token);
-	mem_free(tls->pin);
+	trust_unref(tls->trust);
 }
 
 /* Any transfer that has not ended; NULL: there is none. */
@@ -494,10 +531,10 @@ outbound_close(struct outbound *out)
 
 	if (out == NULL)
 		return;
-	while ((t = any_transfer(out)) != NULL || out->peer_calls != NULL) {
-		if (out->peer_calls != NULL)
+	while ((t = any_transfer(out)) != NULL || out->link_calls != NULL) {
+		if (out->link_calls != NULL)
 			outbound_cancel(
-				(struct outbound_call *)out->peer_calls);
+				(struct outbound_call *)out->link_calls);
 		else
 			t->end(t, CURLE_ABORTED_BY_CALLBACK);
 	}
@@ -507,47 +544,54 @@ outbound_close(struct outbound *out)
 		lane_free(out->lanes[i]);
 	close(out->poller);
 	mem_free(out->lanes);
-	if (out->has_curl)
+	if (!out->is_client)
 		curl_global_cleanup();
 	mem_free(out);
 }
 
 void
 outbound_use_tls(struct outbound *out, struct tls_files *files,
-		 const char *token, bool is_clear_allowed)
+		 bool is_clear_allowed)
 {
-	struct bytes header = {.data = NULL};
-
+	assert(!out->is_client);
 	outbound_renew_tls(out, files);
 	out->tls.is_on = true;
 	out->tls.is_clear_allowed = is_clear_allowed;
-	if (token == NULL)
-		return;
+}
+
+void
+outbound_use_trust(struct outbound *out, struct trust *trust)
+{
+	assert(out->is_client);
+	trust_unref(out->tls.trust);
+	out->tls.trust = trust;
+	out->tls.read_ms = clock_now_ms();
+	out->tls.generation++;
+}
+
+const struct trust *
+outbound_trust(const struct outbound *out)
+{
+	return out->tls.trust;
+}
+
+void
+outbound_use_token(struct outbound *out, const char *token)
+{
+	struct bytes header = {.data = NULL};
+
 	bytes_printf(&header, "Authorization: Bearer %s%c", token, '\0');
 	out->tls.token = (char *)header.data;
 }
 
-static char *
-copy(const char *text)
-{
-	return text != NULL ? mem_strdup(text) : NULL;
-}
-
 void
-outbound_use_tls_of(struct outbound *out, const struct outbound *other)
+outbound_use_settings_of(struct outbound *out, const struct outbound *other)
 {
-	const struct outbound_tls *t = &other->tls;
-
-	assert(!t->is_clear_allowed);
-	tls_close(&out->tls);
-	out->tls = (struct outbound_tls){
-		.files = {.authority = copy(t->files.authority),
-			  .cert = copy(t->files.cert),
-			  .key = copy(t->files.key),
-			  .revoked = copy(t->files.revoked)},
-		.token = copy(t->token),
-		.pin = copy(t->pin),
-		.is_on = t->is_on};
+	if (other->tls.trust != NULL)
+		outbound_use_trust(out, trust_ref(other->tls.trust));
+	out->tls.read_ms = other->tls.read_ms;
+	if (other->tls.token != NULL)
+		out->tls.token = mem_strdup(other->tls.token);
 	out->may_relay = other->may_relay;
 	memcpy(out->relay, other->relay, sizeof out->relay);
 }
@@ -572,13 +616,6 @@ outbound_renew_tls(struct outbound *out, struct tls_files *files)
 	out->tls.files = *files;
 	out->tls.generation++;
 	*files = (struct tls_files){.authority = NULL};
-}
-
-void
-outbound_use_pin(struct outbound *out, const char *pin)
-{
-	tls_close(&out->tls);
-	out->tls = (struct outbound_tls){.pin = mem_strdup(pin), .is_on = true};
 }
 
 /* ---- the event loop ---- */
@@ -611,14 +648,14 @@ outbound_timeout_ms(struct outbound *out)
 		if (out->lanes[i]->due_ms < due_ms)
 			due_ms = out->lanes[i]->due_ms;
 	}
-	for (t = out->peer_calls; t != NULL; t = t->next) {
+	for (t = out->link_calls; t != NULL; t = t->next) {
 		c = (const struct outbound_call *)t;
-		if (c->has_ended || (c->is_direct && c->link == NULL))
+		if (c->has_ended || (out->is_client && c->link == NULL))
 			return 0;
 		if (c->until_ms != 0 && c->until_ms < due_ms)
 			due_ms = c->until_ms;
 	}
-	if (out->has_unwatched)
+	if (out->has_faulty)
 		return 0;
 	if (due_ms == NEVER)
 		return -1;
@@ -669,15 +706,16 @@ resume_connecting(struct outbound *out)
 	}
 }
 
-/* End the transfers whose sockets the poller cannot watch. */
+/* End the transfers whose sockets the poller cannot watch, or of which libcurl
+ * has refused an option. */
 static void
-end_unwatched(struct outbound *out)
+end_faulty(struct outbound *out)
 {
 	struct transfer *t = out->transfers;
 
-	out->has_unwatched = false;
+	out->has_faulty = false;
 	while (t != NULL) {
-		if (!t->is_unwatched) {
+		if (!t->is_unwatched && t->refused == NULL) {
 			t = t->next;
 			continue;
 		}
@@ -774,8 +812,8 @@ outbound_run(struct outbound *out)
 	if (out->has_left_address)
 		resume_connecting(out);
 	/* This comes last, because `done` of a call may start others. */
-	if (out->has_unwatched)
-		end_unwatched(out);
+	if (out->has_faulty)
+		end_faulty(out);
 	for (i = 0; i < out->lane_count; i++)
 		end_completed(out->lanes[i]);
 	outbound_links_run(out);

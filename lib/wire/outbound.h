@@ -4,7 +4,11 @@
  * caller without a loop uses outbound_wait(). It speaks only HTTP/1.1, without
  * proxies, redirects, .netrc or Expect. Connections are kept for later calls.
  * Each lane has its own connections, so that for example a heartbeat does not
- * wait for data. */
+ * wait for data.
+ *
+ * libcurl carries what members send. A client's calls are direct: they use
+ * sockets of their own, and GnuTLS if they are encrypted. Loading libcurl would
+ * take ten times as long as all else that a short program does. */
 
 #ifndef WIRE_OUTBOUND_H
 #define WIRE_OUTBOUND_H
@@ -12,7 +16,7 @@
 #include "base/budget.h"
 #include "base/bytes.h"
 #include "raftkit.h"
-#include "tls/trust.h"
+#include "tls/trust_client.h"
 
 struct outbound;
 struct outbound_call;
@@ -45,7 +49,7 @@ enum outbound_outcome {
 /* Other values of `why` that callers tell apart. */
 #define OUTBOUND_NO_NAME "cannot resolve the host's name"
 #define OUTBOUND_NO_TLS  "no TLS connection"
-#define OUTBOUND_FOREIGN "its certificate is of another authority"
+#define OUTBOUND_FOREIGN TRUST_FOREIGN
 
 struct outbound_reply {
 	enum outbound_outcome outcome;
@@ -59,10 +63,14 @@ struct outbound_reply {
 
 struct outbound_request {
 	const char *method; /* "GET", "POST", ... */
-	const char *url;    /* `http://host:port` or `unix:/path` */
-	const char *path;   /* With query. */
+	const char
+		*url; /* `http://host:port`; for a client also `unix:/path` */
+	const char *path; /* With query. */
 	/* Calls with the same URL and lane use the same connections. */
 	unsigned lane;
+	/* For a client: if the host has several addresses, begin with this one.
+	 * Calls with different values use different connections. */
+	unsigned first_address;
 	/* The body is `head`, which is copied, and then `payload`, which may be
 	 * NULL. GET has no body. */
 	struct slice head;
@@ -86,50 +94,67 @@ struct outbound_request {
 	bool (*data)(void *user, struct outbound_call *call,
 		     struct slice piece);
 	/* If not NULL, gets each line of the reply's head, with its CR LF. It
-	 * may call no function of this header. */
+	 * may call no function of this header. Not for a client. */
 	void (*header)(void *user, struct slice line);
 };
 
+/* ---- for a member ---- */
+
+/* RK_FAILED if libcurl cannot be loaded, or is too old. */
 RK_CHECKED enum rk_code outbound_open(struct outbound **out,
 				      struct rk_error *err);
-/* For a client, which loads libcurl only when a call needs it. If that fails,
- * the call ends with OUTBOUND_UNREACHABLE. outbound_pause() cannot be used. */
+
+/* Encrypt all later calls. The files are moved. With `is_clear_allowed`, only
+ * calls to hosts that ask for TLS are encrypted. */
+void outbound_use_tls(struct outbound *out, struct tls_files *files,
+		      bool is_clear_allowed);
+
+/* Use other files, which are moved, for all calls from now on. */
+void outbound_renew_tls(struct outbound *out, struct tls_files *files);
+
+/* From now on, a run takes a portion of this budget for all but the messages to
+ * peers. A new encrypted connection costs milliseconds. */
+void outbound_use_budget(struct outbound *out, const struct budget *budget);
+
+/* Stop or resume receiving. `data` may be called before this returns. */
+void outbound_pause(struct outbound_call *call, bool is_paused);
+
+/* ---- for a client ---- */
+
 RK_CHECKED enum rk_code outbound_open_client(struct outbound **out,
 					     struct rk_error *err);
-/* Whether calls to `url` can do without libcurl: those of a client to a unix
- * socket, or in clear text. */
-bool outbound_is_direct(const struct outbound *out, const char *url);
-/* Load and initialise libcurl now, unless that was done. */
-RK_CHECKED enum rk_code outbound_load(struct outbound *out,
-				      struct rk_error *err);
-/* Cancels all calls; NULL is fine. */
-void outbound_close(struct outbound *out);
 
-/* Encrypt all later calls. The files are moved; certificate and key may be
- * missing if `token`, which is copied, identifies the client. With
- * `is_clear_allowed`, only calls to hosts that ask for TLS are encrypted. */
-void outbound_use_tls(struct outbound *out, struct tls_files *files,
-		      const char *token, bool is_clear_allowed);
+/* Encrypt all later calls but those to unix sockets. The reference to `trust`
+ * is taken over. Connections of an earlier trust are not used again. */
+void outbound_use_trust(struct outbound *out, struct trust *trust);
+/* The trust in use, which follows its files; NULL: none. */
+const struct trust *outbound_trust(const struct outbound *out);
+
+/* Send this token, which is copied, with all later calls. */
+void outbound_use_token(struct outbound *out, const char *token);
 
 /* Once a unix socket has offered to relay, send calls for all other URLs
  * through it. */
 void outbound_allow_relay(struct outbound *out);
 bool outbound_has_relay(const struct outbound *out);
 
-/* Use the same certificates, token and relay as `other`, which must not allow
- * clear text. */
-void outbound_use_tls_of(struct outbound *out, const struct outbound *other);
+/* Use the same trust, token and relay as `other`. */
+void outbound_use_settings_of(struct outbound *out,
+			      const struct outbound *other);
 
-/* Use other files, which are moved, for all calls from now on. */
-void outbound_renew_tls(struct outbound *out, struct tls_files *files);
+/* How many addresses are known for the name in `url`. 1 if it is no name, or
+ * has only one of each family, as a single host does. */
+size_t outbound_address_count(struct outbound *out, const char *url);
 
-/* Encrypt all calls, and accept only a server with this public key, in the
- * format of cert_pin(). */
-void outbound_use_pin(struct outbound *out, const char *pin);
+/* The wrong server has answered at `url`. If that has a name, close the idle
+ * connections to it, and look it up again. Returns whether it has other
+ * addresses now; the answer may take up to `wait_ms`. */
+bool outbound_has_moved(struct outbound *out, const char *url, int wait_ms);
 
-/* From now on, a run takes a portion of this budget for all but the messages to
- * peers. A new encrypted connection costs milliseconds. */
-void outbound_use_budget(struct outbound *out, const struct budget *budget);
+/* ---- for both ---- */
+
+/* Cancels all calls; NULL is fine. */
+void outbound_close(struct outbound *out);
 
 int outbound_fd(const struct outbound *out);
 int outbound_timeout_ms(struct outbound *out); /* -1: none. */
@@ -146,9 +171,6 @@ struct outbound_call *outbound_start(struct outbound *out,
 /* End the call with OUTBOUND_CANCELLED; `done` is called before this
  * returns. */
 void outbound_cancel(struct outbound_call *call);
-
-/* Stop or resume receiving. `data` may be called before this returns. */
-void outbound_pause(struct outbound_call *call, bool is_paused);
 
 /* Whether a part of the request was sent, or may have been. */
 bool outbound_was_sent(const struct outbound_call *call);

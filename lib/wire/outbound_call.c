@@ -2,8 +2,7 @@
  *
  * A call has a libcurl easy handle, which serves many requests in turn:
  * preparing a handle takes longer than sending a small request. A call to a
- * peer uses a link instead, and so does a direct call; see outbound_link.c and
- * outbound_direct.c. */
+ * peer uses a link instead, and so does a direct call; see outbound_link.h. */
 
 #include <assert.h>
 #include <limits.h>
@@ -13,7 +12,6 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "wire/codec_members.h"
 #include "wire/outbound_parts.h"
 
 /* A smaller body is sent together with the request's head. libcurl does that
@@ -217,7 +215,8 @@ static const char *
 reason_of(const struct outbound_call *c, enum outbound_outcome outcome,
 	  CURLcode result)
 {
-	if (outcome == OUTBOUND_DISTRUSTED || c->transfer.is_unwatched)
+	if (outcome == OUTBOUND_DISTRUSTED || c->transfer.is_unwatched ||
+	    c->transfer.refused != NULL)
 		return c->transfer.why;
 	if (outcome == OUTBOUND_CANCELLED)
 		return "cancelled";
@@ -244,22 +243,6 @@ resend_encrypted(struct outbound_call *c)
 	transfer_start(&c->transfer);
 }
 
-void
-outbound_call_check_relay(struct outbound_call *c, struct outbound_reply *reply)
-{
-	struct outbound *out = c->transfer.lane->out;
-	const char *why;
-
-	if (c->socket[0] == '\0' ||
-	    outbound_reply_header(c, HEADER_RELAY) == NULL)
-		return;
-	memcpy(out->relay, c->socket, sizeof out->relay);
-	why = outbound_reply_header(c, HEADER_RELAY_FAILED);
-	if (why != NULL)
-		*reply = (struct outbound_reply){
-			.outcome = OUTBOUND_UNREACHABLE, .why = why};
-}
-
 static void
 on_end(struct transfer *t, CURLcode result)
 {
@@ -280,7 +263,6 @@ on_end(struct transfer *t, CURLcode result)
 		c->may_have_moved = transfer_has_resolved(t);
 		host_forget_tls(t);
 	}
-	outbound_call_check_relay(c, &reply);
 	if (host_asks_for_tls(t, reply.status, reply.body))
 		resend_encrypted(c);
 	else
@@ -304,34 +286,29 @@ static struct outbound_call *
 call_new(struct outbound_lane *lane, bool is_on_link)
 {
 	struct outbound_call *c = mem_alloc(1, sizeof *c);
-	CURL *e;
+	struct transfer *t = &c->transfer;
 
 	c->transfer.lane = lane;
 	if (is_on_link)
 		return c;
 	transfer_init(&c->transfer, lane, on_end);
-	e = c->transfer.easy;
-	MUST(curl_easy_setopt(e, CURLOPT_BUFFERSIZE, DOWNLOAD_BUFFER_BYTES));
-	MUST(curl_easy_setopt(e, CURLOPT_READFUNCTION, on_read));
-	MUST(curl_easy_setopt(e, CURLOPT_READDATA, c));
-	MUST(curl_easy_setopt(e, CURLOPT_SEEKFUNCTION, on_seek));
-	MUST(curl_easy_setopt(e, CURLOPT_SEEKDATA, c));
-	MUST(curl_easy_setopt(e, CURLOPT_PREREQFUNCTION, on_send));
-	MUST(curl_easy_setopt(e, CURLOPT_PREREQDATA, c));
-	MUST(curl_easy_setopt(e, CURLOPT_WRITEFUNCTION, on_write));
-	MUST(curl_easy_setopt(e, CURLOPT_WRITEDATA, c));
-	MUST(curl_easy_setopt(e, CURLOPT_HEADERFUNCTION, on_header));
-	MUST(curl_easy_setopt(e, CURLOPT_HEADERDATA, c));
+	TRANSFER_SET(t, CURLOPT_BUFFERSIZE, DOWNLOAD_BUFFER_BYTES);
+	TRANSFER_SET(t, CURLOPT_READFUNCTION, on_read);
+	TRANSFER_SET(t, CURLOPT_READDATA, c);
+	TRANSFER_SET(t, CURLOPT_SEEKFUNCTION, on_seek);
+	TRANSFER_SET(t, CURLOPT_SEEKDATA, c);
+	TRANSFER_SET(t, CURLOPT_PREREQFUNCTION, on_send);
+	TRANSFER_SET(t, CURLOPT_PREREQDATA, c);
+	TRANSFER_SET(t, CURLOPT_WRITEFUNCTION, on_write);
+	TRANSFER_SET(t, CURLOPT_WRITEDATA, c);
+	TRANSFER_SET(t, CURLOPT_HEADERFUNCTION, on_header);
+	TRANSFER_SET(t, CURLOPT_HEADERDATA, c);
 	return c;
 }
 
 static void
 add_header(struct outbound_call *c, const char *header)
 {
-	if (c->is_direct) {
-		bytes_printf(&c->head, "%s\r\n", header);
-		return;
-	}
 	c->headers = curl_slist_append(c->headers, header);
 	assert(c->headers != NULL); /* Out of memory aborts. */
 }
@@ -339,13 +316,10 @@ add_header(struct outbound_call *c, const char *header)
 static void
 prepare_headers(struct outbound_call *c, const char *const *headers)
 {
-	const char *token = c->transfer.lane->out->tls.token;
 	bool has_type = false;
 
 	/* With Expect, a request with a body would need another round trip. */
 	add_header(c, "Expect:");
-	if (token != NULL)
-		add_header(c, token);
 	for (; headers != NULL && *headers != NULL; headers++) {
 		has_type |= strncasecmp(*headers, "Content-Type:", 13) == 0;
 		add_header(c, *headers);
@@ -353,15 +327,14 @@ prepare_headers(struct outbound_call *c, const char *const *headers)
 	if (!has_type)
 		/* Otherwise libcurl sends the type of a form. */
 		add_header(c, "Content-Type:");
-	MUST(curl_easy_setopt(c->transfer.easy, CURLOPT_HTTPHEADER,
-			      c->headers));
+	TRANSFER_SET(&c->transfer, CURLOPT_HTTPHEADER, c->headers);
 }
 
 static void
 prepare_body(struct outbound_call *c, const struct outbound_request *request)
 {
 	struct slice rest = {.len = 0};
-	CURL *e = c->transfer.easy;
+	struct transfer *t = &c->transfer;
 	size_t len;
 
 	bytes_append(&c->head, request->head.data, request->head.len);
@@ -370,59 +343,36 @@ prepare_body(struct outbound_call *c, const struct outbound_request *request)
 	len = c->head.len + rest.len;
 	if (len <= SMALL_BODY_BYTES) {
 		bytes_append(&c->head, rest.data, rest.len);
-		MUST(curl_easy_setopt(e, CURLOPT_POSTFIELDSIZE_LARGE,
-				      (curl_off_t)len));
-		MUST(curl_easy_setopt(e, CURLOPT_POSTFIELDS,
-				      len > 0 ? (char *)c->head.data : ""));
+		TRANSFER_SET(t, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len);
+		TRANSFER_SET(t, CURLOPT_POSTFIELDS,
+			     len > 0 ? (char *)c->head.data : "");
 		return;
 	}
 	if (request->payload != NULL)
 		c->payload = payload_ref(request->payload);
-	MUST(curl_easy_setopt(e, CURLOPT_POSTFIELDS, NULL));
-	MUST(curl_easy_setopt(e, CURLOPT_POST, 1L));
-	MUST(curl_easy_setopt(e, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len));
-	MUST(curl_easy_setopt(e, CURLOPT_UPLOAD_BUFFERSIZE,
-			      UPLOAD_BUFFER_BYTES));
+	TRANSFER_SET(t, CURLOPT_POSTFIELDS, NULL);
+	TRANSFER_SET(t, CURLOPT_POST, 1L);
+	TRANSFER_SET(t, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len);
+	TRANSFER_SET(t, CURLOPT_UPLOAD_BUFFERSIZE, UPLOAD_BUFFER_BYTES);
 }
 
 static void
 prepare_method(struct outbound_call *c, const struct outbound_request *request)
 {
 	const char *custom = NULL;
-	CURL *e = c->transfer.easy;
+	struct transfer *t = &c->transfer;
 
 	if (strcmp(request->method, "HEAD") == 0) {
-		MUST(curl_easy_setopt(e, CURLOPT_NOBODY, 1L));
+		TRANSFER_SET(t, CURLOPT_NOBODY, 1L);
 	} else if (strcmp(request->method, "GET") == 0) {
-		MUST(curl_easy_setopt(e, CURLOPT_HTTPGET, 1L));
+		TRANSFER_SET(t, CURLOPT_HTTPGET, 1L);
 	} else {
-		MUST(curl_easy_setopt(e, CURLOPT_POST, 1L));
+		TRANSFER_SET(t, CURLOPT_POST, 1L);
 		prepare_body(c, request);
 		if (strcmp(request->method, "POST") != 0)
 			custom = request->method;
 	}
-	MUST(curl_easy_setopt(e, CURLOPT_CUSTOMREQUEST, custom));
-}
-
-/* The URL to connect to: that of the request, or of the socket that relays. */
-static const char *
-choose_url(struct outbound_call *c, const char *url)
-{
-	const struct outbound *out = c->transfer.lane->out;
-	char header[sizeof HEADER_RELAY_TO ": " + LIMIT_URL_BYTES];
-
-	c->socket[0] = '\0';
-	if (!out->may_relay)
-		return url;
-	if (strncmp(url, URL_OF_PATH, strlen(URL_OF_PATH)) != 0) {
-		if (!outbound_has_relay(out))
-			return url;
-		snprintf(header, sizeof header, HEADER_RELAY_TO ": %s", url);
-		add_header(c, header);
-		url = out->relay;
-	}
-	snprintf(c->socket, sizeof c->socket, "%s", url);
-	return url;
+	TRANSFER_SET(t, CURLOPT_CUSTOMREQUEST, custom);
 }
 
 void
@@ -433,13 +383,9 @@ outbound_call_begin(struct outbound_call *c)
 	long left_ms = c->end_ms != 0 ? 1 : 0;
 
 	transfer_set_url(t);
-	/* A unix socket needs no encryption. */
-	if (c->is_path)
-		MUST(curl_easy_setopt(t->easy, CURLOPT_URL,
-				      (char *)t->url.data));
 	if (c->end_ms > now_ms)
 		left_ms = (long)(c->end_ms - now_ms);
-	MUST(curl_easy_setopt(t->easy, CURLOPT_TIMEOUT_MS, left_ms));
+	TRANSFER_SET(t, CURLOPT_TIMEOUT_MS, left_ms);
 	host_use_address(t);
 	transfer_start(t);
 }
@@ -447,16 +393,10 @@ outbound_call_begin(struct outbound_call *c)
 static void
 start_transfer(struct outbound_call *c, const struct outbound_request *request)
 {
-	const char *url = choose_url(c, request->url);
-	const size_t prefix = strlen(URL_OF_PATH);
-	const bool is_path = strncmp(url, URL_OF_PATH, prefix) == 0;
 	struct transfer *t = &c->transfer;
 
-	bytes_append_text(&t->url, is_path ? "http://127.0.0.1" : url);
+	bytes_append_text(&t->url, request->url);
 	bytes_append(&t->url, request->path, strlen(request->path) + 1);
-	MUST(curl_easy_setopt(t->easy, CURLOPT_UNIX_SOCKET_PATH,
-			      is_path ? url + prefix : NULL));
-	c->is_path = is_path;
 	c->end_ms = request->deadline_ms != 0 && request->deadline_ms < LONG_MAX
 			    ? clock_now_ms() + request->deadline_ms
 			    : 0;
@@ -468,47 +408,12 @@ start_transfer(struct outbound_call *c, const struct outbound_request *request)
 		outbound_call_begin(c);
 }
 
-static void
-start_direct(struct outbound_call *c, const struct outbound_request *request)
-{
-	const char *token = c->transfer.lane->out->tls.token;
-	const char *const *header = request->headers;
-	struct outbound_request direct = *request;
-
-	c->is_direct = true;
-	direct.url = choose_url(c, request->url);
-	if (token != NULL)
-		add_header(c, token);
-	while (header != NULL && *header != NULL &&
-	       strncasecmp(*header, "Accept:", 7) != 0)
-		header++;
-	if (header == NULL || *header == NULL)
-		add_header(c, "Accept: */*");
-	outbound_link_start(c, &direct);
-}
-
-static bool
-goes_directly(const struct outbound *out,
-	      const struct outbound_request *request)
-{
-	const bool is_relayed =
-		out->may_relay && outbound_has_relay(out) &&
-		strncmp(request->url, URL_OF_PATH, strlen(URL_OF_PATH)) != 0;
-
-	return outbound_is_direct(out,
-				  is_relayed ? out->relay : request->url) &&
-	       direct_can_send(request);
-}
-
 struct outbound_call *
 outbound_start(struct outbound *out, const struct outbound_request *request)
 {
 	struct outbound_lane *lane = outbound_lane(out, request->lane);
 	struct outbound_call *c = (struct outbound_call *)lane->idle;
-	const bool is_direct = goes_directly(out, request);
-	struct rk_error err;
-	const bool lacks_curl = !is_direct && outbound_load(out, &err);
-	const bool is_on_link = request->is_peer || is_direct || lacks_curl;
+	const bool is_on_link = request->is_peer || out->is_client;
 
 	if (c == NULL || is_on_link)
 		c = call_new(lane, is_on_link);
@@ -518,12 +423,10 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 	c->header = request->header;
 	c->max_reply_bytes = request->max_reply_bytes;
 	c->once = request->once;
-	if (lacks_curl)
-		outbound_link_refuse(c, err.text);
-	else if (is_direct)
-		start_direct(c, request);
+	if (out->is_client)
+		direct_start(c, request);
 	else if (request->is_peer)
-		outbound_link_start(c, request);
+		peer_start(c, request);
 	else
 		start_transfer(c, request);
 	return c;
@@ -548,7 +451,7 @@ outbound_reply_header(const struct outbound_call *call, const char *name)
 	CURL *e = call->transfer.easy;
 	struct curl_header *header;
 
-	if (call->is_direct)
+	if (call->transfer.lane->out->is_client)
 		return direct_header(&call->direct, name);
 	if (e == NULL || curl_easy_header(e, name, 0, CURLH_HEADER, -1,
 					  &header) != CURLHE_OK)

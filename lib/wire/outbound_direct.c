@@ -1,32 +1,62 @@
-/* outbound_direct.c - a client's calls in clear text, without libcurl.
+/* outbound_direct.c - a client's links: sockets of its own, with or without
+ * TLS.
  *
- * Loading libcurl takes most of the time of a short program. So a call without
- * TLS uses a link with a socket of its own; see outbound_link.c. A gateway may
- * stand before the member, so the reply may have any form of HTTP/1. */
+ * A link begins with its call, and with a socket that accepts nothing until it
+ * is connected. It is closed if its call ends without a reply: a member must
+ * see that its client has gone. For a name, the call gets a link for the
+ * lookup, then one for each address that it tries. */
 
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "tls/tls_session.h"
 #include "wire/codec_members.h"
-#include "wire/outbound_parts.h"
+#include "wire/outbound_link.h"
 
-/* The limits of libcurl: for a head, and before and between keepalives. */
-#define HEAD_BYTES  (300U << 10)
+/* The most to read, or to encrypt, at once. */
+#define PIECE_BYTES (64U << 10)
+
+/* The time before and between keepalives. */
 #define KEEPALIVE_S 60
+
+/* A firewall may have forgotten a link that was idle for longer. */
+#define IDLE_MS 118000
 
 /* A direct call tries the addresses of a name in turn. Each gets this time in
  * the first round, and twice as much in the next. */
 #define ATTEMPT_MS UINT64_C(200)
 
-/* ---- the connection ---- */
+/* A new connection reads the certificates again, unless that was done within
+ * this time. */
+#define REREAD_MS 1000
+
+struct direct_link {
+	struct outbound_link link;
+	unsigned first_address; /* As in the request that opened it. */
+	uint64_t idle_since_ms;
+	bool is_lookup; /* `fd` only reports the end of a lookup. */
+	bool was_reset; /* send() got the error, so recv() sees a clean end. */
+	struct tls_session *tls; /* NULL: clear text. */
+	bool is_open;            /* The handshake is complete. */
+	struct bytes cipher_in;
+	struct bytes cipher_out; /* Not sent yet. */
+};
+
+static struct direct_link *
+direct(struct outbound_link *l)
+{
+	return (struct direct_link *)l;
+}
+
+/* ---- addresses and sockets ---- */
 
 /* False if the URL has no address, but a name. */
 static bool
@@ -37,7 +67,7 @@ address_of(const char *url, union address *a)
 	uint64_t port;
 
 	memset(a, 0, sizeof *a);
-	if (strncmp(url, URL_OF_PATH, strlen(URL_OF_PATH)) == 0) {
+	if (url_is_path(url)) {
 		url += strlen(URL_OF_PATH);
 		if (url[0] == '\0' || strlen(url) >= sizeof a->path.sun_path)
 			return false;
@@ -66,53 +96,20 @@ address_of(const char *url, union address *a)
 	return false;
 }
 
-bool
-outbound_is_direct(const struct outbound *out, const char *url)
+/* Write the host of `url`, without port and brackets. Like libcurl, spell out
+ * an address such as 127.1: a member would take it for an unknown name. */
+static void
+find_host(const struct bytes *url, char host[LIMIT_URL_BYTES])
 {
-	union address a;
-
-	return out->is_client &&
-	       (address_of(url, &a) ||
-		(url_is_valid(url) && strchr(url, '[') == NULL)) &&
-	       (!out->tls.is_on || a.any.sa_family == AF_UNIX);
-}
-
-/* libcurl encodes or refuses other bytes of a path, and gives a meaning to
- * headers without a value. */
-bool
-direct_can_send(const struct outbound_request *request)
-{
-	const char *const *header = request->headers;
-	const char *p;
-
-	for (p = request->path; *p != '\0'; p++) {
-		if (*p <= ' ' || *p > '~' || *p == '#')
-			return false;
-	}
-	for (; header != NULL && *header != NULL; header++) {
-		p = strchr(*header, ':');
-		if (p == NULL || p[1 + strspn(p + 1, " \t")] == '\0')
-			return false;
-	}
-	return request->header == NULL && strcmp(request->method, "HEAD") != 0;
-}
-
-/* Like libcurl, spell out an address such as 127.1: a member would take it for
- * an unknown name. */
-void
-direct_put_host(struct bytes *head, const char *host)
-{
-	const int len = (int)strcspn(host, ":");
-	char text[LIMIT_URL_BYTES];
+	const char *text = outbound_host(url);
+	const bool is_v6 = text[0] == '[';
 	struct in_addr a;
 
-	snprintf(text, sizeof text, "%.*s", len, host);
-	if (inet_aton(text, &a) != 0) {
-		bytes_append_text(head,
-				  inet_ntop(AF_INET, &a, text, sizeof text));
-		host += len;
-	}
-	bytes_append_text(head, host);
+	text += is_v6;
+	snprintf(host, LIMIT_URL_BYTES, "%.*s",
+		 (int)strcspn(text, is_v6 ? "]" : ":"), text);
+	if (inet_aton(host, &a) != 0)
+		inet_ntop(AF_INET, &a, host, LIMIT_URL_BYTES);
 }
 
 static void
@@ -148,8 +145,11 @@ connect_to(const union address *a)
 	return -1;
 }
 
-int
-direct_connect(struct outbound_call *c, bool *is_lookup)
+/* Begin the call's next attempt: a socket that may still be connecting, or -1
+ * with errno. With `*is_lookup` it is the end of a lookup to wait for, or -1 if
+ * the name has no address. */
+static int
+begin_attempt(struct outbound_call *c, bool *is_lookup)
 {
 	const bool is_first = c->connecting.until_ms == 0;
 	const uint64_t now_ms = clock_now_ms();
@@ -176,170 +176,476 @@ direct_connect(struct outbound_call *c, bool *is_lookup)
 	ms = ATTEMPT_MS << (turn / count < 4 ? turn / count : 4);
 	if (count > 1 && now_ms + ms < c->until_ms)
 		c->until_ms = now_ms + ms;
-	return connect_to(&all[turn % count]);
+	return connect_to(&all[(c->first_address + turn) % count]);
 }
 
-/* ---- the reply ---- */
-
-/* NULL if the line is another header. */
-static const char *
-value_of(const char *line, const char *name)
+/* errno says why an attempt has failed. The call ends, unless its host has
+ * another address. Its link, if any, must then be closed. */
+static void
+attempt_failed(struct outbound_call *c)
 {
-	const size_t len = strlen(name);
-
-	if (strncasecmp(line, name, len) != 0 || line[len] != ':')
-		return NULL;
-	return line + len + 1 + strspn(line + len + 1, " \t");
+	c->link = NULL;
+	c->until_ms = c->connecting.until_ms;
+	if (c->connecting.failures++ == 0)
+		c->connecting.error = errno;
+	if (c->connecting.failures < c->connecting.addresses)
+		return;
+	link_call_unconnected(c, strerror(c->connecting.error));
+	c->transfer.why[0] = (char)tolower((unsigned char)c->transfer.why[0]);
 }
 
-const char *
-direct_header(const struct direct_reply *r, const char *name)
-{
-	const char *line, *value;
-	size_t at;
+/* ---- sending ---- */
 
-	for (at = 0; at < r->fields.len; at += strlen(line) + 1) {
-		line = (const char *)r->fields.data + at;
-		value = value_of(line, name);
-		if (value != NULL)
-			return value;
+/* Like send(). The first bytes that the socket accepts show that it is
+ * connected. */
+static ssize_t
+transmit(struct outbound_link *l, struct slice piece, int flags)
+{
+	const ssize_t n =
+		send(l->fd, piece.data, piece.len, MSG_NOSIGNAL | flags);
+	struct outbound_call *c = l->call;
+
+	direct(l)->was_reset |= n < 0 && errno == ECONNRESET;
+	if (n >= 0) {
+		l->transfer.is_connected = true;
+		c->until_ms = c->deadline_ms;
+		c->may_have_moved = false;
+		memset(&c->connecting, 0, sizeof c->connecting);
 	}
+	return n;
+}
+
+/* False: not all was sent; see errno. */
+static bool
+send_clear(struct outbound_link *l)
+{
+	struct outbound_call *c = l->call;
+	struct slice piece;
+	ssize_t n = 0;
+
+	while (n >= 0 && (piece = outbound_call_body(c, l->sent)).len > 0) {
+		/* A head waits for its payload, so that the server is woken
+		 * once. */
+		n = transmit(l, piece,
+			     c->payload != NULL && l->sent < c->head.len
+				     ? MSG_MORE
+				     : 0);
+		l->sent += n > 0 ? (size_t)n : 0;
+	}
+	c->was_sent |= l->transfer.is_connected;
+	return n >= 0;
+}
+
+/* Encrypt the next piece of the request, if it may be sent. */
+static void
+encrypt_some(struct outbound_link *l)
+{
+	struct slice piece = outbound_call_body(l->call, l->sent);
+	struct direct_link *d = direct(l);
+
+	if (!d->is_open || piece.len == 0 || d->cipher_out.len >= PIECE_BYTES)
+		return;
+	if (piece.len > PIECE_BYTES)
+		piece.len = PIECE_BYTES;
+	l->call->was_sent = true;
+	l->sent += piece.len;
+	/* receive_some() then finds the connection lost. */
+	if (!tls_session_send(d->tls, piece, &d->cipher_out))
+		shutdown(l->fd, SHUT_RDWR);
+}
+
+/* Like send_clear(). The request leaves with the end of the handshake. */
+static bool
+send_encrypted(struct outbound_link *l)
+{
+	struct bytes *out = &direct(l)->cipher_out;
+	ssize_t n;
+
+	for (encrypt_some(l); out->len > 0; encrypt_some(l)) {
+		n = transmit(l, (struct slice){out->data, out->len}, 0);
+		if (n < 0)
+			return false;
+		bytes_consume(out, (size_t)n);
+	}
+	return true;
+}
+
+static void
+send_some(struct outbound_link *l)
+{
+	bool is_sent;
+
+	if (direct(l)->is_lookup)
+		return;
+	is_sent = direct(l)->tls != NULL ? send_encrypted(l) : send_clear(l);
+	if (!is_sent && errno != EAGAIN && !l->transfer.is_connected) {
+		attempt_failed(l->call);
+		link_free(l);
+		return;
+	}
+	link_set_blocked(l, !is_sent);
+}
+
+/* ---- receiving ---- */
+
+/* Note a socket that offers to relay. If it could not reach the member, report
+ * that as if the call had gone there directly. */
+static void
+check_relay(struct outbound_call *c)
+{
+	struct outbound *out = c->transfer.lane->out;
+	const char *why = direct_header(&c->direct, HEADER_RELAY_FAILED);
+
+	if (c->socket[0] == '\0' ||
+	    direct_header(&c->direct, HEADER_RELAY) == NULL)
+		return;
+	memcpy(out->relay, c->socket, sizeof out->relay);
+	if (why != NULL)
+		c->result = (struct outbound_reply){
+			.outcome = OUTBOUND_UNREACHABLE, .why = why};
+}
+
+static void
+finish(struct outbound_link *l, bool has_ended)
+{
+	struct outbound_call *c = l->call;
+
+	c->result.status = c->direct.status;
+	c->result.body = (struct slice){c->reply.data, c->reply.len};
+	link_call_end(c, OUTBOUND_OK, NULL);
+	check_relay(c);
+	l->is_reused = true;
+	direct(l)->idle_since_ms = clock_now_ms();
+	if (has_ended || c->direct.closes || l->is_blocked || l->in.len > 0)
+		link_free(l);
+}
+
+/* The state of a connection, after the bytes that have come. */
+enum flow { FLOW_OPEN, FLOW_ENDED, FLOW_CUT };
+
+/* Use the bytes that were added to l->in. */
+static void
+read_reply(struct outbound_link *l, enum flow flow)
+{
+	struct outbound_call *c = l->call;
+
+	if (l->in.len > 0)
+		direct_read(c, &l->in);
+	if (c->direct.stage == DIRECT_WHOLE ||
+	    (flow == FLOW_ENDED && c->direct.stage == DIRECT_UNTIL_CLOSED)) {
+		finish(l, flow != FLOW_OPEN);
+	} else if (c->stopped) {
+		link_call_end(c, OUTBOUND_CANCELLED, "cancelled");
+		link_free(l);
+	} else if (c->direct.stage == DIRECT_BAD) {
+		link_fail(l,
+			  c->too_long ? OUTBOUND_TOO_LONG : OUTBOUND_MALFORMED);
+	} else if (flow != FLOW_OPEN) {
+		link_fail(l, OUTBOUND_LOST);
+	}
+}
+
+static void
+handshake_failed(struct outbound_link *l)
+{
+	const char *fault = tls_session_server_fault(direct(l)->tls);
+	struct outbound_call *c = l->call;
+
+	/* An earlier connection may have carried the request. */
+	if (fault != NULL && !c->was_sent)
+		link_call_end(c, OUTBOUND_DISTRUSTED, fault);
+	else
+		link_call_unconnected(c,
+				      fault != NULL ? fault : OUTBOUND_NO_TLS);
+	c->may_have_moved = true;
+	link_free(l);
+}
+
+/* Use `cipher`; if it is empty, the connection has ended. Anybody on the way
+ * can end it, so only close_notify ends a reply. */
+static void
+decrypt(struct outbound_link *l, struct slice cipher)
+{
+	struct direct_link *d = direct(l);
+	enum tls_result result = TLS_BAD;
+	const char *ignored;
+
+	if (cipher.len > 0)
+		result = tls_session_receive(d->tls, cipher, &l->in,
+					     &d->cipher_out, &ignored);
+	if (d->is_open) {
+		read_reply(l, result == TLS_OPEN  ? FLOW_OPEN
+			      : result == TLS_END ? FLOW_ENDED
+						  : FLOW_CUT);
+	} else if (result == TLS_OPEN || result == TLS_HANDSHAKE) {
+		d->is_open = result == TLS_OPEN;
+		send_some(l);
+	} else {
+		handshake_failed(l);
+	}
+}
+
+static void
+receive_some(struct outbound_link *l)
+{
+	struct direct_link *d = direct(l);
+	struct bytes *to = d->tls != NULL ? &d->cipher_in : &l->in;
+	ssize_t n;
+
+	if (d->is_lookup) {
+		link_try_again(l);
+		return;
+	}
+	n = recv(l->fd, bytes_reserve(to, PIECE_BYTES), PIECE_BYTES, 0);
+	if (n < 0 && errno == EAGAIN)
+		return;
+	if (l->call == NULL) {
+		link_free(l); /* Closed, or data without a request. */
+	} else if (n < 0 && !l->transfer.is_connected) {
+		attempt_failed(l->call);
+		link_free(l);
+	} else if (d->tls != NULL) {
+		decrypt(l, (struct slice){to->data, n > 0 ? (size_t)n : 0});
+	} else if (n > 0) {
+		l->in.len += (size_t)n;
+		read_reply(l, FLOW_OPEN);
+	} else {
+		read_reply(l, n == 0 && !d->was_reset ? FLOW_ENDED : FLOW_CUT);
+	}
+}
+
+/* ---- a link for a call ---- */
+
+static void
+close_socket(struct outbound_link *l)
+{
+	struct direct_link *d = direct(l);
+	struct bytes *out = &d->cipher_out;
+
+	/* An alert tells the server why. A request must not leave now. */
+	if (d->tls != NULL && l->transfer.is_connected && !l->is_blocked) {
+		if (d->is_open)
+			tls_session_end(d->tls, out);
+		if (out->len > 0)
+			(void)send(l->fd, out->data, out->len, MSG_NOSIGNAL);
+	}
+	close(l->fd);
+	tls_session_free(d->tls);
+	bytes_close(&d->cipher_in);
+	bytes_close(out);
+}
+
+static void
+on_closing(struct transfer *t, CURLcode result)
+{
+	(void)result;
+	link_free((struct outbound_link *)t);
+}
+
+/* Certificates are renewed and revoked while a program runs. */
+static void
+follow_files(struct outbound *out)
+{
+	const uint64_t now_ms = clock_now_ms();
+	struct trust *next;
+
+	if (now_ms < out->tls.read_ms + REREAD_MS)
+		return;
+	out->tls.read_ms = now_ms;
+	next = trust_reread(out->tls.trust);
+	if (next != NULL)
+		outbound_use_trust(out, next);
+}
+
+/* Prepare the handshake. False: the call has ended. */
+static bool
+begin_tls(struct outbound_link *l, struct outbound_call *c)
+{
+	struct outbound *out = c->transfer.lane->out;
+	struct direct_link *d = direct(l);
+	char host[LIMIT_URL_BYTES];
+	const char *why = "cannot initialise GnuTLS";
+	struct rk_error err;
+
+	follow_files(out);
+	l->generation = out->tls.generation;
+	if (trust_prepare(&out->tls.trust, &err)) {
+		link_call_unconnected(c, err.text);
+		return false;
+	}
+	find_host(&l->transfer.url, host);
+	/* No certificate has the dot that ends an absolute name. */
+	if (host[strlen(host) - 1] == '.')
+		host[strlen(host) - 1] = '\0';
+	d->tls = tls_session_new_client(out->tls.trust, host);
+	if (d->tls != NULL &&
+	    tls_session_receive(d->tls, (struct slice){.len = 0}, &l->in,
+				&d->cipher_out, &why) == TLS_HANDSHAKE)
+		return true;
+	link_call_unconnected(c, why);
+	return false;
+}
+
+/* NULL: the call has ended, or goes on in the next run. */
+static struct outbound_link *
+link_new(struct outbound_call *c)
+{
+	const char *url = (const char *)c->transfer.url.data;
+	struct outbound *out = c->transfer.lane->out;
+	bool is_lookup = false;
+	const int fd = begin_attempt(c, &is_lookup);
+	struct outbound_link *l;
+
+	if (fd < 0) {
+		if (is_lookup)
+			link_call_unconnected(c, OUTBOUND_NO_NAME);
+		else
+			attempt_failed(c);
+		return NULL;
+	}
+	l = link_add(c->transfer.lane, sizeof(struct direct_link), fd);
+	direct(l)->is_lookup = is_lookup;
+	direct(l)->first_address = c->first_address;
+	l->transfer.end = on_closing;
+	bytes_append(&l->transfer.url, url, c->transfer.url.len);
+	transfer_move(&l->transfer, &out->transfers);
+	if (!link_watch(l))
+		link_call_unconnected(c, OUTBOUND_UNWATCHED);
+	else if (is_lookup || out->tls.trust == NULL || url_is_path(url) ||
+		 begin_tls(l, c))
+		return l;
+	link_free(l);
 	return NULL;
 }
 
-static enum direct_stage
-read_status(struct direct_reply *r, const char *line)
+/* Whether an idle link cannot be used. A client handles no events between its
+ * calls, so ask the socket. */
+static bool
+is_stale(struct outbound_link *l)
 {
-	uint64_t status;
+	char byte;
 
-	if (strlen(line) < strlen("HTTP/1.1 200") ||
-	    strncmp(line, "HTTP/1.", 7) != 0 || line[8] != ' ' ||
-	    !bytes_parse_u64(line + 9, 3, 999, &status) || status < 100 ||
-	    (line[12] != ' ' && line[12] != '\0'))
-		return DIRECT_BAD;
-	r->status = (int)status;
-	r->closes = line[7] == '0';
-	r->fields.len = 0;
-	return DIRECT_FIELDS;
+	return !link_is_current(l) ||
+	       clock_now_ms() - direct(l)->idle_since_ms > IDLE_MS ||
+	       recv(l->fd, &byte, 1, MSG_PEEK) >= 0 || errno != EAGAIN;
 }
 
-/* Refuse a header that leaves in doubt where the body ends: a part of the body
- * could pass as the whole. */
-static enum direct_stage
-read_field(struct direct_reply *r, const char *line)
+static struct outbound_link *
+find(struct outbound_call *c)
 {
-	const char *length = value_of(line, "Content-Length");
-	const char *coding = value_of(line, "Transfer-Encoding");
-	const char *connection = value_of(line, "Connection");
-	const char *first =
-		length != NULL ? direct_header(r, "Content-Length") : NULL;
+	struct outbound_link *l, *next;
 
-	if ((first != NULL && strcmp(first, length) != 0) ||
-	    (coding != NULL && strcasecmp(coding, "chunked") != 0))
-		return DIRECT_BAD;
-	if (connection != NULL && strcasestr(connection, "close") != NULL)
-		r->closes = true;
-	bytes_append(&r->fields, line, strlen(line) + 1);
-	return DIRECT_FIELDS;
-}
-
-/* The head is complete: find out where the body ends (RFC 9112, 6.3). */
-static enum direct_stage
-begin_body(struct direct_reply *r)
-{
-	const char *length = direct_header(r, "Content-Length");
-
-	if (r->status < 200)
-		return DIRECT_STATUS;
-	if (r->status == 204 || r->status == 304)
-		return DIRECT_WHOLE;
-	if (direct_header(r, "Transfer-Encoding") != NULL)
-		return DIRECT_CHUNK_SIZE;
-	if (length == NULL) {
-		r->closes = true;
-		r->left = UINT64_MAX;
-		return DIRECT_UNTIL_CLOSED;
+	for (l = c->transfer.lane->links; l != NULL; l = next) {
+		next = l->next;
+		if (l->call != NULL || !link_is_for(l, c) ||
+		    direct(l)->first_address != c->first_address)
+			continue;
+		if (!is_stale(l))
+			return l;
+		link_free(l);
 	}
-	if (!bytes_parse_u64(length, strlen(length), INT64_MAX, &r->left))
-		return DIRECT_BAD;
-	return r->left > 0 ? DIRECT_BODY : DIRECT_WHOLE;
+	return link_new(c);
 }
 
-static enum direct_stage
-read_chunk_size(struct direct_reply *r, const char *line)
+static void
+abandon(struct outbound_link *l, struct outbound_call *c)
 {
-	const size_t digits = strspn(line, "0123456789abcdefABCDEF");
-
-	if (digits == 0 || digits > 16 || strchr("; \t", line[digits]) == NULL)
-		return DIRECT_BAD;
-	r->left = strtoull(line, NULL, 16);
-	return r->left > 0 ? DIRECT_CHUNK : DIRECT_TRAILER;
+	/* What accepts connections at an old address may never answer. */
+	c->may_have_moved |= l->transfer.is_connected && !c->direct.has_begun;
+	link_free(l);
 }
 
-/* `line` has `len` bytes before its line feed, and is overwritten. */
-static enum direct_stage
-read_line(struct direct_reply *r, char *line, size_t len)
+const struct link_ops direct_ops = {.find = find,
+				    .send = send_some,
+				    .receive = receive_some,
+				    .abandon = abandon,
+				    .close = close_socket};
+
+void
+direct_close_idle(struct outbound *out, const char *url)
 {
-	const bool is_empty = len == 0 || (len == 1 && line[0] == '\r');
+	struct outbound_link *l, *next;
+	size_t i;
 
-	while (len > 0 && memchr("\r \t", line[len - 1], 3) != NULL)
-		len--;
-	line[len] = '\0';
-	if (strlen(line) != len || r->fields.len + len > HEAD_BYTES)
-		return DIRECT_BAD;
-	if (r->stage == DIRECT_STATUS)
-		return read_status(r, line);
-	if (r->stage == DIRECT_CHUNK_SIZE)
-		return read_chunk_size(r, line);
-	if (r->stage == DIRECT_CHUNK_END)
-		return is_empty ? DIRECT_CHUNK_SIZE : DIRECT_BAD;
-	if (r->stage == DIRECT_TRAILER)
-		return is_empty ? DIRECT_WHOLE : DIRECT_TRAILER;
-	return is_empty ? begin_body(r) : read_field(r, line);
-}
-
-/* Returns how many of the bytes were used; 0: a line is not complete. */
-static size_t
-read_some(struct outbound_call *c, uint8_t *data, size_t len)
-{
-	struct direct_reply *r = &c->direct;
-	const uint8_t *end;
-
-	if (r->left > 0) {
-		len = len < r->left ? len : (size_t)r->left;
-		r->left -= len;
-		if (!outbound_call_take(c, r->status,
-					(struct slice){data, len}))
-			r->stage = DIRECT_BAD;
-		else if (r->left == 0)
-			r->stage = r->stage == DIRECT_CHUNK ? DIRECT_CHUNK_END
-							    : DIRECT_WHOLE;
-		return len;
+	for (i = 0; i < out->lane_count; i++) {
+		for (l = out->lanes[i]->links; l != NULL; l = next) {
+			next = l->next;
+			if (l->call == NULL &&
+			    strcmp((const char *)l->transfer.url.data, url) ==
+				    0)
+				link_free(l);
+		}
 	}
-	end = memchr(data, '\n', len);
-	if (end != NULL) {
-		r->stage = read_line(r, (char *)data, (size_t)(end - data));
-		return (size_t)(end - data) + 1;
+}
+
+/* ---- the request ---- */
+
+/* Append the path, and encode the bytes that a request line cannot have. */
+static void
+put_path(struct bytes *head, const char *path)
+{
+	for (; *path != '\0'; path++) {
+		if (*path > ' ' && *path <= '~' && *path != '#')
+			bytes_append_char(head, *path);
+		else
+			bytes_printf(head, "%%%02X", (unsigned char)*path);
 	}
-	/* Another protocol may never send a line feed. */
-	if (len > HEAD_BYTES || (r->stage == DIRECT_STATUS &&
-				 memcmp(data, "HTTP/", len < 5 ? len : 5) != 0))
-		r->stage = DIRECT_BAD;
-	return 0;
+}
+
+static void
+put_host(struct bytes *head, const struct bytes *url)
+{
+	const char *text = outbound_host(url);
+	char host[LIMIT_URL_BYTES];
+
+	if (url_is_path((const char *)url->data)) {
+		bytes_append_text(head, "Host: 127.0.0.1\r\n");
+	} else if (text[0] == '[') {
+		bytes_printf(head, "Host: %s\r\n", text);
+	} else {
+		find_host(url, host);
+		bytes_printf(head, "Host: %s%s\r\n", host, strchr(text, ':'));
+	}
+}
+
+static bool
+has_accept(const char *const *header)
+{
+	while (header != NULL && *header != NULL &&
+	       strncasecmp(*header, "Accept:", 7) != 0)
+		header++;
+	return header != NULL && *header != NULL;
 }
 
 void
-direct_read(struct outbound_call *c, struct bytes *in)
+direct_start(struct outbound_call *c, const struct outbound_request *request)
 {
-	struct direct_reply *r = &c->direct;
-	size_t at = 0, used = 1;
+	const struct outbound *out = c->transfer.lane->out;
+	const bool is_relayed =
+		outbound_has_relay(out) && !url_is_path(request->url);
+	const char *url = is_relayed ? out->relay : request->url;
+	union address ignored;
 
-	r->has_begun = true;
-	while (at < in->len && used > 0 && r->stage != DIRECT_WHOLE &&
-	       r->stage != DIRECT_BAD) {
-		used = read_some(c, in->data + at, in->len - at);
-		at += used;
+	c->first_address = request->first_address;
+	bytes_append(&c->transfer.url, url, strlen(url) + 1);
+	if (url_is_path(request->url) ? !address_of(url, &ignored)
+				      : !url_is_valid(request->url)) {
+		link_call_start(c, request);
+		link_call_unconnected(c, "not a valid address");
+		return;
 	}
-	in->len -= at;
-	memmove(in->data, in->data + at, in->len);
+	if (out->may_relay && url_is_path(url))
+		snprintf(c->socket, sizeof c->socket, "%s", url);
+	bytes_printf(&c->head, "%s ", request->method);
+	put_path(&c->head, request->path);
+	bytes_append_text(&c->head, " HTTP/1.1\r\n");
+	put_host(&c->head, &c->transfer.url);
+	if (is_relayed)
+		bytes_printf(&c->head, HEADER_RELAY_TO ": %s\r\n",
+			     request->url);
+	if (out->tls.token != NULL)
+		bytes_printf(&c->head, "%s\r\n", out->tls.token);
+	if (!has_accept(request->headers))
+		bytes_append_text(&c->head, "Accept: */*\r\n");
+	link_call_start(c, request);
 }

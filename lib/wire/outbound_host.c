@@ -19,6 +19,7 @@
 #include <assert.h>
 #include <limits.h>
 #include <netdb.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -26,6 +27,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/thread.h"
+#include "wire/codec_members.h"
 #include "wire/outbound_parts.h"
 #include "wire/problem.h"
 
@@ -57,15 +59,22 @@ struct outbound_host {
 	bool is_resolving; /* The probe is in its first step. */
 	bool requires_tls;
 	struct found known; /* Only for direct calls. */
+	uint64_t asked_ms;  /* When the last lookup began. */
 	int lookup;         /* The socket of a lookup's thread; -1: none. */
 };
+
+static const char *
+without_scheme(const char *url)
+{
+	const char *host = strstr(url, "://");
+
+	return host != NULL ? host + 3 : url;
+}
 
 const char *
 outbound_host(const struct bytes *url)
 {
-	const char *host = strstr((const char *)url->data, "://");
-
-	return host != NULL ? host + 3 : (const char *)url->data;
+	return without_scheme((const char *)url->data);
 }
 
 /* The length of `host:port`. */
@@ -75,21 +84,26 @@ length_of(const char *host)
 	return (int)strcspn(host, "/");
 }
 
-/* The host of the transfer; NULL if there is no record of it. */
+/* The host of the URL; NULL if there is no record of it. */
 static struct outbound_host *
-find(const struct transfer *t)
+find_url(const struct outbound *out, const char *url)
 {
+	const char *host = without_scheme(url), *known;
 	struct outbound_host *h;
-	const char *host, *known;
 
-	for (h = t->lane->out->hosts; h != NULL; h = h->next) {
-		host = outbound_host(&t->url);
+	for (h = out->hosts; h != NULL; h = h->next) {
 		known = outbound_host(&h->url);
 		if (length_of(host) == length_of(known) &&
 		    strncmp(host, known, strlen(known)) == 0)
 			break;
 	}
 	return h;
+}
+
+static struct outbound_host *
+find(const struct transfer *t)
+{
+	return find_url(t->lane->out, (const char *)t->url.data);
 }
 
 static struct outbound_host *
@@ -138,7 +152,7 @@ resolve(void *arg)
 	const char *local = strcasestr(q->host, "localhost:");
 	const bool is_local =
 		local != NULL && (local == q->host || local[-1] == '.');
-	char *port = strchr(q->host, ':');
+	char *port = strrchr(q->host, ':');
 	struct found f = {.count = 0};
 	struct addrinfo *all, *a;
 
@@ -161,6 +175,7 @@ begin_lookup(struct outbound_host *h)
 	struct rk_error ignored;
 	pthread_t thread;
 
+	h->asked_ms = clock_now_ms();
 	snprintf(q->host, sizeof q->host, "%s", outbound_host(&h->url));
 	if (socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0, q->fds) == 0) {
 		h->lookup = q->fds[0];
@@ -175,21 +190,82 @@ begin_lookup(struct outbound_host *h)
 	mem_free(q);
 }
 
+/* Whether `a` has an address that `b` lacks. */
+static bool
+has_other(const struct found *a, const struct found *b)
+{
+	size_t i, j;
+
+	for (i = 0; i < a->count; i++) {
+		for (j = 0; j < b->count &&
+			    memcmp(&a->of[i], &b->of[j], sizeof a->of[i]) != 0;
+		     j++)
+			continue;
+		if (j == b->count)
+			return true;
+	}
+	return false;
+}
+
+/* Use the result of the lookup, if that has ended. Returns whether the
+ * addresses have changed. Their order stays if they have not, although a name
+ * server may rotate it: calls choose an address by its position. */
+static bool
+end_lookup(struct outbound_host *h)
+{
+	struct found f;
+
+	/* Only peek: other calls may wait at copies of the descriptor. */
+	if (h->lookup < 0 ||
+	    recv(h->lookup, &f, sizeof f, MSG_PEEK | MSG_DONTWAIT) <= 0)
+		return false;
+	close(h->lookup);
+	h->lookup = -1;
+	if (f.count == 0 ||
+	    (!has_other(&f, &h->known) && !has_other(&h->known, &f)))
+		return false;
+	h->known = f;
+	return true;
+}
+
+size_t
+outbound_address_count(struct outbound *out, const char *url)
+{
+	const struct outbound_host *h = find_url(out, url);
+	size_t v4 = 0, i;
+
+	for (i = 0; h != NULL && i < h->known.count; i++)
+		v4 += h->known.of[i].any.sa_family == AF_INET;
+	return v4 > 1 || i - v4 > 1 ? i : 1;
+}
+
+bool
+outbound_has_moved(struct outbound *out, const char *url, int wait_ms)
+{
+	struct outbound_host *h = find_url(out, url);
+
+	if (h == NULL)
+		return false;
+	direct_close_idle(out, url);
+	if (end_lookup(h))
+		return true;
+	if (clock_now_ms() < h->asked_ms + FIRST_PROBE_MS && h->lookup < 0)
+		return false;
+	if (h->lookup < 0)
+		begin_lookup(h);
+	/* A name server that has been silent for long is not waited for. */
+	if (h->lookup >= 0 && clock_now_ms() < h->asked_ms + PROBE_AGAIN_MS)
+		poll(&(struct pollfd){h->lookup, POLLIN, 0}, 1, wait_ms);
+	return end_lookup(h);
+}
+
 size_t
 host_addresses(const struct transfer *t, bool may_ask,
 	       const union address **addresses, int *lookup)
 {
 	struct outbound_host *h = find_or_add(t);
-	struct found f;
 
-	/* Only peek: other calls may wait at copies of the descriptor. */
-	if (h->lookup >= 0 &&
-	    recv(h->lookup, &f, sizeof f, MSG_PEEK | MSG_DONTWAIT) > 0) {
-		if (f.count > 0)
-			h->known = f;
-		close(h->lookup);
-		h->lookup = -1;
-	}
+	end_lookup(h);
 	if (h->known.count == 0 && h->lookup < 0 && may_ask)
 		begin_lookup(h);
 	*addresses = h->known.of;
@@ -210,8 +286,8 @@ host_use_address(struct transfer *t)
 	}
 	t->unknown = t->lane->unknown;
 	t->lane->unknown = NULL;
-	MUST(curl_easy_setopt(t->easy, CURLOPT_CONNECT_TO, t->to));
-	MUST(curl_easy_setopt(t->easy, CURLOPT_RESOLVE, t->unknown));
+	TRANSFER_SET(t, CURLOPT_CONNECT_TO, t->to);
+	TRANSFER_SET(t, CURLOPT_RESOLVE, t->unknown);
 }
 
 bool
@@ -266,12 +342,12 @@ begin_probe(struct outbound *out, struct outbound_host *h, bool is_resolving)
 
 	h->is_resolving = is_resolving;
 	transfer_init(t, outbound_lane(out, PROBE_LANE), end_probe);
-	MUST(curl_easy_setopt(t->easy, CURLOPT_CONNECT_ONLY, 1L));
-	MUST(curl_easy_setopt(t->easy, CURLOPT_DNS_CACHE_TIMEOUT,
-			      is_resolving ? 0L : OUTBOUND_FOR_EVER_S));
-	MUST(curl_easy_setopt(t->easy, CURLOPT_CONNECTTIMEOUT_MS,
-			      is_resolving ? OUTBOUND_RESOLVE_MS : CONNECT_MS));
-	MUST(curl_easy_setopt(t->easy, CURLOPT_URL, h->url.data));
+	TRANSFER_SET(t, CURLOPT_CONNECT_ONLY, 1L);
+	TRANSFER_SET(t, CURLOPT_DNS_CACHE_TIMEOUT,
+		     is_resolving ? 0L : OUTBOUND_FOR_EVER_S);
+	TRANSFER_SET(t, CURLOPT_CONNECTTIMEOUT_MS,
+		     is_resolving ? OUTBOUND_RESOLVE_MS : CONNECT_MS);
+	TRANSFER_SET(t, CURLOPT_URL, h->url.data);
 	transfer_start(t);
 }
 
@@ -282,7 +358,7 @@ host_refresh(const struct transfer *t)
 	const uint64_t now_ms = clock_now_ms();
 	struct outbound_host *h;
 
-	if (host[0] == '[' ||
+	if (url_is_path((const char *)t->url.data) || host[0] == '[' ||
 	    strspn(host, "0123456789.") >= strcspn(host, ":/"))
 		return; /* An address, not a name. */
 	h = find_or_add(t);
@@ -290,7 +366,7 @@ host_refresh(const struct transfer *t)
 		h->next_ms = now_ms + FIRST_PROBE_MS;
 	if (h->probe.easy == NULL && h->lookup < 0 && now_ms >= h->next_ms) {
 		h->next_ms = now_ms + PROBE_AGAIN_MS;
-		if (t->easy == NULL && t->lane->out->is_client)
+		if (t->lane->out->is_client)
 			begin_lookup(h);
 		else
 			begin_probe(t->lane->out, h, true);

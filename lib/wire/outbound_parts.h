@@ -13,13 +13,10 @@
 #include "wire/lazy_curl.h"
 #include "wire/outbound.h"
 
-/* For setting an option, or adding a handle: these fail only if there is no
- * memory, and that aborts. A macro, so that the assertion names the line. */
-#define MUST(call)                                                             \
-	do {                                                                   \
-		bool succeeded = (call) == 0;                                  \
-		assert(succeeded);                                             \
-	} while (0)
+/* Set an option that a transfer needs. If libcurl refuses it, the transfer
+ * fails without connecting. */
+#define TRANSFER_SET(t, option, value)                                         \
+	transfer_require(t, curl_easy_setopt((t)->easy, option, value), #option)
 
 /* The time limit for resolving a name. The system waits 5 s for a silent name
  * server before it asks the next one. Calls are often shorter, but later ones
@@ -48,10 +45,12 @@ struct outbound_tls {
 	struct tls_files files;
 	struct tls_files files_before; /* For handshakes in progress. */
 	uint64_t generation;           /* Counts the changes of the files. */
-	char *token;                   /* A header; NULL: none. */
-	char *pin; /* Verify this public key instead of a certificate. */
 	bool is_on;
 	bool is_clear_allowed;
+	/* A client has these instead of all but `generation`. */
+	struct trust *trust;
+	uint64_t read_ms; /* When its files were read. */
+	char *token;      /* A header; NULL: none. */
 };
 
 struct outbound {
@@ -60,16 +59,16 @@ struct outbound {
 	size_t lane_count;
 	size_t lane_cap;
 	struct transfer *transfers;  /* Started, on all lanes. */
-	struct transfer *peer_calls; /* Calls that use links. */
+	struct transfer *link_calls; /* Calls that use links. */
+	const struct link_ops *ops;  /* Of all its links. */
 	struct outbound_host *hosts;
 	struct outbound_tls tls;
 	const struct budget *budget; /* NULL: a run does all that it can. */
 	bool is_client;
-	bool has_curl; /* See outbound_load(). */
 	bool may_relay;
 	char relay[LIMIT_URL_BYTES]; /* The URL of a socket; "": none. */
 	bool has_left_address;       /* See resume_connecting(). */
-	bool has_unwatched;          /* See end_unwatched(). */
+	bool has_faulty;             /* See end_faulty(). */
 };
 
 struct outbound_lane {
@@ -99,11 +98,12 @@ struct transfer {
 	 * must stop the transfer. */
 	void (*end)(struct transfer *t, CURLcode result);
 	uint64_t started_ms;
-	bool is_clear;  /* Without TLS. */
-	bool is_queued; /* libcurl does not have it yet. */
+	bool is_clear; /* Without TLS. */
 	bool is_in_handshake;
 	bool is_connected;
+	bool is_added;        /* To the lane's multi handle. */
 	bool is_unwatched;    /* The poller cannot watch its socket. */
+	const char *refused;  /* An option that libcurl has refused; or NULL. */
 	bool has_revocations; /* It began with a list of them. */
 	bool is_revoked;      /* See transfer_check_name(). */
 	char why[CURL_ERROR_SIZE];
@@ -119,6 +119,8 @@ void transfer_move(struct transfer *t, struct transfer **list);
  * for them. */
 void transfer_init(struct transfer *t, struct outbound_lane *lane,
 		   void (*end)(struct transfer *t, CURLcode result));
+/* See TRANSFER_SET(). */
+void transfer_require(struct transfer *t, CURLcode result, const char *option);
 /* Call this when `t` is connected, before anything is sent. False if the
  * server's name was revoked: libcurl checks only the serial number. */
 bool transfer_check_name(struct transfer *t);
@@ -136,14 +138,7 @@ bool transfer_has_resolved(const struct transfer *t);
  * server's certificate was rejected. */
 bool transfer_explain(struct transfer *t, CURLcode result);
 
-/* ---- outbound_direct.c: a client's calls without libcurl ---- */
-
-union address {
-	struct sockaddr any;
-	struct sockaddr_in v4;
-	struct sockaddr_in6 v6;
-	struct sockaddr_un path;
-};
+/* ---- outbound_reply.c: the reply to a direct call ---- */
 
 /* What comes next in a reply. */
 enum direct_stage {
@@ -168,16 +163,6 @@ struct direct_reply {
 	bool closes; /* The server closes the connection after the reply. */
 };
 
-bool direct_can_send(const struct outbound_request *request);
-
-/* Append the value of Host for this `host:port`. */
-void direct_put_host(struct bytes *head, const char *host);
-
-/* Begin the call's next attempt: a socket that may still be connecting, or -1
- * with errno. With `*is_lookup` it is the end of a lookup to wait for, or -1 if
- * the name has no address. */
-int direct_connect(struct outbound_call *c, bool *is_lookup);
-
 /* Continue c->direct with the bytes of `in`, and remove those that it used. */
 void direct_read(struct outbound_call *c, struct bytes *in);
 
@@ -194,7 +179,6 @@ struct outbound_call {
 	struct bytes reply;
 	size_t max_reply_bytes;
 	uint64_t end_ms;     /* Of a call through libcurl; 0: never. */
-	bool is_path;        /* It goes to a unix socket. */
 	bool once;           /* The request must not be sent twice. */
 	bool was_sent;       /* The request was sent, or may have been. */
 	bool was_repeated;   /* libcurl has sent it again, or tried to. */
@@ -210,7 +194,7 @@ struct outbound_call {
 	/* The socket that it goes to, if that may offer to relay; or "". */
 	char socket[LIMIT_URL_BYTES];
 	/* The rest is only for calls on links: to peers, and direct ones. */
-	bool is_direct;
+	unsigned first_address; /* As in the request. */
 	struct direct_reply direct;
 	struct {
 		uint64_t until_ms; /* For all attempts together. */
@@ -240,16 +224,18 @@ struct slice outbound_call_body(const struct outbound_call *c, size_t at);
 bool outbound_call_take(struct outbound_call *c, int status,
 			struct slice piece);
 
-/* Note a socket that offers to relay. If it could not reach the member, report
- * that as if the call had gone there directly. */
-void outbound_call_check_relay(struct outbound_call *c,
-			       struct outbound_reply *reply);
-
 /* Call `done`, and release the call. */
 void outbound_call_finish(struct outbound_call *c,
 			  const struct outbound_reply *reply);
 
 /* ---- outbound_host.c: a host's address, and whether it requires TLS ---- */
+
+union address {
+	struct sockaddr any;
+	struct sockaddr_in v4;
+	struct sockaddr_in6 v6;
+	struct sockaddr_un path;
+};
 
 /* A URL without its scheme. */
 const char *outbound_host(const struct bytes *url);
@@ -277,7 +263,7 @@ void host_forget_tls(const struct transfer *t);
 
 void hosts_free_all(struct outbound *out);
 
-/* ---- outbound_link.c: persistent connections to peers ---- */
+/* ---- outbound_peer.c: a member's links ---- */
 
 /* The result of reading the head of a reply. */
 enum reply_head {
@@ -294,18 +280,29 @@ struct reply_form {
 };
 enum reply_head outbound_read_head(struct slice text, struct reply_form *form);
 
-/* Send the request, or as much of it as the socket accepts. c->head has the
- * headers that the request lacks. A direct call waits for the next run. */
-void outbound_link_start(struct outbound_call *c,
-			 const struct outbound_request *request);
-/* End a call that cannot be started; `why` is copied. */
-void outbound_link_refuse(struct outbound_call *c, const char *why);
+/* Send a message to a peer, or as much of it as the socket accepts. */
+void peer_start(struct outbound_call *c,
+		const struct outbound_request *request);
+
+/* ---- outbound_direct.c: a client's links ---- */
+
+/* Start a call of a client. It connects in the next run. */
+void direct_start(struct outbound_call *c,
+		  const struct outbound_request *request);
+
+/* Close the idle links to `url`. */
+void direct_close_idle(struct outbound *out, const char *url);
+
+/* ---- outbound_link.c: calls on links ---- */
+
+extern const struct link_ops peer_ops, direct_ops;
+
 void outbound_link_cancel(struct outbound_call *c);
 
 /* Handle an event of `fd`; false if no link has this descriptor. */
 bool outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events);
 
-/* Finish the calls to peers that have ended or expired, and try again to find a
+/* Finish the calls that have ended or expired, and try again to find a
  * link for those that have none. */
 void outbound_links_run(struct outbound *out);
 

@@ -116,6 +116,29 @@ end() { # SIGNAL PID
 	[ "$(as 0 raft-dump --raw)" = $'root\ngroup\nbob\nfile\nid' ]
 }
 
+@test "local users: unix:DIR/ puts the socket first, and the certificates serve without it" {
+	serve a --require-tls
+	export RAFT_CONFIG=$HERE/client.conf
+	printf 'endpoints = %s\ntls = a.tls\n' "$url" >client.conf
+	as 0 raft-append released
+	printf 'endpoints = unix:%s/,%s\ntls = a.tls\n' "$HERE/run" "$url" >client.conf
+	as 0 env LD_DEBUG=files LD_DEBUG_OUTPUT=linker raft-append socket
+	run -1 grep -E 'file=lib(curl|gnutls)' linker.*
+	as 0 raft-once job -- true
+	as 0 raft-status --wait=healthy
+	as 0 raft-cert token a.tls other
+	SOCKETS=none as "$ALICE:$GROUP" raft-append -e "unix:$HERE/run/,$url" --tls= group
+	mv run/1.sock away
+	as 0 raft-append down
+	mv away run/1.sock
+	# The socket is another cluster's.
+	printf 'endpoints = unix:%s/,127.0.0.1:%s\ntls = a.tls\n' "$HERE/run" "$(free_port)" \
+		>client.conf
+	run -4 as 0 raft-append -t 1s no
+	[ "$(raft-dump -e "$url" --format='%d %u\n' | sed 's/@.*//' | xargs)" = \
+		"released member 1 socket root group $ALICE down member 1" ]
+}
+
 @test "local users: an id that is not mapped has no rights" {
 	needs_namespaces
 	WITHIN=--map-root-user serve a --require-tls --local-users=append

@@ -38,6 +38,16 @@ loaded() { # COMMAND [ARG...]
 	run -1 grep -vE 'POST /v1/log |\+\+\+' calls
 }
 
+@test "start: with certificates a client needs no libcurl" {
+	SAFE=1 cluster_start 1
+	for command in 'raft-append x' raft-dump raft-status 'raft-lock name true' \
+		"raft-cert send $RAFT_TLS"; do
+		# shellcheck disable=SC2086 # Words.
+		run_census 0 loaded $command
+		[ "$output" = gnutls ]
+	done
+}
+
 @test "start: a library that cannot be loaded is named" {
 	for name in $(readelf -d "$RAFTKIT_BIN/../needed.so" |
 		grep -oE 'lib(curl|gnutls)[-a-z]*\.so[.0-9]*'); do
@@ -46,9 +56,11 @@ loaded() { # COMMAND [ARG...]
 	cluster_start 1
 	run -0 env LD_LIBRARY_PATH="$PWD" raft-append x
 	raft-cert new own 127.0.0.1
+	run -1 env LD_LIBRARY_PATH="$PWD" raft-append --tls=own x
+	[[ $output == *"cannot load "*libgnutls*"install the package"* ]]
 	mkdir curl
 	cp libcurl* curl
-	run -1 env LD_LIBRARY_PATH="$PWD/curl" raft-append --tls=own x
+	run -1 env LD_LIBRARY_PATH="$PWD/curl" raft-node serve -D d --id=1 --new-cluster
 	[[ $output == *"cannot load "*libcurl*"install the package"* ]]
 	run -127 env LD_LIBRARY_PATH="$PWD" raft-cert new tls 127.0.0.1
 	[[ $output == "raft-cert: cannot load "*libgnutls* ]]

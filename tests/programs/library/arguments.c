@@ -10,6 +10,7 @@
 
 #include "raftkit_keys.h"
 #include "raftkit_member.h"
+#include "raftkit_tls.h"
 
 #define HOLDS(is_true) (fork() == 0 ? end_row(is_true) : await_row(#is_true))
 #define FAILS(call, code, part)                                                \
@@ -131,6 +132,25 @@ try_client(void)
 	FAILS(erase(1, SIZE_MAX), RK_USAGE, "1000 indexes");
 }
 
+/* ---- certificates ---- */
+
+static void
+try_certificates(void)
+{
+	const char *const hosts[] = {"127.0.0.1", NULL};
+	char token[68];
+
+	HOLDS(rk_cert_new("tls", hosts, UINT64_MAX, &err) == RK_OK);
+	FAILS(rk_cert_token("tls", "a", 0, token, &err), RK_USAGE, "enum");
+	FAILS(rk_cert_token("tls", "a", RK_SCOPE_ADMIN + 1, token, &err),
+	      RK_USAGE, "enum");
+	FAILS(rk_cert_client("tls", "a", (enum rk_scope) ~0U, 0, &err),
+	      RK_USAGE, "enum");
+	FAILS(rk_cert_member("tls", 0, hosts, 0, &err), RK_USAGE, "id");
+	FAILS(rk_cert_member("tls", UINT64_MAX, hosts, 0, &err), RK_USAGE,
+	      "id");
+}
+
 /* ---- a machine ---- */
 
 static bool
@@ -202,6 +222,7 @@ main(void)
 		end_row(false);
 	try_text();
 	try_client();
+	try_certificates();
 	try_machine();
 	rk_client_close(c);
 	return faults > 0;

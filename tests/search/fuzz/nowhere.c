@@ -36,10 +36,9 @@ outbound_close(struct outbound *out)
 
 void
 outbound_use_tls(struct outbound *out, struct tls_files *files,
-		 const char *token, bool is_clear_allowed)
+		 bool is_clear_allowed)
 {
 	(void)out;
-	(void)token;
 	(void)is_clear_allowed;
 	tls_files_free(files);
 }

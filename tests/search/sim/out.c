@@ -163,10 +163,9 @@ outbound_close(struct outbound *out)
 /* Who a host is, its parcels say. */
 void
 outbound_use_tls(struct outbound *out, struct tls_files *files,
-		 const char *token, bool is_clear_allowed)
+		 bool is_clear_allowed)
 {
 	(void)out;
-	(void)token;
 	(void)is_clear_allowed;
 	tls_files_free(files);
 }

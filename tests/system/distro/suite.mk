@@ -11,7 +11,7 @@ check-distro:
 DEPENDENT_TESTS = $(HTTP_BIN) $(filter %_cert_dir %_client %_query,$(UNIT_BIN)) \
 	$(foreach part,inbound outbound,\
 		$(filter $B/tests/test_$(part)%,$(UNIT_BIN))) \
-	$(addprefix tests/programs/,cluster-addresses.bats cluster-failover.bats \
+	$(addprefix tests/programs/,client-trust.bats cluster-addresses.bats cluster-failover.bats \
 		cluster-names.bats cluster-transfer.bats http.bats listen.bats \
 		operations.bats operations-members.bats tls.bats)
 

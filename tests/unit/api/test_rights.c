@@ -10,12 +10,6 @@
 
 #define LATER "@later/7/2026-11-23T07:12:13.794Z"
 
-static struct slice
-slice_of(const char *text)
-{
-	return (struct slice){(const uint8_t *)text, strlen(text)};
-}
-
 static void
 patterns_match_keys_and_the_names_in_them(void **state)
 {

@@ -17,7 +17,7 @@
 #define CHANGES   200
 
 static struct slice
-slice_of(const struct bytes *b)
+slice_of_bytes(const struct bytes *b)
 {
 	return (struct slice){b->data, b->len};
 }
@@ -66,7 +66,7 @@ only_type_and_data_of_a_line_change(void **state)
 		whole.len = gone.len = 0;
 		random_line(&p, &whole, 1000 - len, len);
 		bytes_append(&gone, whole.data, whole.len);
-		assert_true(erased_describe(slice_of(&whole), 77, &e));
+		assert_true(erased_describe(slice_of_bytes(&whole), 77, &e));
 		erased_apply(&e, gone.data);
 		assert_true(line_scan(whole.data, whole.len, true, &was));
 		assert_true(line_scan(gone.data, gone.len, true, &is));
@@ -83,10 +83,12 @@ only_type_and_data_of_a_line_change(void **state)
 		assert_int_equal(e.crc32c,
 				 crc32c(0, whole.data, e.data + e.len) ^
 					 crc32c(0, gone.data, e.data + e.len));
-		assert_true(erased_is_of(slice_of(&gone), slice_of(&whole)));
-		assert_false(erased_is_of(slice_of(&whole), slice_of(&whole)));
+		assert_true(erased_is_of(slice_of_bytes(&gone),
+					 slice_of_bytes(&whole)));
+		assert_false(erased_is_of(slice_of_bytes(&whole),
+					  slice_of_bytes(&whole)));
 		/* Once is enough. */
-		assert_false(erased_describe(slice_of(&gone), 77, &e));
+		assert_false(erased_describe(slice_of_bytes(&gone), 77, &e));
 	}
 	bytes_close(&whole);
 	bytes_close(&gone);
@@ -108,7 +110,7 @@ what_is_no_data_is_not_erased(void **state)
 	for (i = 0; i < LEN(entries); i++) {
 		line.len = 0;
 		line_encode(&line, &entries[i]);
-		assert_false(erased_describe(slice_of(&line), 0, &e));
+		assert_false(erased_describe(slice_of_bytes(&line), 0, &e));
 	}
 	assert_false(erased_describe((struct slice){line.data, 9}, 0, &e));
 	bytes_close(&line);
@@ -138,7 +140,7 @@ a_list_comes_back_as_it_was(void **state)
 						   90 + i % 9, i * i, i % 2,
 						   UINT32_MAX - i, i + 9});
 	erased_encode(&list, &text);
-	assert_int_equal(json_read(slice_of(&text), 1 << 20, &root, &err),
+	assert_int_equal(json_read(slice_of_bytes(&text), 1 << 20, &root, &err),
 			 RK_OK);
 	assert_int_equal(erased_decode(root, &back, &err), RK_OK);
 	json_decref(root);
@@ -248,7 +250,7 @@ history_is(struct history *h, const struct bytes *lines)
 	assert_memory_equal(file.data, lines->data, lines->len);
 	assert_int_equal(history_crc32c(h), crc32c(0, file.data, file.len));
 	history_sums(h, history_bytes(h), history_crc32c(h), &sums);
-	sums_are_of(&sums, slice_of(&file));
+	sums_are_of(&sums, slice_of_bytes(&file));
 	sums_close(&sums);
 	bytes_close(&file);
 }
@@ -271,8 +273,9 @@ erase_some(struct prng *p, rk_index count)
 		random_line(p, &text, i, random_length(p));
 		places[i] = lines.len;
 		bytes_append(&lines, text.data, text.len);
-		assert_int_equal(history_append(h, slice_of(&text), 1, &err),
-				 RK_OK);
+		assert_int_equal(
+			history_append(h, slice_of_bytes(&text), 1, &err),
+			RK_OK);
 	}
 	places[i] = lines.len;
 	for (k = 0; k < count / 3; k++) {

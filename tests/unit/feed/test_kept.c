@@ -6,12 +6,6 @@
 
 #include "feed/kept.h"
 
-static struct slice
-slice_of(const char *text)
-{
-	return (struct slice){(const uint8_t *)text, strlen(text)};
-}
-
 /* Add the answer to the entry `index`, and return the sum after it. */
 static uint64_t
 add(struct kept *k, uint64_t sum, rk_index index, const char *text)

@@ -62,7 +62,7 @@ strangers_are_told_why(void **state)
 	mem_free(files.authority);
 	files.authority = mem_strdup(ours.authority);
 	tls_files_free(&ours);
-	outbound_use_tls(t.out, &files, NULL, false);
+	outbound_use_tls(t.out, &files, false);
 	assert_int_equal(talk_ask(&t, "/open"), 200);
 	assert_int_equal(talk_ask(&t, "/read"), 403);
 	assert_true(talk_says(&t, "the certificate is of another authority"));
@@ -192,7 +192,7 @@ who_may_speaks_clear_text_until_tls_is_wanted(void **state)
 		talk_begin(&t, CLEAR_TEXT_NONE);
 		talk_be(&t, NULL);
 		files = certs_files(&t.certs, "member-2");
-		outbound_use_tls(t.out, &files, NULL, true);
+		outbound_use_tls(t.out, &files, true);
 		start_some(&t, is_peer);
 		for (is_safe = 1; is_safe >= 0; is_safe--) {
 			assert_int_equal(talk_ask_with(&t, "/member",
@@ -229,7 +229,7 @@ revoked_server_is_refused(void **state)
 	files = certs_files(&t.certs, "member-2");
 	mem_free(files.revoked);
 	files.revoked = file_path(t.certs.dir, "revoked.pem");
-	outbound_use_tls(t.out, &files, NULL, false);
+	outbound_use_tls(t.out, &files, false);
 	assert_int_equal(talk_ask(&t, "/read"), 0);
 	assert_int_equal(t.reply.outcome, OUTBOUND_DISTRUSTED);
 	assert_string_equal(t.why, "its certificate was revoked");
@@ -316,7 +316,7 @@ be(struct talk *t, const char *name)
 	mem_free(files.cert);
 	mem_free(files.key);
 	files.cert = files.key = NULL;
-	outbound_use_tls(t->out, &files, NULL, false);
+	outbound_use_tls(t->out, &files, false);
 }
 
 static void

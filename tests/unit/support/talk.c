@@ -63,7 +63,7 @@ talk_be(struct talk *t, const char *name)
 	if (name == NULL)
 		return;
 	files = certs_files(&t->certs, name);
-	outbound_use_tls(t->out, &files, NULL, false);
+	outbound_use_tls(t->out, &files, false);
 }
 
 static void

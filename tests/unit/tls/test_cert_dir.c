@@ -13,6 +13,7 @@
 #include "raftkit_tls.h"
 #include "tls/authority.h"
 #include "tls/cert_dir.h"
+#include "tls/trust_client.h"
 #include "tls/trust_parts.h"
 
 static struct certs certs;
@@ -424,14 +425,18 @@ static void
 list_that_cannot_be_read_is_not_taken_for_none(void **state)
 {
 	struct tls_files files = {.revoked = mem_strdup(path("revoked.pem"))};
+	struct trust *t;
 	struct rk_error err;
 
 	(void)state;
 	unlink(files.revoked);
-	assert_int_equal(tls_files_check(&files, &err), RK_OK);
+	assert_int_equal(trust_read_client(&files, NULL, NULL, &t, &err),
+			 RK_OK);
+	trust_unref(t);
 	/* Root could read any file. */
 	assert_int_equal(symlink("revoked.pem", files.revoked), 0);
-	assert_int_equal(tls_files_check(&files, &err), RK_USAGE);
+	assert_int_equal(trust_read_client(&files, NULL, NULL, &t, &err),
+			 RK_USAGE);
 	assert_non_null(strstr(err.text, "revoked.pem: "));
 	tls_files_free(&files);
 }

@@ -7,12 +7,6 @@
 
 #include "wire/codec_members.h"
 
-static struct slice
-slice_of(const char *text)
-{
-	return (struct slice){(const uint8_t *)text, strlen(text)};
-}
-
 static enum rk_code
 parse(const char *text, struct configuration *c, struct addresses *a)
 {

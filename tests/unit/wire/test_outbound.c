@@ -96,7 +96,6 @@ begin(struct talk *t, void **state,
 				   : outbound_open(&t->out, &err),
 			 RK_OK);
 	fake_dead_url(t->url);
-	assert_int_equal(outbound_is_direct(t->out, t->url), is_direct);
 	if (handle != NULL) {
 		t->server = fake_server_start(handle, NULL);
 		snprintf(t->url, sizeof t->url, "%s",
@@ -767,23 +766,6 @@ closed_connection_leaves_no_doubt(void **state)
 	end(&t);
 }
 
-/* Clear text must never take the place of TLS. */
-static void
-only_clear_text_is_direct(void **state)
-{
-	struct talk t;
-
-	begin(&t, state, NULL);
-	assert_true(outbound_is_direct(t.out, "http://[::1]:7401"));
-	assert_true(outbound_is_direct(t.out, "http://localhost:7401"));
-	assert_false(outbound_is_direct(t.out, "http://[fe80::1%25lo]:7401"));
-	outbound_use_pin(t.out, "sha256//");
-	assert_false(outbound_is_direct(t.out, t.url));
-	assert_false(outbound_is_direct(t.out, "http://localhost:7401"));
-	assert_true(outbound_is_direct(t.out, "unix:/socket"));
-	end(&t);
-}
-
 #define DIRECT(test)                                                           \
 	{                                                                      \
 		.name = #test "_directly", .test_func = test,                  \
@@ -848,7 +830,6 @@ main(void)
 		cmocka_unit_test(direct_reply_may_come_byte_by_byte),
 		DIRECT(reply_cut_off_anywhere_is_none),
 		DIRECT(closed_connection_leaves_no_doubt),
-		DIRECT(only_clear_text_is_direct),
 		cmocka_unit_test(environment_does_not_choose_a_proxy),
 		TO_MEMBER(environment_does_not_choose_a_proxy),
 	};

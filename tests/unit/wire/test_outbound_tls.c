@@ -24,6 +24,10 @@
  * it takes none, as before version 8.17. */
 static char built_in[96];
 
+/* An option that libcurl refuses, and with which code; 0: none. */
+static CURLoption refused;
+static CURLcode refusal;
+
 typedef CURLcode set_option(CURL *easy, CURLoption option, ...);
 
 /* Stands before the real one. All values are as large as a pointer. */
@@ -37,6 +41,8 @@ with_built_in(CURL *easy, CURLoption option, ...)
 	va_start(args, option);
 	value = va_arg(args, void *);
 	va_end(args);
+	if (option == refused)
+		return refusal;
 	if (option == CURLOPT_CAPATH && value == NULL && built_in[0] != '\0')
 		return real(easy, CURLOPT_CAINFO, built_in);
 	return real(easy, option, value);
@@ -94,6 +100,69 @@ authority_that_only_the_host_trusts_does_not_count(void **state)
 				    "its certificate is of another authority");
 	}
 	built_in[0] = '\0';
+	talk_end(&t);
+}
+
+static void
+refused_option_fails_the_call_unless_it_turns_off_what_is_missing(void **state)
+{
+	struct talk t;
+	int is_peer;
+
+	(void)state;
+	talk_begin(&t, CLEAR_TEXT_NONE);
+	for (is_peer = 0; is_peer < 2; is_peer++) {
+		refused = CURLOPT_CAINFO;
+		refusal = CURLE_NOT_BUILT_IN;
+		talk_be(&t, "alice");
+		assert_int_equal(talk_ask_with(&t, "/read",
+					       (struct slice){NULL, 0},
+					       is_peer),
+				 0);
+		assert_int_equal(t.reply.outcome, OUTBOUND_UNREACHABLE);
+		assert_string_equal(t.why, "libcurl refuses CURLOPT_CAINFO");
+		refused = CURLOPT_CA_CACHE_TIMEOUT;
+		assert_int_equal(talk_ask_with(&t, "/read",
+					       (struct slice){NULL, 0},
+					       is_peer),
+				 200);
+	}
+	refused = 0;
+	talk_end(&t);
+}
+
+/* Both directions block, and the records do not end with the pieces. */
+static void
+client_sends_and_receives_megabytes_on_one_connection(void **state)
+{
+	const size_t len = 5U << 20;
+	uint8_t *body = mem_alloc(len, 1);
+	struct tls_files files;
+	struct trust *trust;
+	struct rk_error err;
+	struct talk t;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < len; i++)
+		body[i] = (uint8_t)('a' + i % 23);
+	talk_begin(&t, CLEAR_TEXT_NONE);
+	t.http.body_limit = len;
+	files = certs_files(&t.certs, "alice");
+	assert_int_equal(trust_read_client(&files, NULL, NULL, &trust, &err),
+			 RK_OK);
+	assert_int_equal(outbound_open_client(&t.out, &err), RK_OK);
+	outbound_use_trust(t.out, trust);
+	for (i = 0; i < 2; i++) {
+		assert_int_equal(talk_ask_with(&t, "/append",
+					       (struct slice){body, len},
+					       false),
+				 200);
+		assert_non_null(memmem(t.body.data, t.body.len, body, len));
+	}
+	assert_int_equal(talk_ask(&t, "/admin"), 403);
+	tls_files_free(&files);
+	mem_free(body);
 	talk_end(&t);
 }
 
@@ -217,6 +286,10 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			refused_option_fails_the_call_unless_it_turns_off_what_is_missing),
+		cmocka_unit_test(
+			client_sends_and_receives_megabytes_on_one_connection),
 		cmocka_unit_test(
 			authority_that_only_the_host_trusts_does_not_count),
 		cmocka_unit_test(

@@ -8,12 +8,6 @@
 #include "base/limits.h"
 #include "wire/problem.h"
 
-static struct slice
-slice_of(const char *text)
-{
-	return (struct slice){(const uint8_t *)text, strlen(text)};
-}
-
 static void
 every_kind_comes_back_as_its_code(void **state)
 {

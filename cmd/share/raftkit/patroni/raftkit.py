@@ -42,6 +42,7 @@ logger = logging.getLogger(__name__)
 
 CLIENT_CONF = "/etc/raftkit/client.conf"
 TLS_SETTINGS = ("tls", "cacert", "cert", "key", "token-file")
+ONLY = "only="  # Before a list of endpoints: use no others.
 SETTINGS = ("endpoints", "timeout", "cluster") + TLS_SETTINGS
 ALIASES = {"hosts": "endpoints", "cluster-id": "cluster", "tls-key": "key",
            "token_file": "token-file"}
@@ -208,8 +209,11 @@ def parse_endpoint(text: str, has_tls: bool) -> str:
 
 
 def parse_endpoints(text: str, has_tls: bool) -> list[str]:
-    """The list may end with a comma."""
-    parts = text.strip().removesuffix(",").split(",")
+    """The list may end with a comma. A directory of sockets is left out: the
+    module has its own certificate."""
+    parts = text.strip().removeprefix(ONLY).removesuffix(",").split(",")
+    if len(parts) > 1 and re.fullmatch("unix:.*/", parts[0].strip()):
+        del parts[0]
     return list(dict.fromkeys(
         parse_endpoint(part.strip(), has_tls) for part in parts))
 
@@ -453,6 +457,8 @@ class Client:
         """
         usual = list(dict.fromkeys([self._preferred, *self._given]))
         spares = [each for each in self._learned if each not in usual][:SPARES]
+        if self._settings.get("endpoints", "").startswith(ONLY):
+            spares = []
         endpoints = usual + spares
         replies: queue.SimpleQueue[tuple[str, Reply | None]]
         replies = queue.SimpleQueue()

@@ -1,9 +1,11 @@
-/* record.c - when the next run of a job is due. */
+/* run_due.c - when the next run of a job is due. */
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
-#include "once/record.h"
 #include "records/age.h"
+#include "records/run_due.h"
 
 #define HOUR_MS UINT64_C(3600000)
 #define DAY_MS  (24 * HOUR_MS)
@@ -50,8 +52,8 @@ was_scheduled(const struct run_record *r)
 }
 
 bool
-record_drop_future(struct run_record *r, const struct record_call *call,
-		   uint64_t now_ms)
+run_drop_future(struct run_record *r, const struct run_call *call,
+		uint64_t now_ms)
 {
 	uint64_t every_ms = call->every_ms != 0 ? call->every_ms : r->every_ms;
 	/* With a smaller margin, a new leader whose clock is a little behind
@@ -73,8 +75,8 @@ record_drop_future(struct run_record *r, const struct record_call *call,
 }
 
 bool
-record_is_ahead(const struct run_record *r, const struct record_call *call,
-		uint64_t now_ms)
+run_is_ahead(const struct run_record *r, const struct run_call *call,
+	     uint64_t now_ms)
 {
 	return call->every_ms != 0 &&
 	       later(r->changed_ms, run_record_began_ms(r)) >
@@ -82,7 +84,7 @@ record_is_ahead(const struct run_record *r, const struct record_call *call,
 }
 
 bool
-record_is_old(const struct run_record *r, const struct record_call *call)
+run_is_old(const struct run_record *r, const struct run_call *call)
 {
 	/* Without a period a success is permanent. A failure counts only for
 	 * the programs that took part in it. */
@@ -100,8 +102,7 @@ record_is_old(const struct run_record *r, const struct record_call *call)
 }
 
 bool
-record_is_due(const struct run_record *r, const struct record_call *call,
-	      int *status)
+run_is_due(const struct run_record *r, const struct run_call *call, int *status)
 {
 	bool is_final = r->state == RUN_DONE ||
 			(r->state == RUN_FAILED && r->try >= call->tries);
@@ -113,19 +114,19 @@ record_is_due(const struct run_record *r, const struct record_call *call,
 	if (call->every_ms == 0 && r->every_ms == 0 && r->ok_ms != 0)
 		return false;
 	*status = r->status;
-	return record_is_old(r, call) || !is_final;
+	return run_is_old(r, call) || !is_final;
 }
 
 bool
-record_is_early(const struct run_record *r, const struct record_call *call)
+run_is_early(const struct run_record *r, const struct run_call *call)
 {
 	return !call->is_forced && call->every_ms == r->every_ms &&
-	       was_scheduled(r) && record_is_old(r, call) &&
+	       was_scheduled(r) && run_is_old(r, call) &&
 	       call->made_ms + grace_ms(r) / 2 < r->due_ms;
 }
 
 static void
-begin_forced(struct run_record *r, struct record_call *call, uint64_t now_ms)
+begin_forced(struct run_record *r, struct run_call *call, uint64_t now_ms)
 {
 	if (!was_scheduled(r))
 		r->since_ms = now_ms;
@@ -138,8 +139,7 @@ begin_forced(struct run_record *r, struct record_call *call, uint64_t now_ms)
 /* A run that had to wait keeps its position in the schedule. Otherwise the next
  * call could come too soon after it. */
 static void
-begin_period(struct run_record *r, const struct record_call *call,
-	     uint64_t now_ms)
+begin_period(struct run_record *r, const struct run_call *call, uint64_t now_ms)
 {
 	r->since_ms = period_start(call->made_ms, call->every_ms, now_ms);
 	r->delayed_ms = now_ms > call->made_ms ? now_ms : 0;
@@ -148,14 +148,14 @@ begin_period(struct run_record *r, const struct record_call *call,
 }
 
 void
-record_begin(struct run_record *r, struct record_call *call, uint64_t now_ms,
-	     const char *host)
+run_begin(struct run_record *r, struct run_call *call, uint64_t now_ms,
+	  const char *host)
 {
 	uint64_t from_ms;
 
 	if (call->is_forced)
 		begin_forced(r, call, now_ms);
-	else if (record_is_old(r, call))
+	else if (run_is_old(r, call))
 		begin_period(r, call, now_ms);
 	else if (r->state == RUN_FAILED)
 		r->try++;
@@ -177,7 +177,7 @@ record_begin(struct run_record *r, struct record_call *call, uint64_t now_ms,
 }
 
 void
-record_end(struct run_record *r, uint64_t now_ms)
+run_end(struct run_record *r, uint64_t now_ms)
 {
 	/* A delayed run may have served a call of the next period. */
 	uint64_t next_ms = later(r->due_ms, r->delayed_ms + r->every_ms);
@@ -187,4 +187,58 @@ record_end(struct run_record *r, uint64_t now_ms)
 	/* After a long run, the call that has waited needs time to begin. */
 	r->late_ms =
 		r->every_ms != 0 ? later(next_ms, now_ms) + grace_ms(r) : 0;
+}
+
+/* ---- the parameter `job`, and the header Raft-Job ---- */
+
+void
+run_call_format(const struct run_call *call, char text[RUN_CALL_BYTES])
+{
+	snprintf(text, RUN_CALL_BYTES, "%" PRIu64 "-%" PRIu64 "-%u",
+		 call->every_ms, call->grace_ms, call->tries);
+}
+
+bool
+run_call_parse(const char *text, uint64_t now_ms, struct run_call *call)
+{
+	char canonical[RUN_CALL_BYTES];
+
+	*call = (struct run_call){.made_ms = now_ms, .first = UINT64_MAX};
+	/* With more digits, a sum of times could wrap around. */
+	if (strspn(text, "0123456789-") != strlen(text) ||
+	    sscanf(text, "%14" SCNu64 "-%14" SCNu64 "-%4u", &call->every_ms,
+		   &call->grace_ms, &call->tries) != 3)
+		return false;
+	run_call_format(call, canonical);
+	return strcmp(text, canonical) == 0;
+}
+
+bool
+run_answer_format(const struct run_record *r, uint64_t now_ms,
+		  char text[RUN_ANSWER_BYTES])
+{
+	char record[RUN_RECORD_BYTES];
+	const char *p;
+
+	run_record_format(r, record);
+	snprintf(text, RUN_ANSWER_BYTES,
+		 "%" PRIu64 " %" PRIu64 " %" PRIu64 " %s", now_ms, r->index,
+		 r->changed_ms, record);
+	for (p = text; *p >= ' ' && *p <= '~'; p++)
+		continue;
+	return *p == '\0';
+}
+
+bool
+run_answer_parse(const char *text, struct run_record *r, uint64_t *now_ms)
+{
+	uint64_t index, time_ms;
+	int len = 0;
+
+	if (sscanf(text, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %n", now_ms,
+		   &index, &time_ms, &len) != 3)
+		return false;
+	run_record_parse(r, index, time_ms,
+			 (struct rk_data){text + len, strlen(text + len)});
+	return r->state != RUN_NONE;
 }

@@ -1,0 +1,38 @@
+/* job_runs.h - the parameter `job`, which saves raft-once most of its requests.
+ *
+ * raft-once takes a lock, reads the time and the job's record, and writes that
+ * a run has begun; in the end it writes the result, and releases the lock. With
+ * this parameter the leader does all of the first part for the request for the
+ * lock, and the release for the last write. It uses the program's own rules
+ * (records/run_due.h).
+ *
+ * The leader may always ignore the parameter, as older ones do, and does so in
+ * each unusual case. Only a reply with Raft-Job shows that more was done. */
+
+#ifndef API_JOB_RUNS_H
+#define API_JOB_RUNS_H
+
+#include "api/append_request.h"
+#include "leader/proposals.h"
+#include "leader/service.h"
+#include "records/run_due.h"
+
+/* What is to be done about a write whose conditions hold. */
+struct job_step {
+	enum {
+		JOB_NOTHING,
+		JOB_NOT_DUE, /* Refuse it, with `text` as the header. */
+		JOB_SEQUEL,  /* Append `sequel` behind it. */
+	} what;
+	struct own_entry sequel; /* It points into this structure. */
+	char key[LIMIT_KEY_BYTES + 1];
+	char text[RUN_ANSWER_BYTES];
+};
+
+void job_step_find(struct node *n, const struct proposal *w,
+		   const struct write_options *terms, struct job_step *step);
+
+/* `w` has succeeded: add Raft-Job to its reply if its sequel is applied. */
+void job_add_header(struct node *n, const struct proposal *w);
+
+#endif /* API_JOB_RUNS_H */

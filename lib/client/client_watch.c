@@ -1,0 +1,134 @@
+/* client_watch.c - wait for the cluster, and for the caller's descriptors.
+ *
+ * A callback may add and remove watches, so they are found by their descriptor
+ * again after each one. */
+
+#include <poll.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "client/client.h"
+
+struct watch {
+	int fd;
+	bool is_served; /* Its callback runs, and may make a nested call. */
+	enum rk_watch (*ready)(void *user);
+	void *user;
+};
+
+static struct watch *
+find(const struct watches *all, int fd)
+{
+	size_t i;
+
+	for (i = 0; i < all->count; i++) {
+		if (all->items[i].fd == fd)
+			return &all->items[i];
+	}
+	return NULL;
+}
+
+static void
+drop(struct watches *all, int fd)
+{
+	struct watch *w = find(all, fd);
+
+	if (w != NULL)
+		*w = all->items[--all->count];
+}
+
+void
+rk_client_watch(struct rk_client *client, int fd,
+		enum rk_watch (*ready)(void *user), void *user)
+{
+	struct watches *all = client_of(client)->watches;
+	CLIENT_HELD struct client *taken = NULL;
+
+	if (!client_borrow(client_of(client), &taken))
+		return;
+	drop(all, fd);
+	if (ready == NULL || fd < 0)
+		return;
+	all->items = mem_grow(all->items, &all->cap, all->count + 1,
+			      sizeof *all->items);
+	all->items[all->count++] = (struct watch){fd, false, ready, user};
+}
+
+bool
+rk_client_cancelled(const struct rk_client *client)
+{
+	const struct client *c = client_of(client);
+
+	/* A forked child uses a clone, and starts uncancelled. */
+	while (c != NULL && c->process != getpid())
+		c = c->clone;
+	return c != NULL && c->is_cancelled;
+}
+
+/* Call the function of a descriptor that has had an event. */
+static void
+serve(struct client *c, struct pollfd *p)
+{
+	struct watch *w = find(c->watches, p->fd);
+	enum rk_watch next = RK_WATCH_OFF;
+
+	/* A call in a callback may have served it in the meantime. */
+	if (w == NULL || poll(p, 1, 0) <= 0)
+		return;
+	w->is_served = true;
+	if ((p->revents & POLLNVAL) == 0)
+		next = w->ready(w->user);
+	w = find(c->watches, p->fd);
+	if (next == RK_WATCH_OFF)
+		drop(c->watches, p->fd);
+	else if (w != NULL)
+		w->is_served = false;
+	for (; next == RK_WATCH_CANCEL && c != NULL; c = c->outer)
+		c->is_cancelled = true;
+}
+
+void
+client_wait(struct client *c, uint64_t until_ms)
+{
+	const struct watches *all = c->watches;
+	struct pollfd *polls = mem_alloc(all->count + 1, sizeof *polls);
+	const uint64_t now_ms = clock_now_ms();
+	int timeout_ms = outbound_timeout_ms(c->out);
+	int left_ms = INT32_MAX;
+	size_t count = 1, i;
+
+	if (until_ms <= now_ms)
+		left_ms = 0;
+	else if (until_ms - now_ms < INT32_MAX)
+		left_ms = (int)(until_ms - now_ms);
+	if (timeout_ms < 0 || timeout_ms > left_ms)
+		timeout_ms = left_ms;
+	polls[0] = (struct pollfd){outbound_fd(c->out), POLLIN, 0};
+	for (i = 0; i < all->count; i++) {
+		if (!all->items[i].is_served)
+			polls[count++] =
+				(struct pollfd){all->items[i].fd, POLLIN, 0};
+	}
+	poll(polls, count, timeout_ms);
+	/* Watched descriptors come last: their callbacks may be slow, and the
+	 * cluster should get its next request first. */
+	outbound_run(c->out);
+	for (i = 1; i < count; i++) {
+		if (polls[i].revents != 0)
+			serve(c, &polls[i]);
+	}
+	mem_free(polls);
+}
+
+void
+client_pause(struct client *c, uint64_t pause_ms,
+	     const struct client_deadline *deadline)
+{
+	uint64_t until_ms = clock_now_ms() + pause_ms;
+
+	if (until_ms > deadline->end_ms)
+		until_ms = deadline->end_ms;
+	while (clock_now_ms() < until_ms && !c->is_cancelled)
+		client_wait(c, until_ms);
+}

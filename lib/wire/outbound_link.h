@@ -1,0 +1,79 @@
+/* outbound_link.h - a connection that serves one call after another.
+ *
+ * A member's links belong to libcurl (outbound_peer.c), and a client's are
+ * sockets of its own (outbound_direct.c). struct link_ops has what differs. */
+
+#ifndef WIRE_OUTBOUND_LINK_H
+#define WIRE_OUTBOUND_LINK_H
+
+#include "wire/outbound_parts.h"
+
+/* The first member of a link of either kind. */
+struct outbound_link {
+	struct transfer transfer;
+	struct outbound_link *next;
+	int fd;                     /* -1: libcurl is connecting. */
+	uint64_t generation;        /* See struct outbound_tls. */
+	struct outbound_call *call; /* May be NULL. */
+	bool is_reused;  /* A reply has come on this connection before. */
+	bool is_blocked; /* The socket does not accept the rest for now. */
+	size_t sent;     /* Bytes of the request that were sent. */
+	struct bytes in; /* The reply so far. */
+};
+
+/* All but `close` may close the link. */
+struct link_ops {
+	/* Find or open a link without a call for `c`. NULL: the call has ended,
+	 * or waits for a later run. */
+	struct outbound_link *(*find)(struct outbound_call *c);
+	/* Send as much of the request as is possible now. */
+	void (*send)(struct outbound_link *l);
+	void (*receive)(struct outbound_link *l);
+	/* `c` has ended before its reply came on `l`. */
+	void (*abandon)(struct outbound_link *l, struct outbound_call *c);
+	/* Release what only this kind of link has. May be NULL. */
+	void (*close)(struct outbound_link *l);
+};
+
+/* Add a zeroed link of `size` bytes to the lane. */
+void *link_add(struct outbound_lane *lane, size_t size, int fd);
+void link_free(struct outbound_link *l);
+
+/* Whether the link goes to the URL of the call. */
+bool link_is_for(const struct outbound_link *l, const struct outbound_call *c);
+
+/* Whether the link was opened with the current certificates. */
+bool link_is_current(const struct outbound_link *l);
+
+/* Have the poller watch a new link. False: it cannot. */
+bool link_watch(struct outbound_link *l);
+
+/* Note whether the rest of the request waits for the socket. This may close the
+ * link. */
+void link_set_blocked(struct outbound_link *l, bool is_blocked);
+
+/* Close the link. If it still has a call, move the call to another link. */
+void link_try_again(struct outbound_link *l);
+
+/* The connection has failed, and is closed. If an earlier call has used it, the
+ * server may have closed it before the request came. Then the request is sent
+ * on another one, unless it must not be sent twice. */
+void link_fail(struct outbound_link *l, const char *why);
+
+/* Begin a call on a link. c->head has its request line, and the headers that
+ * `request` lacks. */
+void link_call_start(struct outbound_call *c,
+		     const struct outbound_request *request);
+
+/* Find a link for a call that has none, and send the request. */
+void link_call_assign(struct outbound_call *c);
+
+/* Set the result of the call, and take it off its link. `why` must outlive
+ * it. */
+void link_call_end(struct outbound_call *c, enum outbound_outcome outcome,
+		   const char *why);
+
+/* End a call that has got no connection; `why` is copied. */
+void link_call_unconnected(struct outbound_call *c, const char *why);
+
+#endif /* WIRE_OUTBOUND_LINK_H */

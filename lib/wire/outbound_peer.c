@@ -1,0 +1,475 @@
+/* outbound_peer.c - a member's persistent connections to its peers.
+ *
+ * Members exchange thousands of short messages a second. For each, libcurl
+ * would prepare a transfer, look for a connection and parse the reply, which
+ * takes as long as everything else that a member does for a small append. So
+ * libcurl only opens these connections and sends and receives the bytes; the
+ * simple HTTP that members need is here.
+ *
+ *        +--------------------------+
+ *        |                          v
+ *   CONNECTING -----> BUSY <-----> IDLE
+ *        |             |            ^
+ *        |             +---> LATE --+
+ *        |                          |
+ *        +--------------------------+-----> closed
+ *
+ *   CONNECTING -> BUSY    on_connected         libcurl has the connection
+ *   CONNECTING -> IDLE    the same             and its call is over
+ *   BUSY       -> IDLE    finish               the reply is complete
+ *   IDLE       -> BUSY    find                 the next request
+ *   BUSY       -> LATE    abandon              the call ended at its deadline
+ *   LATE       -> IDLE    finish               the late reply is dropped
+ *   any        -> closed  link_free
+ *
+ * A link serves one call at a time, from start to end. If the call ends while
+ * the link still resolves the host's name, the link stays, and the next call
+ * waits for its result. libcurl uses a thread for each lookup, which cannot be
+ * stopped; with a silent name server there would otherwise be hundreds of them.
+ * A link also stays during its TLS handshake, which costs both sides much
+ * processor time: if each heartbeat began another one, busy members would do
+ * nothing else, and never elect a leader.
+ *
+ * For the same reason a link stays if only the reply is late. Besides, a
+ * follower assumes that its leader is dead if the leader closes its connection.
+ * No call waits for a late link, because the host may be cut off: only the
+ * reply shows that the link still works.
+ *
+ * For a silent host there is also one link without a call, which has enough
+ * time to try all addresses of the host. */
+
+#include <errno.h>
+#include <stddef.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/clock.h"
+#include "wire/fields.h"
+#include "wire/outbound_link.h"
+
+/* The most to read at once. Replies of members are shorter. */
+#define PIECE_BYTES 4096
+
+/* Enough for the head of most requests. */
+#define REQUEST_HEAD_BYTES 256
+
+/* After this time the next call begins a link of its own, because the DNS query
+ * may have been lost, or the host may be down. */
+#define CONNECT_AGAIN_MS 2000
+
+/* How long a link waits for a late reply, and how many links to one host may
+ * wait. Busy members take seconds to answer. */
+#define LATE_MS    10000
+#define LATE_LINKS 16
+
+/* How long a link with old certificates stays open, unused, while a new one
+ * takes over. A follower that has no connection from its leader takes it for
+ * dead. */
+#define RETIRE_MS 2000
+
+/* The time to try all addresses of a host; the first one gets half of it. Most
+ * calls are shorter. */
+#define ROUND_MS 2000L
+
+struct peer_link {
+	struct outbound_link link; /* Its transfer owns the connection. */
+	uint64_t begun_ms;
+	uint64_t late_until_ms; /* 0: neither late nor retired. */
+	size_t max_reply_bytes;
+	/* It has no call, and tries all addresses of a silent host. */
+	bool tries_all;
+};
+
+static struct peer_link *
+peer(struct outbound_link *l)
+{
+	return (struct peer_link *)l;
+}
+
+/* ---- sending and receiving ---- */
+
+/* Like curl_easy_send(). */
+static CURLcode
+send_piece(struct outbound_link *l, struct slice piece, size_t *len)
+{
+	ssize_t n;
+
+	if (!l->transfer.is_clear || l->call->payload == NULL ||
+	    l->sent >= l->call->head.len)
+		return curl_easy_send(l->transfer.easy, piece.data, piece.len,
+				      len);
+	/* A head waits for its payload, so that the server is woken once. */
+	n = send(l->fd, piece.data, piece.len, MSG_NOSIGNAL | MSG_MORE);
+	if (n < 0)
+		return errno == EAGAIN ? CURLE_AGAIN : CURLE_SEND_ERROR;
+	*len = (size_t)n;
+	return CURLE_OK;
+}
+
+static void
+send_some(struct outbound_link *l)
+{
+	struct slice piece = outbound_call_body(l->call, l->sent);
+	size_t n;
+
+	if (l->fd < 0)
+		return;
+	peer(l)->max_reply_bytes = l->call->max_reply_bytes;
+	l->call->was_sent = true;
+	while (piece.len > 0 && send_piece(l, piece, &n) == CURLE_OK) {
+		l->sent += n;
+		piece = outbound_call_body(l->call, l->sent);
+	}
+	link_set_blocked(l, piece.len > 0);
+}
+
+static void
+tell_head(struct outbound_call *c, struct slice head)
+{
+	const uint8_t *p = head.data, *end = p + head.len, *next;
+
+	for (; c->header != NULL && p < end; p = next) {
+		next = (const uint8_t *)memchr(p, '\n', (size_t)(end - p)) + 1;
+		c->header(c->user, (struct slice){p, (size_t)(next - p)});
+	}
+}
+
+/* End the call with its reply. False: the host asks for TLS, and the call has
+ * another link. */
+static bool
+deliver(struct outbound_link *l, const struct reply_form *form)
+{
+	const struct slice body = {l->in.data + form->head_bytes,
+				   form->body_bytes};
+	struct outbound_call *c = l->call;
+
+	if (host_asks_for_tls(&l->transfer, form->status, body)) {
+		c->was_sent = false;
+		link_try_again(l);
+		return false;
+	}
+	tell_head(c, (struct slice){l->in.data, form->head_bytes});
+	bytes_append(&c->reply, body.data, body.len);
+	c->result.status = form->status;
+	c->result.date_ms = form->date_ms;
+	/* If the answer is an error, another member may have this address
+	 * now. */
+	c->may_have_moved = form->status != 200;
+	c->result.body = (struct slice){c->reply.data, c->reply.len};
+	link_call_end(c, OUTBOUND_OK, NULL);
+	return true;
+}
+
+static void
+finish(struct outbound_link *l, const struct reply_form *form)
+{
+	if (l->call != NULL && !deliver(l, form))
+		return;
+	peer(l)->late_until_ms = 0;
+	l->is_reused = true;
+	/* There are bytes after the reply, or the reply came before the whole
+	 * request was sent. */
+	if (form->closes || l->is_blocked ||
+	    l->in.len > form->head_bytes + form->body_bytes)
+		link_free(l);
+}
+
+static void
+parse_reply(struct outbound_link *l)
+{
+	struct reply_form form;
+
+	switch (outbound_read_head((struct slice){l->in.data, l->in.len},
+				   &form)) {
+	case REPLY_HEAD_SHORT:
+		return;
+	case REPLY_HEAD_BAD:
+		link_fail(l, "the reply is not from a member");
+		return;
+	case REPLY_HEAD_WHOLE:
+		break;
+	}
+	if (form.body_bytes > peer(l)->max_reply_bytes)
+		link_fail(l, OUTBOUND_TOO_LONG);
+	else if (l->in.len >= form.head_bytes + form.body_bytes)
+		finish(l, &form);
+}
+
+/* Read everything: data that TLS has already buffered cause no event. */
+static void
+receive_some(struct outbound_link *l)
+{
+	size_t before = l->in.len;
+	CURLcode rc;
+	size_t n;
+
+	do {
+		rc = curl_easy_recv(l->transfer.easy,
+				    bytes_reserve(&l->in, PIECE_BYTES),
+				    PIECE_BYTES, &n);
+		l->in.len += rc == CURLE_OK ? n : 0;
+	} while (rc == CURLE_OK && n > 0 && !l->transfer.is_clear);
+	if (l->in.len == before && rc == CURLE_AGAIN)
+		return;
+	if (l->call == NULL && peer(l)->late_until_ms == 0)
+		link_free(l); /* Closed, or data without a request. */
+	else if (l->in.len == before)
+		link_fail(l, OUTBOUND_LOST);
+	else
+		parse_reply(l);
+}
+
+/* ---- a link for a call ---- */
+
+static void
+on_connected(struct transfer *t, CURLcode result)
+{
+	struct outbound_link *l = (struct outbound_link *)t;
+	struct outbound_call *c = l->call;
+	curl_socket_t fd = CURL_SOCKET_BAD;
+	const char *why = OUTBOUND_UNWATCHED;
+
+	if (result == CURLE_OK && transfer_check_name(t)) {
+		curl_easy_getinfo(t->easy, CURLINFO_ACTIVESOCKET, &fd);
+		l->fd = fd == CURL_SOCKET_BAD ? -1 : fd;
+		t->is_connected = true;
+		if (l->fd >= 0 && link_watch(l)) {
+			if (c != NULL)
+				send_some(l);
+			return;
+		}
+	} else {
+		host_forget_tls(t);
+		transfer_explain(t, result);
+		why = t->why;
+	}
+	if (c != NULL) {
+		c->may_have_moved = result != CURLE_OK &&
+				    result != CURLE_COULDNT_RESOLVE_HOST;
+		link_call_unconnected(c, why);
+	}
+	link_free(l);
+}
+
+/* Open a link to the host of the call. */
+static struct outbound_link *
+link_new(const struct outbound_call *c, long connect_ms)
+{
+	struct outbound_link *l =
+		link_add(c->transfer.lane, sizeof(struct peer_link), -1);
+	struct transfer *t = &l->transfer;
+
+	peer(l)->begun_ms = clock_now_ms();
+	transfer_init(t, c->transfer.lane, on_connected);
+	bytes_append(&t->url, c->transfer.url.data, c->transfer.url.len);
+	transfer_set_url(t);
+	host_use_address(t);
+	TRANSFER_SET(t, CURLOPT_CONNECT_ONLY, 1L);
+	TRANSFER_SET(t, CURLOPT_CONNECTTIMEOUT_MS, connect_ms);
+	transfer_start(t);
+	return l;
+}
+
+/* Whether a later call can wait for the link: it still resolves its name, or is
+ * in its TLS handshake. With old certificates it may trust a revoked member. */
+static bool
+is_worth_waiting(struct outbound_link *l)
+{
+	return l->fd < 0 && !peer(l)->tries_all && link_is_current(l) &&
+	       (l->transfer.is_in_handshake ||
+		!transfer_has_resolved(&l->transfer));
+}
+
+static struct outbound_link *
+find(struct outbound_call *c)
+{
+	struct outbound_link *pending = NULL, *idle = NULL;
+	uint64_t now_ms = clock_now_ms();
+	struct outbound_link *l, *next;
+
+	for (l = c->transfer.lane->links; l != NULL; l = next) {
+		next = l->next;
+		if (!link_is_for(l, c))
+			continue;
+		if (l->call == NULL && l->fd >= 0 &&
+		    peer(l)->late_until_ms == 0 && !link_is_current(l))
+			peer(l)->late_until_ms = now_ms + RETIRE_MS;
+		else if (peer(l)->late_until_ms != 0 &&
+			 peer(l)->late_until_ms <= now_ms)
+			link_free(l);
+		else if (idle == NULL && l->call == NULL && l->fd >= 0 &&
+			 peer(l)->late_until_ms == 0 &&
+			 host_address_is_current(&l->transfer))
+			idle = l;
+		else if (is_worth_waiting(l) &&
+			 now_ms < peer(l)->begun_ms + CONNECT_AGAIN_MS)
+			pending = l;
+	}
+	l = idle != NULL ? idle : pending;
+	if (l == NULL)
+		l = link_new(c, OUTBOUND_RESOLVE_MS);
+	return l->call == NULL ? l : NULL;
+}
+
+/* Open a link without a call, which tries all addresses of the host, unless
+ * there is one already. */
+static void
+try_all_addresses(const struct outbound_call *c)
+{
+	struct outbound_link *l = c->transfer.lane->links;
+
+	while (l != NULL &&
+	       (!peer(l)->tries_all || l->fd >= 0 || !link_is_for(l, c)))
+		l = l->next;
+	if (l == NULL)
+		peer(link_new(c, ROUND_MS))->tries_all = true;
+}
+
+/* Let the link wait for the reply that comes too late for `c`. False: the host
+ * has only a part of the request, or enough links wait. */
+static bool
+wait_for_late_reply(struct outbound_link *l, const struct outbound_call *c)
+{
+	struct outbound_link *other = l->transfer.lane->links;
+	size_t count = 0;
+
+	for (; other != NULL; other = other->next)
+		count += peer(other)->late_until_ms != 0 &&
+			 link_is_for(other, c);
+	if (l->fd < 0 || l->is_blocked || count >= LATE_LINKS)
+		return false;
+	peer(l)->late_until_ms = clock_now_ms() + LATE_MS;
+	return true;
+}
+
+/* The late reply must not be mistaken for that of the next call. */
+static void
+abandon(struct outbound_link *l, struct outbound_call *c)
+{
+	const enum outbound_outcome outcome = c->result.outcome;
+
+	c->may_have_moved = outcome == OUTBOUND_UNREACHABLE &&
+			    transfer_has_resolved(&l->transfer);
+	if (is_worth_waiting(l) ||
+	    (outcome == OUTBOUND_TIMEOUT && wait_for_late_reply(l, c)))
+		return;
+	link_free(l);
+	if (outcome == OUTBOUND_UNREACHABLE)
+		try_all_addresses(c);
+}
+
+const struct link_ops peer_ops = {.find = find,
+				  .send = send_some,
+				  .receive = receive_some,
+				  .abandon = abandon};
+
+void
+peer_start(struct outbound_call *c, const struct outbound_request *request)
+{
+	struct bytes *head = &c->head;
+
+	assert(request->data == NULL);
+	bytes_append(&c->transfer.url, request->url, strlen(request->url) + 1);
+	bytes_reserve(head, REQUEST_HEAD_BYTES + request->head.len);
+	bytes_append_text(head, request->method);
+	bytes_append_char(head, ' ');
+	bytes_append_text(head, request->path);
+	bytes_append_text(head, " HTTP/1.1\r\nHost: ");
+	bytes_append_text(head, outbound_host(&c->transfer.url));
+	bytes_append_text(head, "\r\n");
+	link_call_start(c, request);
+	link_call_assign(c);
+}
+
+/* ---- the head of a reply ---- */
+
+/* Members answer one another with HTTP/1.1, a Content-Length and a body. Any
+ * other form is refused and the connection closed, because after a reply that
+ * was misunderstood the next one cannot be found. */
+
+/* Members do not send longer heads. */
+#define HEAD_BYTES 8192
+
+static const char end_of_head[] = "\r\n\r\n";
+
+/* Whether the line is the header `name`; if so, `*value` gets its value. */
+static inline bool
+is_header(struct slice line, const char *name, struct slice *value)
+{
+	size_t len = strlen(name);
+
+	if (line.len <= len || line.data[len] != ':' ||
+	    strncasecmp((const char *)line.data, name, len) != 0)
+		return false;
+	for (len++; len < line.len; len++) {
+		if (line.data[len] != ' ' && line.data[len] != '\t')
+			break;
+	}
+	*value = (struct slice){line.data + len, line.len - len};
+	return true;
+}
+
+static bool
+read_line(struct slice line, bool *has_length, struct reply_form *form)
+{
+	struct slice value;
+	uint64_t number;
+
+	if (is_header(line, "Content-Length", &value)) {
+		if (*has_length ||
+		    !bytes_parse_u64((const char *)value.data, value.len,
+				     SIZE_MAX / 2, &number))
+			return false;
+		*has_length = true;
+		form->body_bytes = (size_t)number;
+	}
+	if (is_header(line, "Connection", &value) && value.len == 5 &&
+	    strncasecmp((const char *)value.data, "close", 5) == 0)
+		form->closes = true;
+	if (is_header(line, "Date", &value))
+		form->date_ms =
+			field_date_ms((const char *)value.data, value.len);
+	return !is_header(line, "Transfer-Encoding", &value);
+}
+
+/* The first CR LF from `p` on; there is one at `last`. memmem() is much slower
+ * for two bytes. */
+static const uint8_t *
+line_end(const uint8_t *p, const uint8_t *last)
+{
+	while ((p = memchr(p, '\r', (size_t)(last - p))) != NULL &&
+	       p[1] != '\n')
+		p++;
+	return p != NULL ? p : last;
+}
+
+enum reply_head
+outbound_read_head(struct slice text, struct reply_form *form)
+{
+	static const char version[] = "HTTP/1.1 ";
+	const uint8_t *p = text.data;
+	const uint8_t *end = memmem(p, text.len, end_of_head, 4);
+	const uint8_t *next;
+	bool has_length = false;
+	uint64_t status;
+
+	if (end == NULL)
+		return text.len < HEAD_BYTES ? REPLY_HEAD_SHORT
+					     : REPLY_HEAD_BAD;
+	*form = (struct reply_form){.head_bytes = (size_t)(end - p) +
+						  sizeof end_of_head - 1};
+	if (end - p < (ptrdiff_t)sizeof version + 2 ||
+	    memcmp(p, version, sizeof version - 1) != 0 ||
+	    !bytes_parse_u64((const char *)p + sizeof version - 1, 3, 599,
+			     &status) ||
+	    status < 200)
+		return REPLY_HEAD_BAD;
+	form->status = (int)status;
+	for (; p < end; p = next + 2) {
+		next = line_end(p, end);
+		if (!read_line((struct slice){p, (size_t)(next - p)},
+			       &has_length, form))
+			return REPLY_HEAD_BAD;
+	}
+	return has_length ? REPLY_HEAD_WHOLE : REPLY_HEAD_BAD;
+}

@@ -1,0 +1,102 @@
+#!/usr/bin/env bats
+#
+# Which servers a client accepts. They use OpenSSL, and each would say yes.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	PORT=$(free_port)
+	export PORT
+	raft-cert -q new tls 127.0.0.1
+	raft-cert -q client tls alice
+}
+
+# A certificate of the authority that raft-cert would not make, in DIR.
+issue() { # DIR EXTENSION...
+	mkdir "$1"
+	printf '%s\n' "${@:2}" >"$1/extensions"
+	openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=gateway \
+		-keyout "$1/key.pem" 2>/dev/null |
+		openssl x509 -req -CA tls/ca.pem -CAkey tls/ca-key.pem -set_serial "$RANDOM" \
+			-extfile "$1/extensions" -out "$1/cert.pem" 2>/dev/null
+}
+
+# Ask HOST, which has the certificate in DIR.
+ask() { # DIR HOST
+	python3 "$BATS_TEST_DIRNAME/impostor.py" "$1/cert.pem" "$1/key.pem" "${END-notify}" \
+		env -u RAFT_TIMEOUT raft-status --is-leader --tls=tls/alice -e "$2:$PORT"
+}
+
+# With both versions of TLS, and before the handshake is complete.
+refuses() { # DIR HOST REASON
+	for version in '' 1; do
+		TLS12=$version run -8 ask "$1" "$2"
+		[[ $output == *"is not trusted: its certificate $3"* ]]
+	done
+	[ ! -e seen ]
+}
+
+@test "trust: a gateway is accepted by its name or address, and only a name is sent" {
+	issue gateway subjectAltName=DNS:localhost,IP:127.0.0.1 extendedKeyUsage=serverAuth
+	ask gateway localhost
+	TLS12=1 ask gateway LocalHost
+	ask gateway 127.1
+	[ "$(xargs <seen)" = 'localhost LocalHost None' ]
+}
+
+@test "trust: a wrong name is refused" {
+	issue other subjectAltName=DNS:other.test,IP:127.0.0.2 extendedKeyUsage=serverAuth
+	refuses other localhost 'has other names'
+	refuses other 127.0.0.1 'has other names'
+}
+
+@test "trust: an expired certificate is refused, and one from the future" {
+	skewed 30 raft-cert -q member tls 2 127.0.0.1
+	refuses tls/member-2 127.0.0.1 'is not valid yet'
+	raft-cert -q member --for=1s tls 3 127.0.0.1
+	wait_for fails openssl x509 -checkend 0 -in tls/member-3/cert.pem
+	sleep 1 # It is valid during its last second.
+	refuses tls/member-3 127.0.0.1 'has expired'
+}
+
+@test "trust: a revoked certificate is refused, also if only its name is on the list" {
+	cp -r tls copy
+	raft-cert -q member copy 2 127.0.0.1
+	raft-cert -q member tls 2 127.0.0.1
+	cp -r tls/member-2 own
+	raft-cert -q revoke --offline tls 'member 2'
+	cp tls/revoked.pem tls/alice
+	refuses own 127.0.0.1 'was revoked'
+	refuses copy/member-2 127.0.0.1 'was revoked'
+}
+
+@test "trust: a certificate of another authority is refused, even if the host trusts that" {
+	raft-cert -q new other 127.0.0.1
+	export SSL_CERT_FILE=other/ca.pem
+	refuses other 127.0.0.1 'is of another authority'
+}
+
+@test "trust: a certificate for another purpose is refused" {
+	issue client subjectAltName=IP:127.0.0.1 extendedKeyUsage=clientAuth
+	refuses client 127.0.0.1 'is for another purpose'
+	# Its common name is that of the host.
+	raft-cert -q client tls localhost
+	refuses tls/localhost localhost 'is for another purpose'
+}
+
+@test "trust: a certificate that a client has signed is refused" {
+	cp tls/alice/cert.pem tls/ca.pem
+	cp tls/alice/key.pem tls/ca-key.pem
+	issue forged subjectAltName=IP:127.0.0.1 extendedKeyUsage=serverAuth
+	cat tls/alice/cert.pem >>forged/cert.pem
+	refuses forged 127.0.0.1 ''
+}
+
+@test "trust: a reply that ends without close_notify is cut" {
+	for version in '' 1; do
+		TLS12=$version ask tls 127.0.0.1
+		TLS12=$version END=cut run -4 ask tls 127.0.0.1
+		[[ $output == *'lost connection'* ]]
+	done
+}
