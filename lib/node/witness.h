@@ -41,8 +41,6 @@ struct witness {
 	uint64_t long_bytes; /* An entry of this size waits for room. */
 	bool has_long_file;  /* A batch was longer than a segment. */
 	bool is_dropping;    /* The janitor writes a snapshot. */
-	/* A snapshot or a read failed: not before this time. */
-	uint64_t retry_ms;
 	/* As the leader of this term it found no heir, and these voters lacked
 	 * entries that it has dropped. */
 	rk_term stranded_term;

@@ -540,7 +540,7 @@ start_core(struct node *n, struct recovery *r)
 	record_start(n->record, &n->settings.core, &start);
 	n->core = core_new(&n->settings.core, &start);
 	n->origin.began_empty = is_new_cluster(n);
-	n->deadline_ms = n->now_ms;
+	n->passes->deadline_ms = n->now_ms;
 	campaign_seed(n, n->settings.core.seed);
 	campaign_soon(n);
 	trace_line(n->trace, TRACE_INFO,

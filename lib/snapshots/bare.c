@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/mem.h"
 #include "members/members.h"
 #include "node/disk.h"
 #include "snapshots/erase.h"
@@ -15,6 +16,23 @@
 #define SLICE_BYTES (256U << 10)
 
 #define RETRY_MS 1000
+
+struct bare {
+	/* A snapshot or a read failed: not before this time. */
+	uint64_t retry_ms;
+};
+
+void
+bare_open(struct node *n)
+{
+	n->bare = mem_alloc(1, sizeof *n->bare);
+}
+
+void
+bare_close(struct node *n)
+{
+	mem_free(n->bare);
+}
 
 /* ---- headers of data members ---- */
 
@@ -99,7 +117,7 @@ done_take(struct node *n, void *job, struct rk_error *err)
 	if (n->ending.is_closing) {
 		; /* The next start finds it. */
 	} else if (err->code == RK_REJECTED) {
-		n->witness.retry_ms = n->now_ms + RETRY_MS;
+		n->bare->retry_ms = n->now_ms + RETRY_MS;
 	} else if (err->code) {
 		node_fail(n, err);
 	} else {
@@ -140,7 +158,7 @@ pass_over(struct node *n)
 				    &err)) {
 			bytes_close(&lines);
 			node_retire(n, &err);
-			n->witness.retry_ms = n->now_ms + RETRY_MS;
+			n->bare->retry_ms = n->now_ms + RETRY_MS;
 			return;
 		}
 		erase_applied(n, (struct slice){lines.data, lines.len}, from,
@@ -159,9 +177,9 @@ bare_tick(struct node *n)
 	rk_index passed, to;
 
 	if (n->apply.is_paused || n->ending.fatal.code ||
-	    n->now_ms < w->retry_ms)
+	    n->now_ms < n->bare->retry_ms)
 		return;
-	w->retry_ms = 0;
+	n->bare->retry_ms = 0;
 	pass_over(n);
 	/* An erasing entry stays until the erasure is noted on disk. */
 	if (w->is_dropping || n->erasures.is_in_log)
@@ -180,7 +198,7 @@ bare_deadline_ms(const struct node *n)
 {
 	if (n->apply.is_paused)
 		return 0;
-	if (n->witness.retry_ms != 0)
-		return n->witness.retry_ms;
+	if (n->bare->retry_ms != 0)
+		return n->bare->retry_ms;
 	return n->apply.to > machine_applied(n->machine) + 1 ? n->now_ms : 0;
 }

@@ -9,6 +9,9 @@
 
 #include "node/node.h"
 
+void bare_open(struct node *n);
+void bare_close(struct node *n);
+
 /* Pass over the committed entries, and drop those that are not needed. */
 void bare_tick(struct node *n);
 uint64_t bare_deadline_ms(const struct node *n);
