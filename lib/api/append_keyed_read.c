@@ -7,6 +7,7 @@
 
 #include "api/append.h"
 #include "api/append_keyed_parts.h"
+#include "api/job_runs.h"
 #include "api/parsing.h"
 #include "api/rights.h"
 #include "api/tickets.h"
@@ -224,6 +225,7 @@ struct rights_request {
 static bool
 check_url(struct node *n, struct inbound_request *r, const struct who *client)
 {
+	char other[LIMIT_KEY_BYTES + 1];
 	struct write_options t;
 	struct rk_error err;
 	bool ok = write_options_read(r, key_of(r), &t, &err) == RK_OK;
@@ -233,6 +235,8 @@ check_url(struct node *n, struct inbound_request *r, const struct who *client)
 		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
 	if (ok && t.key[0] != '\0')
 		ok = rights_check_key(n, r, client, slice_of(t.key));
+	if (ok && job_other_key(r, slice_of(t.key), other))
+		ok = rights_check_key(n, r, client, slice_of(other));
 	for (i = 0; ok && i < t.count; i++)
 		ok = rights_check_key(n, r, client,
 				      slice_of(t.conditions[i].key));

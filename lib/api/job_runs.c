@@ -17,32 +17,43 @@ struct job_request {
 	char other[LIMIT_KEY_BYTES + 1]; /* The other one of these two keys. */
 };
 
-/* False: `w` is no such request. */
+bool
+job_other_key(const struct inbound_request *r, struct slice key,
+	      char other[LIMIT_KEY_BYTES + 1])
+{
+	const char *parameter = inbound_query(r, RUN_PARAMETER);
+	const char *from, *to;
+
+	if (parameter == NULL)
+		return false;
+	from = strcmp(parameter, RUN_END) == 0 ? KEY_JOBS : KEY_RUNNING;
+	to = strcmp(parameter, RUN_END) == 0 ? KEY_RUNNING : KEY_JOBS;
+	/* No name begins with @. */
+	return key.len > strlen(from) &&
+	       memcmp(key.data, from, strlen(from)) == 0 &&
+	       key.data[strlen(from)] != '@' &&
+	       snprintf(other, LIMIT_KEY_BYTES + 1, "%s%.*s", to,
+			(int)(key.len - strlen(from)),
+			(const char *)key.data + strlen(from)) <=
+		       LIMIT_KEY_BYTES;
+}
+
+/* False: `w` is no such request. A session may expire before a later entry than
+ * its first is applied, and the sequel would then take effect alone. */
 static bool
 read_request(const struct proposal *w, struct job_request *q)
 {
 	const struct append_body *b = &w->body;
-	const char *from, *to;
-	struct slice key;
 
-	q->parameter = inbound_query(w->request, RUN_PARAMETER);
-	if (q->parameter == NULL || !b->keys.is_used || b->count != 1 ||
+	if (!b->keys.is_used || b->count != 1 || b->keys.each != NULL ||
 	    b->keys.is_delayed || b->keys.type != RK_ENTRY_DATA ||
-	    b->entries[0].len >= RUN_RECORD_BYTES)
+	    b->entries[0].len >= RUN_RECORD_BYTES ||
+	    (b->session[0] != '\0' && b->seq != 1) ||
+	    !job_other_key(w->request, append_body_key(b, 0), q->other))
 		return false;
+	q->parameter = inbound_query(w->request, RUN_PARAMETER);
 	q->is_end = strcmp(q->parameter, RUN_END) == 0;
-	from = q->is_end ? KEY_JOBS : KEY_RUNNING;
-	to = q->is_end ? KEY_RUNNING : KEY_JOBS;
-	key = append_body_key(b, 0);
-	/* No name begins with @. Rights go by the name, so a client that may
-	 * write one of the two keys may write both. */
-	return key.len > strlen(from) &&
-	       memcmp(key.data, from, strlen(from)) == 0 &&
-	       key.data[strlen(from)] != '@' &&
-	       snprintf(q->other, sizeof q->other, "%s%.*s", to,
-			(int)(key.len - strlen(from)),
-			(const char *)key.data + strlen(from)) <
-		       (int)sizeof q->other;
+	return true;
 }
 
 /* False: the record is erased, damaged, or not one that raft-once writes. */

@@ -29,6 +29,11 @@ struct job_step {
 	char text[RUN_ANSWER_BYTES];
 };
 
+/* Get the second key that `r`, a write of `key`, may read and write: the record
+ * for the lock, or the lock for the record. False: it uses none. */
+bool job_other_key(const struct inbound_request *r, struct slice key,
+		   char other[LIMIT_KEY_BYTES + 1]);
+
 void job_step_find(struct node *n, const struct proposal *w,
 		   const struct write_options *terms, struct job_step *step);
 

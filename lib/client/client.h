@@ -73,6 +73,7 @@ struct client_reply {
 	rk_id leader;
 	char etag[64];
 	char job[RK_JOB_ANSWER]; /* From Raft-Job. */
+	bool names_members;      /* It has Raft-Members. */
 	bool is_partial;         /* It has a Content-Range. */
 	bool is_witness;         /* A witness has relayed or refused a read. */
 	bool marks_end;          /* It is whole only if END_LINE comes. */
@@ -319,6 +320,9 @@ RK_CHECKED enum rk_code client_add_given(struct client *c, const char *list,
 /* The index of `url` among the endpoints, where it is added if new. Returns
  * `otherwise` if that is not possible, or the URL is invalid. */
 size_t client_endpoint(struct client *c, const char *url, size_t otherwise);
+
+/* Add the endpoints of a comma-separated list from a member. */
+void client_add_learned(struct client *c, const char *list);
 
 /* If the name at c->at has several addresses, add an endpoint for each. */
 void client_add_addresses(struct client *c);

@@ -240,6 +240,10 @@ note_headers(struct client *c, const struct outbound_call *call)
 	snprintf(r->author, sizeof r->author, "%s", text != NULL ? text : "");
 	text = outbound_reply_header(call, RUN_HEADER);
 	snprintf(r->job, sizeof r->job, "%s", text != NULL ? text : "");
+	text = outbound_reply_header(call, "Raft-Members");
+	r->names_members = text != NULL && r->node != 0;
+	if (r->names_members)
+		client_add_learned(c, text);
 	text = outbound_reply_header(call, "ETag");
 	snprintf(r->etag, sizeof r->etag, "%s", text != NULL ? text : "");
 }

@@ -69,6 +69,20 @@ client_endpoint(struct client *c, const char *url, size_t otherwise)
 }
 
 void
+client_add_learned(struct client *c, const char *list)
+{
+	char url[LIMIT_URL_BYTES];
+	struct slice part;
+
+	while (list != NULL) {
+		list = bytes_list_part(list, &part);
+		if (snprintf(url, sizeof url, "%.*s", (int)part.len,
+			     (const char *)part.data) < (int)sizeof url)
+			client_endpoint(c, url, 0);
+	}
+}
+
+void
 client_add_addresses(struct client *c)
 {
 	const struct endpoint *e = &c->endpoints[c->at];

@@ -44,9 +44,6 @@
 #define UNDO_CANCELLED_MS 1000
 #define UNDO_LATE_MS      200
 
-/* A lock that is held for less needs no second connection. */
-#define BRIEF_MS 500
-
 #define WHY_DELETED "its entry was deleted"
 
 struct rk_lock {
@@ -58,8 +55,9 @@ struct rk_lock {
 	uint64_t fence; /* Its fencing number, which names it in requests. */
 	uint64_t ttl_ms, renew_ms;
 	bool has_lease; /* If not, `ttl_ms` only limits the holder's trust. */
-	int loss;       /* A timer, which expires when the lock is lost. */
-	int due;        /* The timer of the next renewal. */
+	bool knows_members; /* The reply that granted it has named them. */
+	int loss;           /* A timer, which expires when the lock is lost. */
+	int due;            /* The timer of the next renewal. */
 	struct rk_client *client; /* The thread's. */
 	pthread_t thread;
 	bool has_thread;
@@ -240,9 +238,7 @@ keep_renewing(void *user)
 
 	rk_client_watch(l->client, l->loss, cancel_if_lost, l);
 	/* Learn of the other members before this one fails. */
-	if (c->is_tls || client_is_at_socket(c))
-		poll(timers, 2, BRIEF_MS);
-	if (rk_lock_until_ms(l) != 0)
+	if (!l->knows_members)
 		client_rediscover(c);
 	for (;;) {
 		poll(timers, 2, -1);
@@ -325,6 +321,7 @@ send_request(struct rk_client *c, struct rk_lock *l, struct request *q,
 		return rc;
 	l->index = done.runs[0].first;
 	l->fence = client_of(c)->appended->reply.fence;
+	l->knows_members = client_of(c)->appended->reply.names_members;
 	if (l->fence == 0)
 		l->fence = l->index;
 	snprintf(l->condition, sizeof l->condition, "%s=%" PRIu64, l->key,

@@ -368,6 +368,16 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	[[ $output == *"cannot use entries without a key"* ]]
 }
 
+@test "access: the lock of a job does not give its record" {
+	local lock
+	cd "$BATS_TEST_TMPDIR"
+	SAFE=1 cluster_start 1
+	lock="https://${RAFT_ENDPOINTS#*://}/v1/keys/@once/@running/job?reserved=1&if=0"
+	raft-cert -q client "$RAFT_TLS" locks --keys='@once/@running/*'
+	gets 403 locks -d 'web1 7' "$lock&job=0-0-1"
+	gets 200 locks -d 'web1 7' "$lock"
+}
+
 @test "access: a prefix does not give the failed jobs of a group of that name" {
 	local at one two key
 	cd "$BATS_TEST_TMPDIR"

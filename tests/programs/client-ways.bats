@@ -166,3 +166,15 @@ takes() { # REQUESTS COMMAND [ARG...]
 	wait_for takes 1 raft-once first -- false
 	wait_for takes 1 raft-status --work
 }
+
+@test "ways: the holder of a lock knows all members at once" {
+	local one
+	# shellcheck disable=SC2086 # Several options.
+	SAFE=1 cluster_start 3 $STEADY
+	one=$(follower_id)
+	raft-once -e "$(url_of "$one")" job -- raft-cluster kill "$one"
+	[ "$(raft-once --list -J | jq -r .state)" = 'done' ]
+	raft-cluster restart "$one"
+	raft-lock -e "$(url_of "$one")" name -- raft-cluster kill "$one"
+	[ -z "$(raft-dump --latest -k '@lock/*')" ]
+}

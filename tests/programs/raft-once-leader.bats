@@ -43,7 +43,7 @@ entries() {
 	lock=$(raft-dump -k @once/@running/job --format=%i)
 	for _ in 1 2; do
 		[ "$(put @once/job "job=end&if=@once/@running/job=$lock" 'done web1' \
-			-H 'Idempotency-Key: s/2')" = '200 released' ]
+			-H 'Idempotency-Key: t/1')" = '200 released' ]
 	done
 	[ "$(entries | wc -w)" -eq 4 ]
 }
@@ -70,4 +70,12 @@ entries() {
 		put @once/job '' "$record"
 		[ "$(begin 86400000-0-1)" = 200 ]
 	done
+}
+
+@test "job: an entry whose session could expire has no sequel" {
+	[ "$(begin 0-0-1 -H 'Idempotency-Key: s/1')" = '200 began web1' ]
+	lock=$(raft-dump -k @once/@running/job --format=%i)
+	[ "$(put @once/job "job=end&if=@once/@running/job=$lock" 'done web1' \
+		-H 'Idempotency-Key: s/2')" = 200 ]
+	[[ $(entries) != *delete* ]]
 }
