@@ -347,24 +347,31 @@ put_sockets_first(struct config *c)
 	const char *cluster = c->values[SETTING_CLUSTER];
 	const size_t prefix = strlen(URL_OF_PATH);
 	char dir[PATH_MAX], local[LIMIT_SESSION_ID + 1];
-	struct bytes all = {.data = NULL};
+	struct bytes all = {.data = NULL}, sockets = {.data = NULL};
 	struct rk_error ignored;
 	struct slice first;
 
-	if (list == NULL || !url_is_path(list))
+	if (list == NULL)
 		return;
+	if (strncmp(list, CLIENT_ONLY, strlen(CLIENT_ONLY)) == 0)
+		list += strlen(CLIENT_ONLY);
 	rest = bytes_list_part(list, &first);
-	if (rest == NULL || first.data[first.len - 1] != '/')
+	if (!url_is_path(list) || rest == NULL ||
+	    first.data[first.len - 1] != '/')
 		return;
 	snprintf(dir, sizeof dir, "%.*s", (int)(first.len - prefix),
 		 list + prefix);
 	if (!is_set(cluster))
 		cluster = find_local_cluster(dir, rest, local) ? local : NULL;
+	if (list != c->values[SETTING_ENDPOINTS])
+		bytes_append_text(&all, CLIENT_ONLY);
 	if (cluster != NULL && !is_set(c->values[SETTING_TOKEN_FILE]) &&
 	    is_set(socket_dir_default()) &&
-	    socket_dir_find(dir, cluster, &all, &ignored) == RK_OK &&
-	    all.len > 0)
-		bytes_append_char(&all, ',');
+	    socket_dir_find(dir, cluster, &sockets, &ignored) == RK_OK &&
+	    sockets.len > 0)
+		bytes_printf(&all, "%.*s,", (int)sockets.len,
+			     (const char *)sockets.data);
+	bytes_close(&sockets);
 	bytes_append(&all, rest, strlen(rest) + 1);
 	mem_free(c->values[SETTING_ENDPOINTS]);
 	c->values[SETTING_ENDPOINTS] = (char *)all.data;

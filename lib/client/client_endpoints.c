@@ -147,6 +147,13 @@ client_add_given(struct client *c, const char *list, struct rk_error *err)
 				"http://HOST:PORT or unix:PATH, with up "
 				"to 107 bytes in PATH",
 				(int)part.len, text);
+		if (url_is_path(url) && url[strlen(url) - 1] == '/' &&
+		    (list == NULL || c->endpoint_count > 0))
+			return error_set(
+				err, RK_USAGE,
+				"endpoint '%s': a directory of sockets comes "
+				"first, and before other endpoints",
+				url);
 		if (find_or_add(c, url, 0, true) == CLIENT_ENDPOINTS)
 			return error_set(err, RK_USAGE,
 					 "more than %d endpoints",

@@ -4,14 +4,13 @@
 
 #define LEARN_MS 2000
 
-/* A client at a socket may never need GnuTLS. */
 void
 client_learn_revoked(struct client *c)
 {
 	struct side_call s = {.status = 0};
 	struct trust *next = NULL;
 
-	if (!c->is_tls || client_is_at_socket(c) || c->is_cancelled ||
+	if (!c->is_tls || c->is_cancelled ||
 	    c->reply.revoked <= trust_revoked_count(outbound_trust(c->out)) ||
 	    c->reply.revoked == c->revoked_tried)
 		return;

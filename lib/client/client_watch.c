@@ -80,7 +80,8 @@ serve(struct client *c, struct pollfd *p)
 	if ((p->revents & POLLNVAL) == 0)
 		next = w->ready(w->user);
 	w = find(c->watches, p->fd);
-	if (next == RK_WATCH_OFF)
+	/* A watch that the callback has added is not being served. */
+	if (w != NULL && w->is_served && next == RK_WATCH_OFF)
 		drop(c->watches, p->fd);
 	else if (w != NULL)
 		w->is_served = false;

@@ -18,6 +18,9 @@
 
 #define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
 
+/* A client may meet a gateway, whose RSA key must have 2048 bits. */
+#define CLIENT_PRIORITY PRIORITY ":%PROFILE_MEDIUM"
+
 #define PEM_CERT "CERTIFICATE-----"
 #define PEM_KEY  "PRIVATE KEY-----"
 
@@ -542,12 +545,15 @@ trust_read_files(struct trust *t, const struct tls_files *f,
 }
 
 enum rk_code
-trust_load(struct trust *t, const struct tls_files *f, struct rk_error *err)
+trust_load(struct trust *t, const struct tls_files *f, bool is_client,
+	   struct rk_error *err)
 {
+	const char *priority = is_client ? CLIENT_PRIORITY : PRIORITY;
+
 	if (lazy_load(LAZY_GNUTLS, err))
 		return err->code;
 	if (gnutls_certificate_allocate_credentials(&t->credentials) < 0 ||
-	    gnutls_priority_init2(&t->priority, PRIORITY, NULL, 0) < 0)
+	    gnutls_priority_init2(&t->priority, priority, NULL, 0) < 0)
 		return error_set(err, RK_FAILED, "initialise GnuTLS");
 	gnutls_certificate_get_trust_list(t->credentials, &t->list);
 	if (f->authority != NULL && load_authority(t, f, err))
@@ -582,7 +588,8 @@ trust_open(const struct tls_files *files, struct trust **trust,
 	struct trust *t = trust_ref(mem_alloc(1, sizeof *t));
 
 	t->kept = copy_path(files->kept);
-	if (trust_read_files(t, files, err) || trust_load(t, files, err) ||
+	if (trust_read_files(t, files, err) ||
+	    trust_load(t, files, false, err) ||
 	    trust_load_lists(t, files, err) || trust_verify_own(t, err)) {
 		trust_unref(t);
 		return err->code;

@@ -116,6 +116,23 @@ begin_successor(const struct trust *old)
 	return t;
 }
 
+/* Whether any certificate of `bundle` has signed this revocation list. */
+static bool
+has_signer(const struct bytes *bundle, const struct bytes *list)
+{
+	static const char begin[] = "-----BEGIN";
+	struct bytes rest = *bundle;
+
+	while (rest.len > 0 && !list_is_signed_by(LIST_REVOKED, list, &rest)) {
+		rest.data = memmem(rest.data + 1, rest.len - 1, begin,
+				   strlen(begin));
+		rest.len = rest.data != NULL ? (size_t)(bundle->data +
+							bundle->len - rest.data)
+					     : 0;
+	}
+	return rest.len > 0;
+}
+
 /* Another authority may issue the same names again, so only the revocations of
  * the same one still count. */
 static bool
@@ -124,8 +141,8 @@ has_same_authority(const struct trust *t, const struct trust *old)
 	return old->authority.len == 0 ||
 	       memmem(t->authority.data, t->authority.len, old->authority.data,
 		      old->authority.len) != NULL ||
-	       list_is_signed_by(LIST_REVOKED, &old->GIVEN, &t->authority) ||
-	       list_is_signed_by(LIST_REVOKED, &old->LEARNED, &t->authority);
+	       has_signer(&t->authority, &old->GIVEN) ||
+	       has_signer(&t->authority, &old->LEARNED);
 }
 
 /* Load `t`, and give it the revocations of `old`, too. A failure frees it. */
@@ -134,7 +151,7 @@ load_successor(struct trust *t, const struct trust *old, struct rk_error *err)
 {
 	size_t i;
 
-	if (trust_load(t, &t->files, err)) {
+	if (trust_load(t, &t->files, true, err)) {
 		trust_unref(t);
 		return err->code;
 	}
@@ -188,8 +205,8 @@ reread(const struct trust *t, const char *name, struct bytes *text)
 	return has_changed;
 }
 
-struct trust *
-trust_reread(const struct trust *old)
+static struct trust *
+reread_files(const struct trust *old, bool with_pair)
 {
 	struct trust *t = begin_successor(old);
 	bool has_changed = reread(t, t->files.authority, &t->authority);
@@ -199,12 +216,40 @@ trust_reread(const struct trust *old)
 	if (!has_same_authority(t, old))
 		bytes_close(&t->GIVEN);
 	has_changed |= reread(t, t->files.revoked, &t->GIVEN);
-	has_changed |= reread(t, t->files.cert, &t->cert);
-	has_changed |= reread(t, t->files.key, &t->key);
+	if (with_pair) {
+		has_changed |= reread(t, t->files.cert, &t->cert);
+		has_changed |= reread(t, t->files.key, &t->key);
+	}
 	if (has_changed)
 		return load_successor(t, old, &ignored) ? NULL : t;
 	trust_unref(t);
 	return NULL;
+}
+
+/* A certificate whose key has not arrived yet must not hide a revocation. */
+struct trust *
+trust_reread(const struct trust *old)
+{
+	struct trust *t = reread_files(old, true);
+
+	return t != NULL ? t : reread_files(old, false);
+}
+
+/* A client at a socket loads GnuTLS only for a list that it does not have. */
+static struct trust *
+load_and_learn(const struct trust *old, const struct bytes *list)
+{
+	struct trust *loaded, *t;
+	struct rk_error ignored;
+
+	if (is_same(list, &old->GIVEN))
+		return NULL;
+	loaded = begin_successor(old);
+	if (load_successor(loaded, old, &ignored))
+		return NULL;
+	t = trust_learn(loaded, list);
+	trust_unref(loaded);
+	return t;
 }
 
 struct trust *
@@ -214,6 +259,8 @@ trust_learn(const struct trust *old, const struct bytes *list)
 	struct trust *t;
 	char *dir;
 
+	if (old->credentials == NULL)
+		return load_and_learn(old, list);
 	if (!trust_has_signed(old, LIST_REVOKED, list) ||
 	    !list_covers(LIST_REVOKED, list, &old->GIVEN) ||
 	    !list_covers(LIST_REVOKED, list, &old->LEARNED))

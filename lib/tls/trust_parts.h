@@ -79,7 +79,7 @@ RK_CHECKED enum rk_code trust_read_files(struct trust *t,
 /* Give these texts to GnuTLS. `f` says which exist, and names them in messages.
  * RK_USAGE: one is wrong. */
 RK_CHECKED enum rk_code trust_load(struct trust *t, const struct tls_files *f,
-				   struct rk_error *err);
+				   bool is_client, struct rk_error *err);
 
 /* For a client's session, while it receives the server's certificate: why that
  * is not accepted for `host`; NULL if it is. */

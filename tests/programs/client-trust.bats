@@ -16,7 +16,8 @@ setup() {
 issue() { # DIR EXTENSION...
 	mkdir "$1"
 	printf '%s\n' "${@:2}" >"$1/extensions"
-	openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=gateway \
+	openssl ecparam -name prime256v1 >"$1/curve"
+	openssl req -new -newkey "${KEY-ec:$1/curve}" -nodes -subj /CN=gateway \
 		-keyout "$1/key.pem" 2>/dev/null |
 		openssl x509 -req -CA tls/ca.pem -CAkey tls/ca-key.pem -set_serial "$RANDOM" \
 			-extfile "$1/extensions" -out "$1/cert.pem" 2>/dev/null
@@ -91,6 +92,14 @@ refuses() { # DIR HOST REASON
 	issue forged subjectAltName=IP:127.0.0.1 extendedKeyUsage=serverAuth
 	cat tls/alice/cert.pem >>forged/cert.pem
 	refuses forged 127.0.0.1 ''
+}
+
+@test "trust: a weak key is refused" {
+	KEY=rsa:2048 issue strong subjectAltName=IP:127.0.0.1
+	ask strong 127.0.0.1
+	rm seen
+	KEY=rsa:1024 issue weak subjectAltName=IP:127.0.0.1
+	refuses weak 127.0.0.1 ''
 }
 
 @test "trust: a reply that ends without close_notify is cut" {

@@ -35,6 +35,7 @@ def main(cert: str, key: str, end: str, *command: str) -> int:
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     if os.environ.get("TLS12"):
         tls.maximum_version = ssl.TLSVersion.TLSv1_2
+    tls.set_ciphers("DEFAULT:@SECLEVEL=0")
     tls.load_cert_chain(cert, key)
     listener = socket.create_server(("127.0.0.1", int(os.environ["PORT"])))
     threading.Thread(target=serve, args=(listener, tls, end), daemon=True).start()

@@ -139,6 +139,22 @@ end() { # SIGNAL PID
 		"released member 1 socket root group $ALICE down member 1" ]
 }
 
+@test "local users: a client at the socket learns of revocations, and takes only=" {
+	serve a --require-tls
+	raft-cert -q client a.tls alice
+	raft-cert -q client a.tls bob
+	as 0 raft-cert -q revoke -e "$url" a.tls bob
+	rm -f a.tls/alice/revoked.pem
+	as 0 raft-append -e "only=unix:$HERE/run/,$url" --tls=a.tls/alice first
+	cmp a.tls/revoked.pem a.tls/alice/revoked.pem
+	as 0 env LD_DEBUG=files LD_DEBUG_OUTPUT=linker \
+		raft-append -e "unix:$HERE/run/,$url" --tls=a.tls/alice second
+	run -1 grep 'file=libgnutls' linker.*
+	[ "$(raft-dump -e "$url" --tls=a.tls --format='%u\n' | sed 's/@.*//' | xargs)" = 'root root' ]
+	run -2 as 0 raft-append -e "unix:$HERE/run/" no
+	[[ $output == *'comes first, and before other endpoints'* ]]
+}
+
 @test "local users: an id that is not mapped has no rights" {
 	needs_namespaces
 	WITHIN=--map-root-user serve a --require-tls --local-users=append

@@ -98,9 +98,10 @@ again() { # CERTIFICATES
 	raft-cert -q revoke --offline tls alice
 	cp tls/revoked.pem shorter.pem
 	raft-cert -q revoke --offline tls 'member 1'
-	cp tls/revoked.pem tls/alice
+	cp tls/revoked.pem old/cert.pem tls/alice # Again without its key.
 	again old
 	[[ $result == *'was revoked' ]]
+	cp tls/bob/cert.pem tls/alice
 	cp shorter.pem tls/alice/revoked.pem
 	again old
 	[[ $result == *'was revoked' ]]
@@ -108,8 +109,14 @@ again() { # CERTIFICATES
 	again old
 	[[ $result == *'was revoked' ]]
 
-	# Another authority has its own member 1.
 	raft-cert -q new next 127.0.0.1
+	cat tls/ca.pem next/ca.pem >tls/alice/ca.pem
+	again old
+	cat next/ca.pem tls/ca.pem >tls/alice/ca.pem
+	again old
+	[[ $result == *'was revoked' ]]
+
+	# Another authority has its own member 1.
 	cp next/{ca,cert,key}.pem tls/alice
 	again next
 	[ "$result" = ok ]

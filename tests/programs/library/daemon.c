@@ -141,10 +141,17 @@ cancel(void *user)
 	return RK_WATCH_CANCEL;
 }
 
+static enum rk_watch
+replace_itself(void *user)
+{
+	rk_client_watch(client, *(int *)user, cancel, NULL);
+	return RK_WATCH_OFF;
+}
+
 static void
 try_watches(void)
 {
-	const int removed = eventfd(1, 0);
+	int removed = eventfd(1, 0);
 	struct rk_lock *lock;
 	int count = 0, closed, i;
 
@@ -159,7 +166,8 @@ try_watches(void)
 	close(closed);
 	CHECK(append() == RK_OK && append() == RK_OK);
 	CHECK(count == WATCHES);
-	rk_client_watch(client, removed, cancel, NULL);
+	rk_client_watch(client, removed, replace_itself, &removed);
+	(void)!append();
 	(void)!append();
 	CHECK(rk_client_cancelled(client));
 	CHECK(rk_lock_release(client, lock, &err) == RK_OK);
