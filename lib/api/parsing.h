@@ -7,7 +7,7 @@
 #ifndef API_PARSING_H
 #define API_PARSING_H
 
-#include "api/json_lines.h"
+#include "entry/json_lines.h"
 #include "node/node.h"
 
 void parsing_close(struct node *n);

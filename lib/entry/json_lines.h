@@ -2,8 +2,8 @@
  *
  * It uses no member and no request, so it can run on any thread. */
 
-#ifndef API_JSON_LINES_H
-#define API_JSON_LINES_H
+#ifndef ENTRY_JSON_LINES_H
+#define ENTRY_JSON_LINES_H
 
 #include "base/bytes.h"
 #include "raftkit.h"
@@ -34,4 +34,4 @@ bool json_lines_read(struct json_lines *j, size_t bytes);
 
 void json_lines_close(struct json_lines *j);
 
-#endif /* API_JSON_LINES_H */
+#endif /* ENTRY_JSON_LINES_H */

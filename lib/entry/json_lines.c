@@ -1,6 +1,6 @@
 /* json_lines.c - decode the entries of a body of JSON Lines, some at a time. */
 
-#include "api/json_lines.h"
+#include "entry/json_lines.h"
 
 #include <string.h>
 
