@@ -51,7 +51,12 @@ struct rk_work_row {
 	const char *const *workers; /* The host of each. */
 	size_t worker_count;
 
-	uint64_t spare[8]; /* Zero. */
+	/* A queue again. After all workers, `workers` has the hosts of those
+	 * whose jobs all fail once more. */
+	uint64_t failing_count;
+	uint64_t paused; /* 1 or 0. */
+
+	uint64_t spare[6]; /* Zero. */
 };
 
 /* Call `row` for the summary, and then for the jobs, queues and locks, each

@@ -1,6 +1,4 @@
-/* failed.h - list, retry and drop the jobs that were set aside.
- *
- * The functions return an exit status. */
+/* failed.h - list, retry and drop the jobs that were set aside. */
 
 #ifndef EACH_FAILED_H
 #define EACH_FAILED_H
@@ -9,12 +7,9 @@
 
 enum failed_action { FAILED_LIST, FAILED_RETRY, FAILED_DROP };
 
-/* Do `action` for the jobs with these indexes; if `count` is 0, for all. */
+/* Do `action` for the jobs with these indexes; if `count` is 0, for all.
+ * Returns the exit status. */
 int failed_run(const struct cmd *c, const char *group,
 	       enum failed_action action, const rk_index *jobs, size_t count);
-
-/* Delete a group, and the records of its jobs. The data of the jobs that were
- * set aside stay. */
-int failed_remove_group(const struct cmd *c, const char *group);
 
 #endif /* EACH_FAILED_H */

@@ -5,17 +5,15 @@
  * has failed its tries is run again between the changes, until it succeeds or
  * is outdated. */
 
-#include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "each/each.h"
+#include "raftkit_authors.h"
 #include "raftkit_follow.h"
-#include "shared/progress.h"
 
 /* Waiting changes come first for this long, and then a failed version. */
 #define TURN_MS 1000
@@ -29,7 +27,10 @@ struct version {
 };
 
 struct latest {
-	struct each *each;
+	const struct each *each;
+	struct rk_job job; /* It points to the next three. */
+	char key[RK_KEY_BYTES + 1], author[RK_AUTHOR_BYTES + 1];
+	void *data;
 	/* For reading keys; the stream has its own. */
 	struct rk_client *client;
 	enum rk_code rc; /* Of the last read of a key, or of the stream. */
@@ -67,65 +68,59 @@ check_in(struct latest *l, rk_index index)
 	return has_run;
 }
 
-struct cmd_result
-each_run_alone(const struct each *e, struct cmd_task *task)
+/* Get a key. Without an error, `value->data` is NULL if it has no data. */
+static enum rk_code
+get_key(const struct latest *l, const char *key, struct rk_key_value *value,
+	struct rk_error *err)
 {
-	struct cmd_result r;
+	const enum rk_code rc = rk_client_key_get(
+		l->client, key, RK_LINEARIZABLE, 0, 0, value, err);
 
-	cmd_progress_end();
-	if (!each_make_task(&e->queue, 0, 1, false, task))
-		return (struct cmd_result){.error = errno};
-	r = cmd_task_run(task, e->command);
-	close(task->input);
-	return r;
-}
-
-bool
-each_pause_to_reconnect(const struct each *e, enum rk_code rc,
-			const struct rk_error *err)
-{
-	if (rc != RK_UNREACHABLE && rc != RK_NO_LEADER)
-		return false;
-	cmd_warn(e->cmd, "%s; trying again", err->text);
-	cmd_nap(EACH_RECONNECT_MS);
-	return true;
+	if (rc == RK_ABSENT)
+		value->data = NULL;
+	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
 /* Whether the key has another entry by now, or none. */
 static bool
-is_outdated(struct latest *l, const struct each_entry *entry)
+is_outdated(struct latest *l)
 {
 	struct rk_key_value value;
 	struct rk_error ignored;
 
-	return record_get_key(l->client, entry->key, &value, &ignored) ==
-		       RK_OK &&
-	       value.index != entry->index;
+	return get_key(l, l->key, &value, &ignored) == RK_OK &&
+	       value.index != l->job.index;
 }
 
-/* Make the newest entry of the key the one in the queue. False: it has no data,
- * or see `l->rc`. */
+/* Make the newest entry of the key the job. False: it has no data, or see
+ * `l->rc`. */
 static bool
 get_newest(struct latest *l, const char *key)
 {
-	struct each_queue *q = &l->each->queue;
-	char author[RK_AUTHOR_BYTES + 1];
 	struct rk_key_value value;
 
-	l->rc = record_get_key(l->client, key, &value, &l->err);
+	l->rc = get_key(l, key, &value, &l->err);
 	if (l->rc || value.data == NULL)
 		return false;
-	rk_client_key_author(l->client, author);
-	each_queue_clear(q);
-	each_queue_add(q, key, author, &value);
+	rk_client_key_author(l->client, l->author);
+	snprintf(l->key, sizeof l->key, "%s", key);
+	l->data = realloc(l->data, value.len + 1);
+	if (l->data == NULL)
+		abort();
+	l->job = (struct rk_job){.index = value.index,
+				 .time_ms = value.time_ms,
+				 .key = l->key,
+				 .author = l->author,
+				 .data = memcpy(l->data, value.data, value.len),
+				 .len = value.len};
 	return true;
 }
 
-/* Schedule another run for the entry in the queue. */
+/* Schedule another run for the job. */
 static void
 postpone(struct latest *l, unsigned failures)
 {
-	const struct each_entry *entry = &l->each->queue.entries[0];
+	const struct rk_job *entry = &l->job;
 	char *key = strdup(entry->key);
 
 	l->failed =
@@ -136,18 +131,17 @@ postpone(struct latest *l, unsigned failures)
 		.key = key,
 		.index = entry->index,
 		.failures = failures,
-		.due_ms = cmd_now_ms() + each_backoff_ms(failures)};
+		.due_ms = cmd_now_ms() + failure_pause_ms(failures)};
 }
 
-/* Leave the entry in the queue after its run number `runs`, which ended with
+/* Leave the job after its run number `runs`, which ended with
  * `r`. */
 static void
 conclude(struct latest *l, struct cmd_result r, unsigned runs)
 {
 	const struct each *e = l->each;
-	const struct each_entry *entry = &e->queue.entries[0];
-	char failure[EACH_FAILURE_BYTES];
-	struct job_record record = {.index = 0};
+	const struct rk_job *entry = &l->job;
+	char failure[FAILURE_TEXT_BYTES];
 
 	if (cmd_result_status(&r) == 0)
 		return;
@@ -158,30 +152,29 @@ conclude(struct latest *l, struct cmd_result r, unsigned runs)
 			 entry->key);
 		return;
 	}
-	each_note_failure(&record, r.status);
-	each_describe(&record, failure);
+	each_describe(r.status, failure);
 	cmd_warn(e->cmd, "entry %" PRIu64 " of %s %s; continuing%s",
 		 entry->index, entry->key, failure,
-		 e->is_draining ? "" : ", and trying it again later");
-	if (!e->is_draining)
+		 e->options.drain ? "" : ", and trying it again later");
+	if (!e->options.drain)
 		postpone(l, runs);
 }
 
-/* Run the command for the entry in the queue. False: the entry became outdated
+/* Run the command for the job. False: the entry became outdated
  * before its next try. */
 static bool
 run_tries(struct latest *l)
 {
-	struct each *e = l->each;
+	const struct each *e = l->each;
 	struct cmd_result r;
 	unsigned try = 0;
 
-	while ((r = each_run_alone(e, &l->task)).error == 0 && r.status != 0 &&
-	       ++try < e->tries) {
+	while ((r = each_run_alone(e, &l->job, &l->task)).error == 0 &&
+	       r.status != 0 && ++try < e->options.tries) {
 		if (WIFSIGNALED(r.status))
-			each_note_interrupted(e, "trying again");
-		cmd_nap(each_backoff_ms(try));
-		if (is_outdated(l, &e->queue.entries[0]))
+			each_note_interrupted(e, l->job.index, "trying again");
+		cmd_nap(failure_pause_ms(try));
+		if (is_outdated(l))
 			return false;
 	}
 	conclude(l, r, try);
@@ -214,14 +207,14 @@ run_due(struct latest *l)
 	if (first == NULL || first->due_ms > cmd_now_ms())
 		return;
 	v = *first;
-	is_newest = get_newest(l, v.key) &&
-		    l->each->queue.entries[0].index == v.index;
+	is_newest = get_newest(l, v.key) && l->job.index == v.index;
 	if (l->rc)
 		return;
 	*first = l->failed[--l->failed_count];
 	free(v.key);
 	if (is_newest)
-		conclude(l, each_run_alone(l->each, &l->task), v.failures + 1);
+		conclude(l, each_run_alone(l->each, &l->job, &l->task),
+			 v.failures + 1);
 }
 
 /* ---- changes ---- */
@@ -243,8 +236,8 @@ on_change(void *user, const struct rk_entry *entry)
 	    !rk_entry_key(entry, key))
 		return true;
 	/* Without --drain, the stream brings the entry that outdates one. */
-	while (get_newest(l, key) && !check_in(l, e->queue.entries[0].index) &&
-	       !run_tries(l) && e->is_draining)
+	while (get_newest(l, key) && !check_in(l, l->job.index) &&
+	       !run_tries(l) && e->options.drain)
 		continue;
 	if (!l->rc)
 		l->last = entry->index;
@@ -254,7 +247,8 @@ on_change(void *user, const struct rk_entry *entry)
 static void
 read_table(struct latest *l, struct rk_client *client)
 {
-	const struct rk_key_read keys = {.key = l->each->key, .latest = true};
+	const struct rk_key_read keys = {.key = l->each->options.key,
+					 .latest = true};
 	const struct rk_read what = {.follow = false};
 	struct rk_error err;
 
@@ -300,7 +294,7 @@ static void
 follow(struct latest *l, struct rk_client *client)
 {
 	const struct rk_follower_options options = {
-		.keys = {.key = l->each->key, .latest = true}};
+		.keys = {.key = l->each->options.key, .latest = true}};
 	struct rk_follower *f = NULL;
 
 	l->rc = rk_follower_open(client, &options, &f, &l->err);
@@ -314,21 +308,21 @@ follow(struct latest *l, struct rk_client *client)
 }
 
 int
-each_latest(struct each *e)
+each_latest(const struct each *e)
 {
 	struct latest l = {.each = e, .client = cmd_client(e->cmd)};
 	struct rk_client *client = cmd_client(e->cmd);
 
 	each_reserve_variables();
 	read_table(&l, client);
-	while (may_continue(&l) && !e->is_draining) {
+	while (may_continue(&l) && !e->options.drain) {
 		follow(&l, client);
 		if (each_pause_to_reconnect(e, l.rc, &l.err))
 			l.rc = RK_OK;
 	}
 	rk_client_close(client);
 	rk_client_close(l.client);
-	each_queue_close(&e->queue);
+	free(l.data);
 	free(l.ahead);
 	while (l.failed_count > 0)
 		free(l.failed[--l.failed_count].key);

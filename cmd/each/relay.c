@@ -2,11 +2,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -24,7 +26,7 @@
 
 struct reply {
 	unsigned request;
-	char line[RECORD_MESSAGE_BYTES + 1];
+	char line[RK_JOB_MESSAGE_BYTES + 1];
 };
 
 /* ---- the relay process ---- */
@@ -41,11 +43,27 @@ note_byte(struct last_line *l, char c)
 		l->len = 0;
 		return;
 	}
-	if (c == '\0' || l->len == RECORD_MESSAGE_BYTES ||
+	if (c == '\0' || l->len == RK_JOB_MESSAGE_BYTES ||
 	    (l->len == 0 && (c == ' ' || c == '\t')))
 		return;
 	l->reply.line[l->len++] = c;
 	l->reply.line[l->len] = '\0';
+}
+
+/* Other workers may write to the same pipe, which keeps only so many bytes
+ * together. So do not split a line that fits. */
+static void
+write_lines(const char *bytes, size_t len)
+{
+	const char *newline;
+	size_t piece;
+
+	for (; len > 0; bytes += piece, len -= piece) {
+		newline =
+			len > PIPE_BUF ? memrchr(bytes, '\n', PIPE_BUF) : NULL;
+		piece = newline != NULL ? (size_t)(newline + 1 - bytes) : len;
+		cmd_write_all(STDERR_FILENO, bytes, piece);
+	}
 }
 
 /* Copy what is in the pipe. False: it has no writers left. */
@@ -59,7 +77,7 @@ copy(struct last_line *l)
 	for (i = 0; i < len; i++)
 		note_byte(l, bytes[i]);
 	if (len > 0)
-		cmd_write_all(STDERR_FILENO, bytes, (size_t)len);
+		write_lines(bytes, (size_t)len);
 	return len != 0;
 }
 
@@ -108,12 +126,24 @@ serve(int pipe, int socket, atomic_bool *has_read)
 
 /* ---- the worker's side ---- */
 
+/* A command must still see that its standard output is a terminal. */
+static bool
+has_one_output(void)
+{
+	struct stat out, errors;
+
+	return fstat(STDOUT_FILENO, &out) == 0 &&
+	       fstat(STDERR_FILENO, &errors) == 0 && !S_ISCHR(out.st_mode) &&
+	       out.st_dev == errors.st_dev && out.st_ino == errors.st_ino;
+}
+
 bool
 relay_open(struct relay *r)
 {
 	int pipe[2], ends[2], status;
 	pid_t pid;
 
+	r->merges_output = has_one_output();
 	r->has_read = mmap(NULL, sizeof *r->has_read, PROT_READ | PROT_WRITE,
 			   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (r->has_read == MAP_FAILED || pipe2(pipe, O_CLOEXEC) < 0 ||
@@ -163,7 +193,7 @@ receive(struct relay *r, struct cmd_hold *h, struct reply *reply)
 
 void
 relay_flush(struct relay *r, struct cmd_hold *h,
-	    char line[RECORD_MESSAGE_BYTES + 1])
+	    char line[RK_JOB_MESSAGE_BYTES + 1])
 {
 	struct pollfd polls[] = {{r->unread, POLLIN, 0},
 				 {r->socket, POLLIN, 0}};

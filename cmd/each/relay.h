@@ -9,12 +9,15 @@
 
 #include <stdatomic.h>
 
-#include "each/record.h"
+#include "raftkit_worker.h"
 #include "shared/hold.h"
 
 struct relay {
 	int errors; /* The commands' standard error; 0: the relay has died. */
 	int unread; /* The other end of that pipe. */
+	/* Standard output and standard error are one file. So commands get the
+	 * pipe for both, or their lines would be out of order. */
+	bool merges_output;
 	int socket;
 	unsigned request;      /* The number of the last one. */
 	atomic_bool *has_read; /* Since the last request; in shared memory. */
@@ -27,6 +30,6 @@ bool relay_open(struct relay *r);
  * copied, and renews the lease meanwhile. Gets the last line that is not
  * blank, or "". */
 void relay_flush(struct relay *r, struct cmd_hold *h,
-		 char line[RECORD_MESSAGE_BYTES + 1]);
+		 char line[RK_JOB_MESSAGE_BYTES + 1]);
 
 #endif /* EACH_RELAY_H */

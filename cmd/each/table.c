@@ -28,7 +28,7 @@ struct text {
 };
 
 struct table {
-	struct each *each;
+	const struct each *each;
 	struct rk_client *client;
 	const char *pattern;
 	struct rk_key_value end; /* The log's last entry before the read. */
@@ -40,6 +40,7 @@ struct table {
 	size_t count;
 	struct text erased; /* The indexes of the rows without data. */
 	struct text lines;  /* The first strings, sorted. */
+	struct text input;  /* The command's. */
 
 	/* The `lines` of the last run; no data if that has failed. */
 	struct text installed;
@@ -161,15 +162,13 @@ next_string(char *string)
 	return string + strlen(string) + 1;
 }
 
-/* Fill `t->lines`, and make the command's input the only entry of the queue. A
- * tab sorts before all bytes of keys, so the lines are in the order of keys. */
+/* Fill `t->lines` and `t->input`. A tab sorts before all bytes of keys, so the
+ * lines are in the order of keys. */
 static void
 sort_rows(struct table *t)
 {
 	char **rows = calloc(t->count + 1, sizeof *rows);
 	const struct cmd *c = t->each->cmd;
-	struct text input = {.data = NULL};
-	struct rk_key_value value = t->end;
 	const char *row;
 	size_t i;
 
@@ -180,19 +179,14 @@ sort_rows(struct table *t)
 		rows[i] = next_string(next_string(rows[i - 1]));
 	qsort(rows, t->count, sizeof *rows, compare_rows);
 	text_begin(&t->lines);
-	text_begin(&input);
+	text_begin(&t->input);
 	for (i = 0; i < t->count; i++) {
 		fputs(rows[i], t->lines.file);
 		row = c->json || c->null ? next_string(rows[i]) : rows[i];
-		fwrite(row, 1, strlen(row) + c->null, input.file);
+		fwrite(row, 1, strlen(row) + c->null, t->input.file);
 	}
-	text_end(&input);
+	text_end(&t->input);
 	text_end(&t->lines);
-	value.data = input.data;
-	value.len = input.len;
-	each_queue_clear(&t->each->queue);
-	each_queue_add(&t->each->queue, "", "", &value);
-	free(input.data);
 	free(rows);
 }
 
@@ -299,7 +293,7 @@ wait_for_changes(struct table *t, struct rk_error *err)
 	uint64_t now_ms = cmd_now_ms();
 	uint64_t until_ms = t->failures == 0
 				    ? UINT64_MAX
-				    : now_ms + each_backoff_ms(t->failures);
+				    : now_ms + failure_pause_ms(t->failures);
 	bool has_changed = false;
 	uint64_t left_ms;
 
@@ -327,8 +321,8 @@ is_finished(const struct table *t)
 	const struct each *e = t->each;
 
 	return t->result.error != 0 ||
-	       (e->is_draining &&
-		(t->installed.data != NULL || t->failures >= e->tries));
+	       (e->options.drain &&
+		(t->installed.data != NULL || t->failures >= e->options.tries));
 }
 
 /* Read the table, and run the command unless it has this one already. */
@@ -336,8 +330,8 @@ static enum rk_code
 install(struct table *t, struct rk_error *err)
 {
 	const struct each *e = t->each;
-	char failure[EACH_FAILURE_BYTES];
-	struct job_record record = {.index = 0};
+	char failure[FAILURE_TEXT_BYTES];
+	struct rk_job job = {.key = "", .author = ""};
 
 	/* In this order, so that no change falls between the two. */
 	if (skip_to_end(t, err) || read_rows(t, err))
@@ -345,7 +339,11 @@ install(struct table *t, struct rk_error *err)
 	sort_rows(t);
 	if (text_equals(&t->lines, &t->installed))
 		return RK_OK;
-	t->result = each_run_alone(e, &t->task);
+	job.index = t->end.index;
+	job.time_ms = t->end.time_ms;
+	job.data = t->input.data;
+	job.len = t->input.len;
+	t->result = each_run_alone(e, &job, &t->task);
 	if (cmd_result_status(&t->result) == 0) {
 		text_take(&t->installed, &t->lines);
 		t->failures = 0;
@@ -354,8 +352,7 @@ install(struct table *t, struct rk_error *err)
 	/* It may have done a part, so even the previous table is new again. */
 	text_take(&t->installed, &(struct text){.data = NULL});
 	t->failures++;
-	each_note_failure(&record, t->result.status);
-	each_describe(&record, failure);
+	each_describe(t->result.status, failure);
 	if (t->result.error != 0)
 		cmd_warn(e->cmd, "%s: %s", e->command[0],
 			 strerror(t->result.error));
@@ -366,11 +363,12 @@ install(struct table *t, struct rk_error *err)
 }
 
 int
-each_table(struct each *e)
+each_table(const struct each *e)
 {
 	struct table t = {.each = e,
 			  .client = cmd_client(e->cmd),
-			  .pattern = e->key != NULL ? e->key : "*",
+			  .pattern =
+				  e->options.key != NULL ? e->options.key : "*",
 			  /* Or it might finish after that of a successor. */
 			  .task.ends_with_program = true};
 	struct rk_error err;
@@ -385,7 +383,7 @@ each_table(struct each *e)
 			rc = install(&t, &err);
 	}
 	rk_client_close(t.client);
-	each_queue_close(&e->queue);
+	free(t.input.data);
 	free(t.rows.data);
 	free(t.erased.data);
 	free(t.lines.data);

@@ -117,13 +117,26 @@ is_stop_request(int number)
 	       number == SIGQUIT;
 }
 
+/* Whether the signal is to wait for the end of the command. */
+static bool
+grants_grace(struct cmd_hold *h, int number)
+{
+	if (number != SIGTERM || h->grace_ms == 0 || h->run_signal != 0)
+		return false;
+	h->grace_signal = number;
+	h->grace_until_ms = cmd_boot_ms() + h->grace_ms;
+	if (h->grace_until_ms < h->deadline_ms)
+		cmd_timer_set(h->timer, h->grace_until_ms);
+	return true;
+}
+
 static void
 handle_signal(struct cmd_hold *h, int number)
 {
 	switch (number) {
 	case SIGTSTP:
 		/* A suspended holder would lose its lock. */
-		if (!h->is_running && h->lease.lock == NULL)
+		if (!h->is_running && h->lease.lock == NULL && !h->is_borrower)
 			raise(SIGSTOP);
 		break;
 	case SIGTTIN:
@@ -136,10 +149,14 @@ handle_signal(struct cmd_hold *h, int number)
 			cmd_guard_signal(&h->guard, number);
 		break;
 	default:
+		if (number == h->grace_signal && h->run_signal == 0)
+			break;
 		if (!h->is_running) {
 			h->idle_signal = number;
 			break;
 		}
+		if (grants_grace(h, number))
+			break;
 		if (is_stop_request(number))
 			h->run_signal = number;
 		cmd_guard_signal(&h->guard, number);
@@ -256,6 +273,22 @@ time_left_ms(const struct cmd_hold *h)
 	return h->deadline_ms > now_ms ? h->deadline_ms - now_ms : 1;
 }
 
+static void
+note_lock(struct cmd_lease *l)
+{
+	lease_update(l);
+	l->entry = rk_lock_entry(l->lock);
+	snprintf(l->fence, sizeof l->fence, "%s", rk_lock_condition(l->lock));
+}
+
+void
+cmd_hold_borrow(struct cmd_hold *h, struct rk_lock *lock)
+{
+	h->lease.lock = lock;
+	if (lock != NULL)
+		note_lock(&h->lease);
+}
+
 enum rk_code
 cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 {
@@ -277,12 +310,8 @@ cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 		rc = rk_lock_retake(l->client, l->key, l->replaces, &options,
 				    &l->other, &l->lock, err);
 	}
-	if (!rc) {
-		lease_update(l);
-		l->entry = rk_lock_entry(l->lock);
-		snprintf(l->fence, sizeof l->fence, "%s",
-			 rk_lock_condition(l->lock));
-	}
+	if (!rc)
+		note_lock(l);
 	if (h->idle_signal != 0)
 		return cmd_error(err, RK_FAILED, NULL, "interrupted");
 	if (rc == RK_UNKNOWN)
@@ -368,6 +397,20 @@ follow_lease(struct cmd_hold *h)
 	return cmd_boot_ms() + RETRY_MS;
 }
 
+/* End the grace if it is over. Returns when to look again: `due_ms` at the
+ * latest. */
+static uint64_t
+follow_grace(struct cmd_hold *h, uint64_t due_ms)
+{
+	if (h->grace_signal == 0 || h->run_signal != 0)
+		return due_ms;
+	if (cmd_boot_ms() < h->grace_until_ms)
+		return h->grace_until_ms < due_ms ? h->grace_until_ms : due_ms;
+	h->run_signal = h->grace_signal;
+	cmd_guard_signal(&h->guard, h->grace_signal);
+	return due_ms;
+}
+
 static void
 start_command(const struct cmd_hold *h, struct cmd_deadlines deadlines,
 	      const struct cmd_task *task)
@@ -408,7 +451,7 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 			  l->state.until_ms != 0 ? rk_lock_fd(l->lock) : -1);
 		if (!h->is_running)
 			break;
-		due_ms = follow_lease(h);
+		due_ms = follow_grace(h, follow_lease(h));
 		if (cmd_boot_ms() >= lease_kill_ms(l, FALLBACK_PERCENT))
 			is_killed |= cmd_guard_kill_command(&h->guard);
 	}
@@ -438,7 +481,8 @@ cmd_hold_await_signal(struct cmd_hold *h)
 	/* If the lock was lost, that signal was the guard's. */
 	if (h->run_signal != 0 || r->is_lost || !is_stop_request(number))
 		return;
-	if (r->had_terminal && number != SIGTERM) {
+	if ((r->had_terminal && number != SIGTERM) ||
+	    number == h->grace_signal) {
 		h->run_signal = number;
 		return;
 	}
@@ -541,13 +585,16 @@ init_lease(struct cmd_hold *h, const char *tree, const char *name)
 	char key[2 * sizeof l->key];
 	char host[64] = "";
 
-	if (name[0] == '@')
+	h->is_borrower = tree == NULL;
+	if (tree != NULL && name[0] == '@')
 		cmd_usage(h->cmd,
 			  "'%s' begins with @, which is reserved for "
 			  "raftkit's own keys",
 			  name);
-	snprintf(key, sizeof key, "%s%s", tree, name);
-	cmd_hold_choose(h, key, name);
+	if (tree != NULL) {
+		snprintf(key, sizeof key, "%s%s", tree, name);
+		cmd_hold_choose(h, key, name);
+	}
 	if (l->ttl_ms < CMD_TTL_LEAST_MS || l->ttl_ms > CMD_TTL_MOST_MS)
 		cmd_usage(h->cmd, "--ttl is not between 3s and 1h");
 	gethostname(host, sizeof host - 1);

@@ -69,19 +69,28 @@ struct cmd_hold {
 	/* The signal that asked the program to exit while no command was
 	 * running, and the one that did so during the last run; or 0. */
 	int idle_signal, run_signal;
+	/* With `grace_ms`, SIGTERM reaches a running command only that much
+	 * later, at `grace_until_ms`. Until then it is the `grace_signal`. */
+	uint64_t grace_ms, grace_until_ms;
+	int grace_signal;
+	bool is_borrower;  /* Its locks come from cmd_hold_borrow(). */
 	bool is_cancelled; /* A call was cancelled: the client is unusable. */
 	char holder[HOLDER_BYTES]; /* HOST PID */
 };
 
 /* Prepare to run `command` while this program holds the key `name` below
  * `tree`. Set `h->lease.ttl_ms` first, and `h->lease.data` unless it is to be
- * HOST PID; also `after` and `is_kept`, if needed. Exits on failure. */
+ * HOST PID; also `after` and `is_kept`, if needed. Without a `tree`, it
+ * borrows its locks. Exits on failure. */
 void cmd_hold_open(struct cmd_hold *h, const struct cmd *c, const char *tree,
 		   const char *name, char **command);
 
 /* Use this key from now on; no lock may be held. Exits if it is invalid, or if
  * an outer command holds it. `name` is for the message. */
 void cmd_hold_choose(struct cmd_hold *h, const char *key, const char *name);
+
+/* Run commands under a lock that stays somebody else's; NULL: no longer. */
+void cmd_hold_borrow(struct cmd_hold *h, struct rk_lock *lock);
 
 /* Wait until this time, or until a signal arrives or the command ends. */
 void cmd_hold_wait(struct cmd_hold *h, uint64_t until_ms);

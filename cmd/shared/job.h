@@ -25,6 +25,7 @@ struct cmd_task {
 	/* Its standard error, which was open before the guard started; 0: that
 	 * of the program. */
 	int errors;
+	bool merges_output; /* `errors` is its standard output, too. */
 	/* For cmd_task_run(): it gets SIGTERM if the program dies. */
 	bool ends_with_program;
 	/* `NAME=VALUE`, or "". The environment points to these strings, so a

@@ -82,6 +82,8 @@ print_state(FILE *to, const struct rk_work_row *r)
 		fputs("? left", to);
 	else
 		fprintf(to, "%" PRIu64 " left", r->left);
+	if (r->paused != 0)
+		fputs(", PAUSED", to);
 	if (has_failed_entries(r))
 		fprintf(to, ", %" PRIu64 " FAILED", r->failed);
 	if (r->kind == RK_WORK_QUEUE && has_failed(r))
@@ -89,39 +91,46 @@ print_state(FILE *to, const struct rk_work_row *r)
 			strcmp(r->state, "lost") == 0 ? "" : "MAYBE ");
 }
 
-/* The number of workers before `end` that run on `host`. */
+/* How many of the first `end` of `hosts` are `host`. */
 static size_t
-workers_on(const struct rk_work_row *r, const char *host, size_t end)
+count_host(const char *const *hosts, const char *host, size_t end)
 {
 	size_t count = 0, i;
 
 	for (i = 0; i < end; i++)
-		count += strcmp(r->workers[i], host) == 0;
+		count += strcmp(hosts[i], host) == 0;
 	return count;
 }
 
 /* As in `web1 x2, web2, web3, 4 more`. */
 static void
-print_workers(FILE *to, const struct rk_work_row *r)
+print_hosts(FILE *to, const char *const *hosts, size_t total)
 {
-	size_t rest = r->worker_count, hosts = 0, count, i;
-	const char *host;
+	size_t rest = total, shown = 0, count, i;
 
-	if (rest == 0)
-		fputs("no workers", to);
-	for (i = 0; rest > 0 && hosts < HOSTS_SHOWN; i++) {
-		host = r->workers[i];
-		if (workers_on(r, host, i) > 0)
+	for (i = 0; rest > 0 && shown < HOSTS_SHOWN; i++) {
+		if (count_host(hosts, hosts[i], i) > 0)
 			continue;
-		fprintf(to, "%s%s", hosts++ > 0 ? ", " : "",
-			host[0] != '\0' ? host : "?");
-		count = workers_on(r, host, r->worker_count);
+		fprintf(to, "%s%s", shown++ > 0 ? ", " : "",
+			hosts[i][0] != '\0' ? hosts[i] : "?");
+		count = count_host(hosts, hosts[i], total);
 		if (count > 1)
 			fprintf(to, " x%zu", count);
 		rest -= count;
 	}
 	if (rest > 0)
 		fprintf(to, ", %zu more", rest);
+}
+
+static void
+print_workers(FILE *to, const struct rk_work_row *r)
+{
+	if (r->worker_count == 0)
+		fputs("no workers", to);
+	print_hosts(to, r->workers, r->worker_count);
+	if (r->failing_count > 0)
+		fputs("; FAILING: ", to);
+	print_hosts(to, r->workers + r->worker_count, (size_t)r->failing_count);
 }
 
 static void

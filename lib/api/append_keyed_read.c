@@ -9,6 +9,7 @@
 #include "api/append_keyed_parts.h"
 #include "api/job_runs.h"
 #include "api/parsing.h"
+#include "api/request_authors.h"
 #include "api/rights.h"
 #include "api/tickets.h"
 #include "base/error.h"
@@ -135,6 +136,50 @@ read_entries(struct node *n, struct key_request *q, bool is_one)
 	return !rc && append_body_check_lines(n, q->held.request, b);
 }
 
+static void
+add_deletion(struct append_body *b, const char *key)
+{
+	b->keys.each[b->count++].len = strlen(key);
+	bytes_append_text(&b->keys.decoded, key);
+}
+
+/* DELETE /v1/keys: delete each key of which a condition names an entry. If the
+ * request is not valid, answer it and return false. */
+static bool
+read_deletions(struct node *n, struct key_request *q)
+{
+	struct inbound_request *r = q->held.request;
+	const struct write_options *t = &q->terms;
+	struct append_body *b = &q->w->body;
+	struct rk_error err;
+	size_t i, k;
+
+	b->keys = (struct body_keys){
+		.is_used = true,
+		.type = RK_ENTRY_DELETE,
+		.each = mem_alloc(t->count + 1, sizeof *b->keys.each)};
+	b->entries = mem_alloc(t->count + 1, sizeof *b->entries);
+	for (i = 0; i < t->count; i++) {
+		for (k = 0;
+		     strcmp(t->conditions[k].key, t->conditions[i].key) != 0;)
+			k++;
+		if (k == i && t->conditions[i].wanted.index != 0)
+			add_deletion(b, t->conditions[i].key);
+	}
+	append_body_point(b);
+	authors_find(n, r, b->by);
+	q->unchecked = b->count;
+	if (b->count == 0 || t->key[0] != '\0' || t->ttl_ms != 0 ||
+	    inbound_header(r, "Idempotency-Key") != NULL)
+		error_set(&err, RK_USAGE,
+			  "name the keys as if=KEY=INDEX, and give no key, "
+			  "lease or session");
+	else if (check_keys(n, q, &err) == RK_OK)
+		return true;
+	reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
+	return false;
+}
+
 /* The key that the URL names; or NULL. */
 static const char *
 key_of(const struct inbound_request *r)
@@ -171,6 +216,8 @@ key_request_read(struct node *n, struct key_request *q)
 	}
 	if (!is_one || writes || inbound_method(r) != INBOUND_POST) {
 		q->w = append_for_request(n, r);
+		if (!is_one && q->terms.deletes)
+			return read_deletions(n, q);
 		if (!read_entries(n, q, is_one))
 			return false;
 		if (inbound_method(r) == INBOUND_DELETE) {

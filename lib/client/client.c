@@ -452,3 +452,25 @@ client_borrow(struct client *c, struct client **taken)
 	return *taken != NULL || c->user == pthread_self() ||
 	       c->process != getpid();
 }
+
+void
+client_swap_session(struct rk_client *client, struct own_session *session)
+{
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+	const struct own_session given = *session;
+
+	if (c == NULL)
+		return;
+	*session = c->session;
+	c->session = given;
+}
+
+rk_index
+client_applied(struct rk_client *client)
+{
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+
+	return c != NULL && c->reply.applied != 0 ? c->reply.applied : 1;
+}

@@ -181,6 +181,16 @@ RK_CHECKED enum rk_code client_copy(struct rk_client *client,
 				    struct rk_client **copy,
 				    struct rk_error *err);
 
+/* Exchange `session` with the client's own. While a write has that, calls from
+ * a callback begin another one. */
+void client_swap_session(struct rk_client *client, struct own_session *session);
+
+/* An index that the member of the last reply had applied; 1 without a reply. */
+rk_index client_applied(struct rk_client *client);
+
+/* Wait for `pause_ms`, and serve the watched descriptors. */
+void client_sleep(struct rk_client *client, uint64_t pause_ms);
+
 /* A request to the cluster. */
 struct client_request {
 	const char *method; /* NULL: GET. */

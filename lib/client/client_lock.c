@@ -456,21 +456,6 @@ fate(const struct rk_lock *l)
 			    : "stays until its key is deleted";
 }
 
-/* Exchange the session of `q` with that of the client. While the request has
- * it, calls from a callback begin another one. */
-static void
-swap_session(struct rk_client *client, struct request *q)
-{
-	struct rk_error ignored;
-	CLIENT_HELD struct client *c = client_begin(client, &ignored);
-	const struct own_session own = q->session;
-
-	if (c == NULL)
-		return;
-	q->session = c->session;
-	c->session = own;
-}
-
 static enum rk_code
 take(struct rk_client *c, struct rk_lock *l, const struct rk_lock_options *o,
      struct request *q, struct rk_error *err)
@@ -485,10 +470,10 @@ take(struct rk_client *c, struct rk_lock *l, const struct rk_lock_options *o,
 	gethostname(host, sizeof host - 1);
 	snprintf(own, sizeof own, "%s %d", host, (int)l->process);
 	q->data = (struct rk_data){data, strlen(data)};
-	swap_session(c, q);
+	client_swap_session(c, &q->session);
 	rc = acquire(c, l, q, o, err);
 	if (!q->in_doubt)
-		swap_session(c, q);
+		client_swap_session(c, &q->session);
 	if (l->index == 0 && !q->in_doubt)
 		return rc;
 	is_late = !rk_client_cancelled(c) ||

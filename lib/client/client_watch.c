@@ -133,3 +133,14 @@ client_pause(struct client *c, uint64_t pause_ms,
 	while (clock_now_ms() < until_ms && !c->is_cancelled)
 		client_wait(c, until_ms);
 }
+
+void
+client_sleep(struct rk_client *client, uint64_t pause_ms)
+{
+	const struct client_deadline never = {.end_ms = CLIENT_NEVER};
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+
+	if (c != NULL)
+		client_pause(c, pause_ms, &never);
+}

@@ -45,7 +45,7 @@ deliver(const struct client *c, enum rk_work_kind kind, json_t *object,
 {
 	const json_t *workers = json_object_get(object, "workers");
 	size_t count = json_array_size(workers), i;
-	const char **hosts = mem_alloc(count + 1, sizeof *hosts);
+	const char **hosts = mem_alloc(2 * count + 1, sizeof *hosts);
 	struct bytes json = {.data = NULL};
 	struct rk_work_row row = {
 		.kind = kind,
@@ -69,13 +69,18 @@ deliver(const struct client *c, enum rk_work_kind kind, json_t *object,
 		.failed = number_of(object, "failed"),
 		.oldest_ms = time_of(object, "oldest"),
 		.moved_ms = time_of(object, "moved"),
+		.paused = json_is_true(json_object_get(object, "paused")),
 		.workers = hosts,
 		.worker_count = count};
 	bool continues;
 
-	for (i = 0; i < count; i++)
-		hosts[i] =
-			json_optional_text(json_array_get(workers, i), "host");
+	for (i = 0; i < count; i++) {
+		const json_t *worker = json_array_get(workers, i);
+
+		hosts[i] = json_optional_text(worker, "host");
+		if (json_is_true(json_object_get(worker, "failing")))
+			hosts[count + (size_t)row.failing_count++] = hosts[i];
+	}
 	if (kind != RK_WORK_SUMMARY)
 		json_write_steal(&json, json_incref(object));
 	bytes_append_char(&json, '\0');

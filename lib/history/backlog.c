@@ -16,8 +16,10 @@ struct walk {
 	const struct selection *selection;
 	rk_index at, to;
 	uint64_t count; /* The selected entries that it has passed. */
-	bool stops;     /* It ends at the first selected entry. */
-	/* With `stops`: the time of the entry at which it ends. */
+	uint64_t most;  /* It ends at this selected entry; 0: at none. */
+	/* With `most`: the first and last selected entries, and the time of the
+	 * last. */
+	rk_index first, last;
 	uint64_t time_ms;
 };
 
@@ -26,9 +28,11 @@ static bool
 visit(struct walk *w, const struct line *line, const uint8_t *text)
 {
 	if (selection_has(w->selection, line, line_is_marked(text, line))) {
-		w->count++;
+		if (w->count++ == 0)
+			w->first = w->at;
+		w->last = w->at;
 		w->time_ms = line->time_ms;
-		if (w->stops)
+		if (w->count == w->most)
 			return false;
 	}
 	w->at++;
@@ -75,7 +79,7 @@ walk_some(struct walk *w, struct rk_error *err)
 		return read_piece(w, end < w->to ? end : w->to, err);
 	end = c->to < w->to ? c->to : w->to;
 	if (!summary_count(c, w->selection, &count) ||
-	    (count > 0 && (w->stops || w->at > c->from || end < c->to)))
+	    (count > 0 && (w->most != 0 || w->at > c->from || end < c->to)))
 		return read_piece(w, end, err);
 	w->count += count;
 	w->at = end;
@@ -131,7 +135,7 @@ backlog_step(struct backlog *b, struct history *h, const struct selection *s,
 	} else if (b->oldest < to && b->count > 0 && !b->has_oldest) {
 		w.at = b->oldest;
 		w.to = to;
-		w.stops = true;
+		w.most = 1;
 		rc = walk_some(&w, err);
 		b->oldest = w.at;
 		b->has_oldest = w.count > 0;
@@ -140,4 +144,25 @@ backlog_step(struct backlog *b, struct history *h, const struct selection *s,
 		*is_done = true;
 	}
 	return rc;
+}
+
+enum rk_code
+backlog_search(struct backlog_search *b, struct history *h,
+	       const struct selection *s, rk_index to, uint64_t most,
+	       struct rk_error *err)
+{
+	struct walk w = {.history = h,
+			 .selection = s,
+			 .at = b->at,
+			 .to = to,
+			 .count = b->count,
+			 .most = most,
+			 .first = b->first,
+			 .last = b->last};
+
+	if (w.at < to && walk_some(&w, err))
+		return err->code;
+	*b = (struct backlog_search){w.at + (w.count == most), w.count, w.first,
+				     w.last};
+	return RK_OK;
 }

@@ -28,4 +28,18 @@ RK_CHECKED enum rk_code backlog_step(struct backlog *b, struct history *h,
 				     rk_index to, bool *is_done,
 				     struct rk_error *err);
 
+/* A search for the first selected entries from `at` on. */
+struct backlog_search {
+	rk_index at; /* The next entry to examine. */
+	uint64_t count;
+	rk_index first, last; /* Of those that are counted. */
+};
+
+/* Do one step of a search that ends before the entry `to`, or with `most`
+ * entries. It reads about a megabyte at most. The history has [b->at, to). */
+RK_CHECKED enum rk_code backlog_search(struct backlog_search *b,
+				       struct history *h,
+				       const struct selection *s, rk_index to,
+				       uint64_t most, struct rk_error *err);
+
 #endif /* HISTORY_BACKLOG_H */

@@ -135,19 +135,30 @@ function drawJobs({jobs}) {
 	]));
 }
 
-function workersOf(queue) {
+function hostsOf(workers) {
 	const hosts = new Map();
-	for (const {host} of queue.workers)
+	for (const {host} of workers)
 		hosts.set(host, (hosts.get(host) ?? 0) + 1);
-	return [...hosts].map(([host, n]) => `${host} \u00d7 ${n}`).join(', ') || 'none';
+	return [...hosts].map(([host, n]) => `${host} \u00d7 ${n}`).join(', ');
+}
+
+function workersOf(queue) {
+	const failing = hostsOf(queue.workers.filter(worker => worker.failing));
+	return troubleIf(isUnattended(queue) || failing !== '',
+		(hostsOf(queue.workers) || 'none') + (failing ? `; failing: ${failing}` : ''));
+}
+
+function leftOf(queue) {
+	const notes = [queue.paused && 'paused', lossOf(queue) && `jobs ${lossOf(queue)}`].filter(Boolean);
+	return notes.length > 0 ? troubleIf(true, [number(queue.left) ?? '?', ...notes].join(', ')) : number(queue.left);
 }
 
 function drawQueues({queues}) {
 	return table('table', ['Name', 'Left', 'Failed', 'Workers', 'Waiting since', 'Key'], queues.map(queue => [
 		queue.name,
-		lossOf(queue) ? troubleIf(true, `${number(queue.left) ?? '?'}, jobs ${lossOf(queue)}`) : number(queue.left),
+		leftOf(queue),
 		troubleIf(queue.failed > 0, number(queue.failed)),
-		troubleIf(isUnattended(queue), workersOf(queue)),
+		workersOf(queue),
 		clock(queue.oldest),
 		queue.key === '' ? 'all entries' : queue.key,
 	]));

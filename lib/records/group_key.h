@@ -25,6 +25,10 @@
 #define KEY_FAILED   "/failed/"
 #define KEY_RETRIES  "@each-retry/"
 
+/* KEY_ATTEMPTS, GROUP and this: the group is paused while the key exists. Older
+ * members let a client with some keys use it, and older workers ignore it. */
+#define KEY_PAUSED "/paused"
+
 struct group_key {
 	enum group_key_kind {
 		GROUP_KEY_RECORD, /* @each-job/GROUP/N: how its runs ended. */

@@ -10,6 +10,10 @@
 #define UNTIL_BACK " until-back host="
 #define NO_PID     " - "
 
+/* What follows the process of a worker. */
+#define FAILING " failing"
+#define TEAM    " team="
+
 static bool
 is_blank(char c)
 {
@@ -52,12 +56,22 @@ holder_parse(struct holder *h, struct rk_data value)
 	h->is_until_back =
 		word_from(value, after(value, UNTIL_BACK).data).len > 0;
 	h->info = after(value, NO_PID);
+	h->team = word_from(value, after(value, TEAM).data);
+	h->is_failing = after(value, FAILING TEAM).len > 0;
 }
 
 void
 holder_format_process(char value[HOLDER_BYTES], const char *host, int pid)
 {
 	snprintf(value, HOLDER_BYTES, "%.*s %d", HOLDER_HOST_BYTES, host, pid);
+}
+
+void
+holder_format_worker(char value[HOLDER_BYTES], const char *host, int pid,
+		     bool is_failing, const char *team)
+{
+	snprintf(value, HOLDER_BYTES, "%.*s %d%s" TEAM "%s", HOLDER_HOST_BYTES,
+		 host, pid, is_failing ? FAILING : " ok", team);
 }
 
 size_t

@@ -2,7 +2,8 @@
  *
  * A value has one of these forms, unless its user has chosen another:
  *
- *   HOST PID                         a process, or a worker of raft-each(1)
+ *   HOST PID                         a process, or a released worker
+ *   HOST PID ok team=ID              a worker; `failing` if its jobs all fail
  *   HOST until-back host=ID boot=ID  a host, with raft-lock --until-back
  *   HOST - INFO                      a client of LOCK, and its JSON */
 
@@ -25,11 +26,17 @@ struct holder {
 	struct rk_data pid;  /* The second word, which may be no number. */
 	bool is_until_back;
 	struct rk_data info;
+	struct rk_data team; /* Of a worker that is not a released one. */
+	bool is_failing;
 };
 
 void holder_parse(struct holder *h, struct rk_data value);
 
 void holder_format_process(char value[HOLDER_BYTES], const char *host, int pid);
+
+/* The workers of one program have the same `team`. */
+void holder_format_worker(char value[HOLDER_BYTES], const char *host, int pid,
+			  bool is_failing, const char *team);
 
 /* The ids tell the host from others, and this boot from its others. Returns the
  * length of the part that is the same after a reboot. */

@@ -59,7 +59,7 @@ position_loss(const struct position *p, rk_index kept, bool has_workers)
 	bool is_possible = p->next < kept;
 
 	for (; r < p->ranges + p->count && r->from < kept; r++) {
-		if (r->worker != 0 && has_workers)
+		if (r->worker > POSITION_UNSTARTED && has_workers)
 			continue;
 		if (r->to < kept)
 			return POSITION_LOSS_CERTAIN;
@@ -94,6 +94,14 @@ take_number(struct text *t, const char *before, uint64_t *number)
 }
 
 static bool
+take_range(struct text *t, const char *before, struct position_range *r)
+{
+	return take_number(t, before, &r->from) &&
+	       take_number(t, ":", &r->to) && take_number(t, "@", &r->worker) &&
+	       r->from != 0 && r->from <= r->to;
+}
+
+static bool
 take_all(struct text *t, struct position *p)
 {
 	struct position_range r;
@@ -102,10 +110,8 @@ take_all(struct text *t, struct position *p)
 	    !take_number(t, " next=", &p->next) || p->next == 0)
 		return false;
 	while (t->at < t->end) {
-		if (!take_number(t, " ", &r.from) ||
-		    !take_number(t, ":", &r.to) ||
-		    !take_number(t, "@", &r.worker) || r.from == 0 ||
-		    r.from > r.to || r.to >= p->next || !position_add(p, r))
+		if (!take_range(t, " ", &r) || r.to >= p->next ||
+		    !position_add(p, r))
 			return false;
 	}
 	return true;
@@ -120,6 +126,20 @@ position_parse(struct position *p, const void *text, size_t len)
 		return true;
 	p->next = p->count = 0;
 	return false;
+}
+
+bool
+position_parse_ranges(const char *text, struct position_range *ranges,
+		      size_t most, size_t *count)
+{
+	struct text t = {text, text != NULL ? text + strlen(text) : NULL};
+
+	for (*count = 0; t.at != t.end; ++*count) {
+		if (*count == most ||
+		    !take_range(&t, *count > 0 ? "," : "", &ranges[*count]))
+			return false;
+	}
+	return true;
 }
 
 size_t

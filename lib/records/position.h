@@ -6,8 +6,10 @@
  *
  * All entries before the first number are done. A range `FROM:TO@WORKER` is
  * claimed; entries from `next` on are not. WORKER is the index of the entry by
- * which a worker holds its own key; 0: the range waits for a worker. The last
- * entry of a range is always a job of the group. */
+ * which a worker holds its own key. With 0, the range waits for a worker, and
+ * its jobs may have run; with 1, none of them has. Released workers take that
+ * for a worker that is lost. The last entry of a range is a job of the group,
+ * unless it was erased or the group has changed its keys. */
 
 #ifndef RECORDS_POSITION_H
 #define RECORDS_POSITION_H
@@ -16,6 +18,10 @@
 
 /* The most workers that can be busy at once. */
 #define POSITION_RANGES 1000
+
+/* The WORKER of a range whose jobs nobody has started. The first entry of a log
+ * is never a key. */
+#define POSITION_UNSTARTED 1
 
 /* The most bytes of the text, with its NUL. */
 #define POSITION_BYTES ((POSITION_RANGES + 1) * 64)
@@ -42,6 +48,11 @@ bool position_parse(struct position *p, const void *text, size_t len);
 
 /* Returns the length of the text. */
 size_t position_format(const struct position *p, char text[POSITION_BYTES]);
+
+/* Read up to `most` ranges, with commas between them; NULL is none. False: the
+ * text is malformed, or has more. */
+bool position_parse_ranges(const char *text, struct position_range *ranges,
+			   size_t most, size_t *count);
 
 /* The first entry that is not done, as workers see it. */
 rk_index position_first(const struct position *p);

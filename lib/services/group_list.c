@@ -1,10 +1,12 @@
 /* group_list.c - the groups of raft-each(1) in a member's table of keys. */
 
 #include "services/group_list.h"
-#include "node/cursor.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#include "leader/service.h"
+#include "node/cursor.h"
 
 /* The most groups in a step. Each may need a search in the log. */
 #define STEP_GROUPS 32
@@ -101,4 +103,28 @@ group_list_selection(struct node *n, const struct group *g, struct selection *s,
 	*is_known = selection_read(s, g->name, (char *)text.data);
 	bytes_close(&text);
 	return rc;
+}
+
+bool
+group_list_is_paused(const struct keys *keys, const char *name)
+{
+	char key[2 * LIMIT_KEY_BYTES];
+	struct key_entry ignored;
+
+	snprintf(key, sizeof key, KEY_ATTEMPTS "%s" KEY_PAUSED, name);
+	return keys_find(keys, slice_of(key), &ignored);
+}
+
+void
+group_list_write(struct node *n, const struct group *g,
+		 const struct position *p)
+{
+	char key[2 * LIMIT_KEY_BYTES], text[POSITION_BYTES];
+	struct own_entry e = {
+		.data = {(const uint8_t *)text, position_format(p, text)}};
+
+	snprintf(key, sizeof key, KEY_POSITIONS "%s", g->name);
+	e.key = slice_of(key);
+	if (!leader_is_writing(n, e.key))
+		leader_append(n, &e);
 }

@@ -47,4 +47,12 @@ RK_CHECKED enum rk_code
 group_list_selection(struct node *n, const struct group *g, struct selection *s,
 		     bool *is_known, struct rk_error *err);
 
+bool group_list_is_paused(const struct keys *keys, const char *name);
+
+/* On the leader: write the group's position, unless another one is in flight.
+ * Workers write one only if it is still the one that they
+ * have read. */
+void group_list_write(struct node *n, const struct group *g,
+		      const struct position *p);
+
 #endif /* SERVICES_GROUP_LIST_H */

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "services/group_list.h"
 #include "services/work_parts.h"
 
 /* A step ends after this much work, counted in keys that are walked. */
@@ -357,6 +358,7 @@ add_queue(struct listing *l, struct survey *s, const struct keys *keys)
 	*q = take_queue(l, s, name);
 	q->position = position;
 	q->selection_record = selection_record;
+	q->is_paused = group_list_is_paused(keys, q->name);
 	/* First, so that a job that fails again meanwhile is counted. */
 	begin_walk(l, LISTING_RETRIED);
 }

@@ -39,6 +39,10 @@ requests() {
 		POST /v1/later /v1/later?in=1d&key=db/a append no 200
 		POST /v1/later /v1/later?in=1d append no 200
 		GET /v1/sessions/{id} /v1/sessions/new read yes 200|404
+		DELETE /v1/keys /v1/keys?if=web/none=1 append yes 412
+		DELETE /v1/keys /v1/keys?if=db/none=1 append no 412
+		POST /v1/claims/{group} /v1/claims/web/g?name=w&worker=9 append yes 409
+		POST /v1/claims/{group} /v1/claims/db/g?name=w&worker=9 append no 409
 		GET /v1/work = read no 200
 		GET /v1/query = read no 404
 		POST /v1/query = read no 404

@@ -17,6 +17,7 @@ wire tls core/(types|message) entry base
 http tls wire/(problem|codec_members) entry base
 machine raftkit_machine core/(types|message) history entry base
 client raftkit_[a-z]+ wire tls entry base records
+worker raftkit_[a-z]+ client entry base records
 offline raftkit_(keys|authors|head) store wire machine history tls/secret core/types entry base
 page wire/(codec_status|copies) tls/secret entry base
 node $below_node

@@ -1,0 +1,216 @@
+/* work.c - run the command for the jobs that the library's worker hands out. */
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "each/each.h"
+#include "each/relay.h"
+#include "each/slots.h"
+#include "shared/progress.h"
+
+struct work {
+	const struct each *each;
+	struct slots slots;
+	struct relay relay;
+	struct cmd_hold hold;
+	struct rk_worker *worker;
+	int status; /* 126 or 127 if the command cannot be started. */
+};
+
+static bool
+is_told_to_exit(const struct cmd_hold *h)
+{
+	return h->idle_signal != 0 || h->run_signal != 0 ||
+	       h->grace_signal != 0;
+}
+
+static void
+on_notice(void *user, bool is_warning, const char *text)
+{
+	const struct work *w = user;
+
+	if (is_warning)
+		cmd_warn(w->each->cmd, "%s", text);
+	else
+		cmd_note(w->each->cmd, "%s", text);
+}
+
+static bool
+on_gate(void *user, enum rk_gate gate)
+{
+	const struct work *w = user;
+
+	if (gate != RK_GATE_LEAVE)
+		return slots_enter(&w->slots, gate == RK_GATE_ENTER_ALONE);
+	slots_leave(&w->slots);
+	return true;
+}
+
+/* The client for the next call. It has no deadline, but a signal cancels it. */
+static struct rk_client *
+client_of(struct work *w)
+{
+	cmd_hold_set_deadline(&w->hold, CMD_NEVER);
+	w->hold.is_ending = false;
+	return w->hold.lease.client;
+}
+
+/* Run the command once. Returns its exit status, or CMD_STATUS_LOST. If it
+ * cannot be started, the job is not at fault, and the worker exits. */
+static int
+run_once(struct work *w, const struct rk_job *job,
+	 char message[RK_JOB_MESSAGE_BYTES + 1])
+{
+	const struct each *e = w->each;
+	struct cmd_task task = {.errors = w->relay.errors,
+				.merges_output = w->relay.merges_output};
+	int status = CMD_STATUS_NOT_EXECUTABLE;
+	int error;
+
+	if (each_make_task(e, job, &task)) {
+		cmd_hold_borrow(&w->hold, job->lock);
+		status = cmd_hold_run(&w->hold, &task);
+		cmd_hold_await_signal(&w->hold);
+		relay_flush(&w->relay, &w->hold, message);
+		cmd_hold_borrow(&w->hold, NULL);
+		error = w->hold.result.error;
+		close(task.input);
+	} else {
+		error = errno;
+	}
+	if (error != 0) {
+		cmd_warn(e->cmd, "%s: %s; entry %" PRIu64 " is not done",
+			 e->command[0], strerror(error), job->index);
+		w->status = status;
+	}
+	return status;
+}
+
+static enum rk_job_end
+end_of(const struct work *w)
+{
+	const struct cmd_hold *h = &w->hold;
+
+	if (w->status != 0)
+		return RK_JOB_UNSTARTED;
+	if (h->guard.fd < 0)
+		return RK_JOB_LOST;
+	if (h->result.is_lost || h->run_signal != 0 || h->idle_signal != 0)
+		return RK_JOB_STOPPED;
+	return WIFSIGNALED(h->result.status) ? RK_JOB_SIGNAL : RK_JOB_STATUS;
+}
+
+static void
+run_job(struct work *w, const struct rk_job *job)
+{
+	const struct cmd_hold *h = &w->hold;
+	char message[RK_JOB_MESSAGE_BYTES + 1] = "";
+	const int status = run_once(w, job, message);
+	struct rk_error err;
+	enum rk_code rc;
+
+	if (h->run_signal != 0)
+		each_note_interrupted(w->each, job->index,
+				      "a worker will run it again");
+	/* A command that is told to stop may exit 0 before its work is done. */
+	if (status == 0 && h->run_signal == 0)
+		rc = rk_worker_done(client_of(w), w->worker, &err);
+	else
+		rc = rk_worker_failed(client_of(w), w->worker, end_of(w),
+				      WIFSIGNALED(h->result.status)
+					      ? WTERMSIG(h->result.status)
+					      : status,
+				      message, &err);
+	if (rc && !is_told_to_exit(h))
+		cmd_warn(w->each->cmd, "%s; trying again", err.text);
+}
+
+/* Work until all jobs are done, or the worker must exit. */
+static enum rk_code
+run_jobs(struct work *w, struct rk_error *err)
+{
+	const struct rk_job *job;
+
+	while (!is_told_to_exit(&w->hold) && w->status == 0 &&
+	       w->hold.guard.fd >= 0) {
+		if (rk_worker_next(client_of(w), w->worker, RK_WORKER_FOREVER,
+				   &job, err))
+			return err->code;
+		if (job == NULL)
+			break;
+		if (is_told_to_exit(&w->hold))
+			return rk_worker_failed(client_of(w), w->worker,
+						RK_JOB_UNSTARTED, 0, NULL, err);
+		run_job(w, job);
+	}
+	return RK_OK;
+}
+
+/* Returns the exit status. */
+static int
+conclude(struct work *w, enum rk_code rc, const struct rk_error *err)
+{
+	struct cmd_hold *h = &w->hold;
+
+	if (h->idle_signal == 0)
+		h->idle_signal =
+			h->run_signal != 0 ? h->run_signal : h->grace_signal;
+	if (h->idle_signal != 0)
+		return 128 + h->idle_signal;
+	if (!rc)
+		return h->guard.fd < 0 ? CMD_STATUS_FAILED : w->status;
+	cmd_fail(w->each->cmd, err);
+	return rc == RK_ABSENT ? RK_ABSENT : CMD_STATUS_FAILED;
+}
+
+static void
+prepare(struct work *w, struct each *e)
+{
+	char team[17];
+
+	rk_session_new(team);
+	e->options.team = strtoull(team, NULL, 16);
+	e->options.notice = on_notice;
+	e->options.gate = on_gate;
+	e->options.user = w;
+	if (e->slots > 1)
+		slots_start(&w->slots, e->cmd, e->slots);
+	if (!relay_open(&w->relay)) {
+		cmd_warn(e->cmd, "cannot start a process: %s", strerror(errno));
+		exit(CMD_STATUS_FAILED);
+	}
+	w->hold.lease.ttl_ms = e->options.ttl_ms;
+	w->hold.grace_ms = e->grace_ms;
+	cmd_hold_open(&w->hold, e->cmd, NULL, NULL, e->command);
+}
+
+void
+each_work(struct each *e, const char *group)
+{
+	struct work w = {.each = e};
+	struct rk_error err;
+	enum rk_code rc;
+	int status;
+
+	prepare(&w, e);
+	cmd_progress(e->cmd, "waiting for the cluster");
+	rc = rk_worker_open(client_of(&w), group, &e->options, &w.worker, &err);
+	cmd_progress_end();
+	if (!rc) {
+		slots_ready(&w.slots);
+		rc = run_jobs(&w, &err);
+	}
+	status = conclude(&w, rc, &err);
+	if (rk_worker_close(client_of(&w), w.worker, &err) &&
+	    !w.hold.result.is_lost && (!rc || is_told_to_exit(&w.hold)))
+		cmd_warn(e->cmd,
+			 "%s\n  others take over when the lease has expired",
+			 err.text);
+	/* Do not die from the signal that ended the last command. */
+	w.hold.result.status = 0;
+	cmd_hold_exit(&w.hold, status);
+}

@@ -1,0 +1,187 @@
+/* raftkit_worker.h - take the jobs of a queue, together with other workers.
+ *
+ * A job is an entry of the log. The workers of a group share the jobs, on any
+ * hosts, and raft-each(1) is such a worker. No job is skipped, but one may run
+ * twice if its worker fails.
+ *
+ * Each function makes its requests with `c`, so rk_client_watch() can cancel
+ * it; the next call then needs another client of the same cluster. One thread
+ * uses a worker at a time. A forked child can only close it. */
+
+#ifndef RAFTKIT_WORKER_H
+#define RAFTKIT_WORKER_H
+
+#include "raftkit_lock.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define RK_WORKER_FOREVER UINT64_MAX
+
+#define RK_WORKER_BATCH_MOST      10000
+#define RK_WORKER_TRIES_MOST      1000
+#define RK_WORKER_BACKOFF_MOST_MS (UINT64_C(7) * 24 * 3600 * 1000)
+#define RK_JOB_MESSAGE_BYTES      200
+
+struct rk_worker;
+
+enum rk_gate {
+	RK_GATE_ENTER,
+	/* The job has its last run, as it may have killed earlier workers. */
+	RK_GATE_ENTER_ALONE,
+	RK_GATE_LEAVE,
+};
+
+/* A zeroed structure means the defaults. */
+struct rk_worker_options {
+	/* A key, or a prefix followed by `*`; NULL: all entries. Copied. */
+	const char *key;
+	uint64_t batch; /* The most entries in a job; 0: 1. */
+	uint64_t tries; /* Then a job is set aside; 0: 1. */
+	/* How long a failed job waits in the cluster for its next try, on any
+	 * worker. This doubles up to `backoff_most_ms`; 0: 1 h. Without
+	 * `backoff_ms` this worker makes all tries, after 0.1 to 10 s. */
+	uint64_t backoff_ms, backoff_most_ms;
+	uint64_t ttl_ms; /* Of the worker's lease; 0: 10 s. */
+	/* A random number that the workers of one program share. They do not
+	 * leave jobs to one another if these fail. 0: this one is alone. */
+	uint64_t team;
+	bool drain;   /* End when the group has no jobs left. */
+	bool skip;    /* Continue after jobs that were forgotten. */
+	bool new_key; /* Change the group's keys to `key`, if they differ. */
+	/* If not NULL, called with what an operator should know. */
+	void (*notice)(void *user, bool is_warning, const char *text);
+	/* If not NULL, called before each run until it returns true, and with
+	 * RK_GATE_LEAVE when the worker no longer runs or wants to run. */
+	bool (*gate)(void *user, enum rk_gate gate);
+	void *user;
+	uint64_t spare[8];
+};
+
+/* It is valid until the worker's next call. */
+struct rk_job {
+	/* Of its first entry. */
+	rk_index index;
+	uint64_t time_ms;
+	const char *key;    /* "": none. */
+	const char *author; /* "": none, or its entries have several. */
+	/* With a `batch` above 1, each entry is followed by a newline. */
+	const void *data;
+	size_t len;
+	const struct rk_data *entries;
+	size_t count;
+	uint64_t failures; /* Its earlier tries. */
+	/* The worker's lease. If it is lost, another worker gets the job. Use
+	 * it to check, and for its condition; do not release or close it. */
+	struct rk_lock *lock;
+	uint64_t spare[8];
+};
+
+/* Join `group`, which is created if it does not exist. `options` may be NULL.
+ * RK_USAGE: the group works on other keys. On failure `*worker` is NULL. */
+RK_CALL rk_worker_open(struct rk_client *c, const char *group,
+		       const struct rk_worker_options *options,
+		       struct rk_worker **worker, struct rk_error *err);
+
+/* Get the next job, and wait up to about `wait_ms` for one. `*job` is NULL if
+ * there is none. While the cluster cannot be reached, this keeps trying for as
+ * long, and then returns that error; it can be called again. RK_ABSENT: jobs
+ * were forgotten before they were done. */
+RK_CALL rk_worker_next(struct rk_client *c, struct rk_worker *worker,
+		       uint64_t wait_ms, const struct rk_job **job,
+		       struct rk_error *err);
+
+/* With `drain`: whether all jobs of the group are done or set aside. */
+RK_API bool rk_worker_is_drained(const struct rk_worker *worker);
+
+/* The job has succeeded. The cluster learns that with one of the next calls.
+ * After an error here or in rk_worker_failed(), the job may run again; go on
+ * with rk_worker_next(). */
+RK_CALL rk_worker_done(struct rk_client *c, struct rk_worker *worker,
+		       struct rk_error *err);
+
+enum rk_job_end {
+	/* The job has failed, and used up a try. */
+	RK_JOB_STATUS,
+	RK_JOB_SIGNAL,
+	/* It is not at fault, and goes back to the group. */
+	RK_JOB_STOPPED,   /* Ten such runs set it aside. */
+	RK_JOB_LOST,      /* It may have killed its supervisor; three do. */
+	RK_JOB_UNSTARTED, /* In a list of failed jobs: not known. */
+};
+
+/* The job has not succeeded. `number` is its status or signal. The first line
+ * of `message`, which may be NULL, is kept with a job that is set aside. */
+RK_CALL rk_worker_failed(struct rk_client *c, struct rk_worker *worker,
+			 enum rk_job_end end, int number, const char *message,
+			 struct rk_error *err);
+
+/* Record what is done, return the other jobs, and free the worker in any case.
+ * A job that has not ended counts as stopped. After a failure, others take the
+ * jobs over when the lease has expired. Accepts NULL for `worker`. */
+RK_CALL rk_worker_close(struct rk_client *c, struct rk_worker *worker,
+			struct rk_error *err);
+
+/* ---- groups ----
+ *
+ * RK_ABSENT: there is no such group. */
+
+/* A job that was set aside. Text that is not known is "". */
+struct rk_failed_job {
+	rk_index index;
+	uint64_t time_ms; /* When it was set aside. */
+	const char *key;
+	const void *data; /* NULL: they were erased. */
+	size_t len;
+	/* Of its last run. */
+	enum rk_job_end end;
+	int number;
+	const char *host, *message;
+	uint64_t spare[8];
+};
+
+/* Which failed jobs are meant. A zeroed structure means all. */
+struct rk_failed_jobs {
+	/* RK_ABSENT: one of them is not a failed job; nothing was changed. */
+	const rk_index *indexes;
+	size_t count;
+	bool with_keys; /* Read their entries, to give each job its `key`. */
+	/* May be NULL. It returns false to stop, which counts as RK_OK. */
+	bool (*job)(void *user, const struct rk_failed_job *job);
+	void *user;
+	uint64_t spare[8];
+};
+
+/* Call `which->job` for each, by index. */
+RK_CALL rk_group_failed(struct rk_client *c, const char *group,
+			const struct rk_failed_jobs *which,
+			struct rk_error *err);
+
+/* Put them back, each once, with new tries; or delete them. `*count` says for
+ * how many that was done, also after an error. rk_group_retry() calls
+ * `which->job` for those that stay, as their data were erased. */
+RK_CALL rk_group_retry(struct rk_client *c, const char *group,
+		       const struct rk_failed_jobs *which, uint64_t *count,
+		       struct rk_error *err);
+RK_CALL rk_group_drop(struct rk_client *c, const char *group,
+		      const struct rk_failed_jobs *which, uint64_t *count,
+		      struct rk_error *err);
+
+/* While a group is paused, its workers claim no jobs. RK_FAILED: it is paused,
+ * but has workers of an older version, which ignore that. */
+RK_CALL rk_group_pause(struct rk_client *c, const char *group,
+		       struct rk_error *err);
+RK_CALL rk_group_resume(struct rk_client *c, const char *group,
+			struct rk_error *err);
+
+/* Delete the group; the data of its failed jobs stay. RK_REJECTED: it has
+ * workers. */
+RK_CALL rk_group_remove(struct rk_client *c, const char *group,
+			struct rk_error *err);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* RAFTKIT_WORKER_H */

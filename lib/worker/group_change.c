@@ -1,0 +1,449 @@
+/* group_change.c - put back and drop failed jobs; pause and remove a group.
+ *
+ * Many jobs are changed with one request, on the conditions of all. If that
+ * fails for any reason, they are changed one by one, which can be repeated, and
+ * finds out what is wrong. */
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/json.h"
+#include "base/mem.h"
+#include "worker/failed_list.h"
+
+/* The data of the jobs in one request, unless one job has more. */
+#define BATCH_BYTES (4U << 20)
+
+/* A leader compares so many keys of a request with erased jobs. */
+#define BATCH_JOBS 256
+
+struct group_change {
+	struct rk_client *client;
+	struct group_state group;
+	const struct rk_failed_jobs *which;
+	struct failed_list jobs, records;
+	const char *tree; /* Of `jobs`, while a group is removed. */
+	uint64_t count;
+	bool is_stopped; /* By the caller. */
+};
+
+/* How to change the jobs [from, to) at once, or one of them. */
+struct method {
+	/* Append the conditions for a job. False: it must be changed alone. */
+	bool (*describe)(struct group_change *c, const struct failed_row *row,
+			 struct bytes *conditions);
+	bool (*all)(struct group_change *c, size_t from, size_t to,
+		    const char *conditions);
+	enum rk_code (*one)(struct group_change *c, struct failed_row *row,
+			    struct rk_error *err);
+};
+
+/* The end of the batch that begins at `from`. */
+static size_t
+end_of_batch(struct group_change *c, const struct method *m, size_t from,
+	     struct bytes *conditions)
+{
+	size_t to = from, bytes = 0;
+
+	conditions->len = 0;
+	while (to < c->jobs.count && to - from < BATCH_JOBS &&
+	       bytes < BATCH_BYTES && !key_calls_is_full(conditions) &&
+	       m->describe(c, &c->jobs.rows[to], conditions))
+		bytes += c->jobs.rows[to++].value.len;
+	bytes_append_char(conditions, '\0');
+	return to > from ? to : from + 1;
+}
+
+static enum rk_code
+change_jobs(struct group_change *c, const struct method *m,
+	    struct rk_error *err)
+{
+	struct bytes conditions = {.data = NULL};
+	enum rk_code rc = RK_OK;
+	size_t from = 0, to;
+
+	while (!rc && !c->is_stopped && from < c->jobs.count) {
+		to = end_of_batch(c, m, from, &conditions);
+		if (to - from > 1 &&
+		    m->all(c, from, to, (const char *)conditions.data))
+			from = to;
+		for (; !rc && !c->is_stopped && from < to; from++) {
+			rc = m->one(c, &c->jobs.rows[from], err);
+			failed_list_forget(&c->jobs.rows[from]);
+		}
+	}
+	bytes_close(&conditions);
+	return rc;
+}
+
+static bool
+delete_all(struct group_change *c, size_t from, size_t to,
+	   const char *conditions)
+{
+	const bool is_done = key_calls_delete_all(c->client, conditions);
+
+	c->count += is_done ? to - from : 0;
+	return is_done;
+}
+
+/* ---- putting jobs back ---- */
+
+static bool
+describe_retry(struct group_change *c, const struct failed_row *row,
+	       struct bytes *conditions)
+{
+	struct job_keys k;
+
+	if (row->value.data == NULL)
+		return false;
+	job_keys_init(&k, c->group.name, row->job);
+	bytes_printf(conditions, "%s=0\n%s=%" PRIu64 "\n", k.retry, k.failed,
+		     row->value.index);
+	return true;
+}
+
+static bool
+copy_all(struct group_change *c, size_t from, size_t to, const char *conditions)
+{
+	struct bytes *lines = mem_alloc(to - from, sizeof *lines);
+	struct rk_data *entries = mem_alloc(to - from, sizeof *entries);
+	char session[17];
+	const struct rk_batch batch = {.entries = entries,
+				       .count = to - from,
+				       .session = session,
+				       .first_seq = 1,
+				       .is_json = true};
+	const struct rk_keyed keyed = {.only_if = conditions, .reserved = true};
+	struct rk_error ignored;
+	struct job_keys k;
+	bool is_done;
+	size_t i;
+
+	for (i = 0; i < batch.count; i++) {
+		const struct failed_row *row = &c->jobs.rows[from + i];
+
+		job_keys_init(&k, c->group.name, row->job);
+		bytes_append_char(&lines[i], '{');
+		json_put_text(&lines[i], "key", k.retry, strlen(k.retry));
+		bytes_append_text(&lines[i], ",\"data_base64\":\"");
+		bytes_append_base64(&lines[i], row->value.data, row->value.len);
+		bytes_append_text(&lines[i], "\"}");
+		entries[i] = (struct rk_data){lines[i].data, lines[i].len};
+	}
+	rk_session_new(session);
+	is_done = !rk_client_append_whole(c->client, &batch, &keyed, NULL, NULL,
+					  &ignored);
+	for (i = 0; i < batch.count; i++)
+		bytes_close(&lines[i]);
+	mem_free(lines);
+	mem_free(entries);
+	return is_done;
+}
+
+static bool
+retry_all(struct group_change *c, size_t from, size_t to,
+	  const char *conditions)
+{
+	struct bytes failed = {.data = NULL};
+	struct job_keys k;
+	bool is_done;
+	size_t i;
+
+	if (!copy_all(c, from, to, conditions))
+		return false;
+	c->count += to - from;
+	for (i = from; i < to; i++) {
+		job_keys_init(&k, c->group.name, c->jobs.rows[i].job);
+		bytes_printf(&failed, "%s=%" PRIu64 "\n", k.failed,
+			     c->jobs.rows[i].value.index);
+	}
+	bytes_append_char(&failed, '\0');
+	is_done = key_calls_delete_all(c->client, (const char *)failed.data);
+	bytes_close(&failed);
+	return is_done;
+}
+
+/* Copy the job to its retry key. RK_ABSENT: somebody else was faster, or its
+ * data were erased. */
+static enum rk_code
+copy_one(struct group_change *c, const struct job_keys *k,
+	 struct failed_row *row, struct rk_error *err)
+{
+	const struct rk_failed_job erased = {.index = row->job,
+					     .key = "",
+					     .end = RK_JOB_UNSTARTED,
+					     .host = "",
+					     .message = ""};
+	char only_if[KEY_CALLS_CONDITIONS_BYTES];
+
+	if (failed_list_read(c->client, k->failed, row, err))
+		return err->code;
+	if (row->value.data == NULL && row->value.index != 0 &&
+	    c->which->job != NULL)
+		c->is_stopped = !c->which->job(c->which->user, &erased);
+	if (row->value.data == NULL)
+		return RK_ABSENT;
+	snprintf(only_if, sizeof only_if, "0\n%s=%" PRIu64, k->failed,
+		 row->value.index);
+	return key_calls_put(c->client, k->retry, only_if,
+			     (struct rk_data){row->value.data, row->value.len},
+			     NULL, err);
+}
+
+static enum rk_code
+retry_one(struct group_change *c, struct failed_row *row, struct rk_error *err)
+{
+	struct rk_key_value retry;
+	struct job_keys k;
+	enum rk_code rc;
+
+	job_keys_init(&k, c->group.name, row->job);
+	rc = key_calls_get(c->client, k.retry, &retry, err);
+	if (!rc && retry.index < row->value.index) {
+		rc = key_calls_delete(c->client, k.retry, retry.index, err);
+		if (!rc)
+			rc = copy_one(c, &k, row, err);
+		c->count += !rc;
+	}
+	if (rc)
+		return rc == RK_ABSENT ? RK_OK : rc;
+	return key_calls_delete(c->client, k.failed, row->value.index, err);
+}
+
+static enum rk_code
+retry(struct group_change *c, struct rk_error *err)
+{
+	static const struct method method = {describe_retry, retry_all,
+					     retry_one};
+
+	if (failed_list_select(c->client, &c->group, c->which, true, &c->jobs,
+			       err))
+		return err->code;
+	return change_jobs(c, &method, err);
+}
+
+/* ---- dropping jobs ---- */
+
+static bool
+describe_drop(struct group_change *c, const struct failed_row *row,
+	      struct bytes *conditions)
+{
+	const struct failed_row *record =
+		failed_list_find(&c->records, row->job);
+	struct job_keys k;
+
+	job_keys_init(&k, c->group.name, row->job);
+	bytes_printf(conditions, "%s=0\n%s=%" PRIu64 "\n%s=%" PRIu64 "\n",
+		     k.retry, k.failed, row->value.index, k.record,
+		     record != NULL ? record->value.index : 0);
+	return true;
+}
+
+static enum rk_code
+drop_one(struct group_change *c, struct failed_row *row, struct rk_error *err)
+{
+	struct rk_key_value retry, record;
+	struct job_keys k;
+
+	job_keys_init(&k, c->group.name, row->job);
+	if (key_calls_get(c->client, k.record, &record, err) ||
+	    key_calls_get(c->client, k.retry, &retry, err))
+		return err->code;
+	/* If putting it back was interrupted, it has both keys. That is undone
+	 * as well. */
+	if (key_calls_delete(c->client, k.retry, retry.index, err) ||
+	    key_calls_delete(c->client, k.failed, row->value.index, err))
+		return err->code;
+	c->count++;
+	return key_calls_delete(c->client, k.record, record.index, err);
+}
+
+static enum rk_code
+drop(struct group_change *c, struct rk_error *err)
+{
+	static const struct method method = {describe_drop, delete_all,
+					     drop_one};
+	char tree[KEY_CALLS_BYTES];
+
+	snprintf(tree, sizeof tree, JOB_RECORD_TREE, c->group.name);
+	if (failed_list_select(c->client, &c->group, c->which, false, &c->jobs,
+			       err) ||
+	    (c->jobs.count > 1 &&
+	     failed_list_load(c->client, tree, false, &c->records, err)))
+		return err->code;
+	return change_jobs(c, &method, err);
+}
+
+/* ---- pausing a group ---- */
+
+static enum rk_code
+pause_group(struct group_change *c, struct rk_error *err)
+{
+	static const char text[] = "paused";
+	const struct group_state *g = &c->group;
+	struct group_workers workers;
+	enum rk_code rc;
+
+	if (failed_list_check_group(c->client, g, err))
+		return err->code;
+	rc = key_calls_put(c->client, g->pause_key, "0",
+			   (struct rk_data){text, strlen(text)}, NULL, err);
+	if ((rc && rc != RK_ABSENT) ||
+	    group_state_workers(c->client, g, "", &workers, err))
+		return err->code;
+	if (workers.released == 0)
+		return RK_OK;
+	error_set(err, RK_FAILED,
+		  "the group %s is paused, but %zu of its %zu workers have an "
+		  "older version, and go on",
+		  g->name, workers.released, workers.count);
+	return error_hint(err, "stop or upgrade them");
+}
+
+/* Delete a key, whatever entry it has. */
+static enum rk_code
+delete_key(struct group_change *c, const char *key, struct rk_error *err)
+{
+	const struct rk_keyed keyed = {.key = key, .reserved = true};
+	const enum rk_code rc =
+		rk_client_key_delete(c->client, &keyed, NULL, err);
+
+	c->count += !rc;
+	return rc == RK_ABSENT ? RK_OK : rc;
+}
+
+static enum rk_code
+resume_group(struct group_change *c, struct rk_error *err)
+{
+	if (delete_key(c, c->group.pause_key, err))
+		return err->code;
+	return c->count > 0
+		       ? RK_OK
+		       : failed_list_check_group(c->client, &c->group, err);
+}
+
+/* ---- removing a group ---- */
+
+static bool
+describe_removal(struct group_change *c, const struct failed_row *row,
+		 struct bytes *conditions)
+{
+	bytes_printf(conditions, "%s%" PRIu64 "=%" PRIu64 "\n", c->tree,
+		     row->job, row->value.index);
+	return true;
+}
+
+static enum rk_code
+remove_one(struct group_change *c, struct failed_row *row, struct rk_error *err)
+{
+	char key[KEY_CALLS_BYTES];
+
+	snprintf(key, sizeof key, "%s%" PRIu64, c->tree, row->job);
+	c->count++;
+	return key_calls_delete(c->client, key, row->value.index, err);
+}
+
+static enum rk_code
+remove_tree(struct group_change *c, const char *prefix, struct rk_error *err)
+{
+	static const struct method method = {describe_removal, delete_all,
+					     remove_one};
+	char tree[KEY_CALLS_BYTES];
+	enum rk_code rc;
+
+	snprintf(tree, sizeof tree, "%s%s/", prefix, c->group.name);
+	c->tree = tree;
+	rc = failed_list_load(c->client, tree, false, &c->jobs, err);
+	if (!rc)
+		rc = change_jobs(c, &method, err);
+	failed_list_close(&c->jobs);
+	c->tree = NULL;
+	return rc;
+}
+
+/* A removal that was interrupted can be repeated. */
+static enum rk_code
+remove_group(struct group_change *c, struct rk_error *err)
+{
+	const struct group_state *g = &c->group;
+	struct rk_key_value pause;
+	struct group_workers workers;
+
+	if (group_state_workers(c->client, g, "", &workers, err))
+		return err->code;
+	if (workers.count > 0) {
+		error_set(err, RK_REJECTED, "group %s has %zu workers", g->name,
+			  workers.count);
+		return error_hint(err, "stop them first");
+	}
+	if (delete_key(c, g->key, err) ||
+	    delete_key(c, g->selection_key, err) ||
+	    key_calls_get(c->client, g->pause_key, &pause, err) ||
+	    (pause.index != 0 && delete_key(c, g->pause_key, err)) ||
+	    remove_tree(c, KEY_RETRIES, err) ||
+	    remove_tree(c, KEY_ATTEMPTS, err))
+		return err->code;
+	return c->count > 0 ? RK_OK
+			    : failed_list_check_group(c->client, g, err);
+}
+
+/* ---- the public functions ---- */
+
+static enum rk_code
+run(struct rk_client *client, const char *group,
+    const struct rk_failed_jobs *which,
+    enum rk_code (*action)(struct group_change *c, struct rk_error *err),
+    uint64_t *count, struct rk_error *err)
+{
+	static const struct rk_failed_jobs all;
+	struct group_change c = {.client = client,
+				 .which = which != NULL ? which : &all};
+	struct rk_error why; /* A step may fail although the call succeeds. */
+	enum rk_code rc = group_state_init(&c.group, group, &why);
+
+	if (!rc)
+		rc = action(&c, &why);
+	failed_list_close(&c.jobs);
+	failed_list_close(&c.records);
+	if (count != NULL)
+		*count = c.count;
+	if (rc)
+		*err = why;
+	return rc;
+}
+
+enum rk_code
+rk_group_retry(struct rk_client *c, const char *group,
+	       const struct rk_failed_jobs *which, uint64_t *count,
+	       struct rk_error *err)
+{
+	return run(c, group, which, retry, count, err);
+}
+
+enum rk_code
+rk_group_drop(struct rk_client *c, const char *group,
+	      const struct rk_failed_jobs *which, uint64_t *count,
+	      struct rk_error *err)
+{
+	return run(c, group, which, drop, count, err);
+}
+
+enum rk_code
+rk_group_pause(struct rk_client *c, const char *group, struct rk_error *err)
+{
+	return run(c, group, NULL, pause_group, NULL, err);
+}
+
+enum rk_code
+rk_group_resume(struct rk_client *c, const char *group, struct rk_error *err)
+{
+	return run(c, group, NULL, resume_group, NULL, err);
+}
+
+enum rk_code
+rk_group_remove(struct rk_client *c, const char *group, struct rk_error *err)
+{
+	return run(c, group, NULL, remove_group, NULL, err);
+}

@@ -1,0 +1,224 @@
+/* group_failed.c - list the jobs that a group has set aside, and why. */
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "records/selection_text.h"
+#include "worker/failed_list.h"
+
+/* The entries of jobs are read with one request unless they are further apart.
+ * The entries between them then cost about as much as another request. */
+#define GAP_ENTRIES 10000
+
+struct failed_report {
+	struct rk_client *client;
+	struct group_state group;
+	const struct rk_failed_jobs *which;
+	char pattern[RK_KEY_BYTES + 2]; /* Its keys; "": all, or not known. */
+	struct failed_list jobs, records;
+	char **keys; /* Of each of `jobs`; NULL: not known. */
+};
+
+static enum rk_code
+get_record(struct failed_report *p, rk_index job, struct job_record *r,
+	   struct rk_error *err)
+{
+	struct failed_row *row = failed_list_find(&p->records, job);
+	struct job_keys k;
+
+	*r = (struct job_record){.index = 0};
+	if (row == NULL)
+		return RK_OK;
+	job_keys_init(&k, p->group.name, job);
+	if (failed_list_read(p->client, k.record, row, err))
+		return err->code;
+	job_record_parse(r, &row->value);
+	return RK_OK;
+}
+
+/* ---- the keys of the jobs ---- */
+
+static const char *
+pattern_of(const struct failed_report *p)
+{
+	return p->pattern[0] != '\0' ? p->pattern : NULL;
+}
+
+/* Fill `p->pattern`, if the client may know it. */
+static enum rk_code
+find_pattern(struct failed_report *p, struct rk_error *err)
+{
+	struct rk_key_value selection;
+	struct rk_data pattern;
+	const enum rk_code rc = key_calls_get(p->client, p->group.selection_key,
+					      &selection, err);
+
+	if (!rc &&
+	    selection_text_parse(
+		    (struct rk_data){selection.data, selection.len},
+		    &pattern) &&
+	    pattern.data != NULL)
+		snprintf(p->pattern, sizeof p->pattern, "%.*s",
+			 (int)pattern.len, (const char *)pattern.data);
+	return rc == RK_DENIED ? RK_OK : rc;
+}
+
+static bool
+on_origin(void *user, const struct rk_entry *entry)
+{
+	const struct failed_report *p = user;
+	const struct failed_row *row = failed_list_find(&p->jobs, entry->index);
+	struct job_origin o;
+
+	if (row == NULL || !row->is_read)
+		return true;
+	job_origin_compare(
+		&o, (struct rk_data){row->value.data, row->value.len}, entry);
+	if (o.kind != ORIGIN_ERASED || row->value.data == NULL) {
+		mem_free(p->keys[row - p->jobs.rows]);
+		p->keys[row - p->jobs.rows] = mem_strdup(o.key);
+	}
+	return true;
+}
+
+/* The jobs from `from` on whose entries are before `first` have only their
+ * records. Returns the next one in `*to`. */
+static enum rk_code
+recall_keys(struct failed_report *p, size_t from, rk_index first, size_t *to,
+	    struct rk_error *err)
+{
+	struct job_origin o;
+	struct job_record r;
+
+	for (*to = from; *to < p->jobs.count && p->jobs.rows[*to].job < first;
+	     ++*to) {
+		if (get_record(p, p->jobs.rows[*to].job, &r, err))
+			return err->code;
+		job_origin_recall(&o, pattern_of(p), &r);
+		mem_free(p->keys[*to]);
+		p->keys[*to] = mem_strdup(o.key);
+	}
+	return RK_OK;
+}
+
+/* Find the keys of the jobs [from, *to). The first one has its data. */
+static enum rk_code
+find_keys(struct failed_report *p, size_t from, size_t *to,
+	  struct rk_error *err)
+{
+	const struct rk_read now = {.level = RK_LINEARIZABLE};
+	const struct failed_row *rows = p->jobs.rows;
+	enum rk_code rc;
+	rk_index first;
+
+	*to = from + 1;
+	while (*to < p->jobs.count && rows[*to].is_read &&
+	       rows[*to].job - rows[*to - 1].job <= GAP_ENTRIES)
+		++*to;
+	rc = job_origin_read(p->client, pattern_of(p), rows[from].job,
+			     rows[*to - 1].job, on_origin, p, err);
+	/* A client that lacks the group's keys cannot tell. */
+	if (rc == RK_DENIED)
+		*to = p->jobs.count;
+	if (rc != RK_ABSENT)
+		return rc == RK_DENIED ? RK_OK : rc;
+	if (rk_client_first(p->client, &now, &first, err))
+		return err->code;
+	return recall_keys(p, from,
+			   first > rows[from].job ? first : rows[from].job + 1,
+			   to, err);
+}
+
+/* ---- the list ---- */
+
+static enum rk_job_end
+end_of(const struct job_record *r)
+{
+	static const enum rk_job_end ends[] = {
+		[JOB_NONE] = RK_JOB_UNSTARTED, [JOB_RUNNING] = RK_JOB_UNSTARTED,
+		[JOB_STATUS] = RK_JOB_STATUS,  [JOB_SIGNAL] = RK_JOB_SIGNAL,
+		[JOB_LOST] = RK_JOB_LOST,      [JOB_STOPPED] = RK_JOB_STOPPED};
+
+	return ends[r->end];
+}
+
+static bool
+deliver(const struct failed_report *p, size_t i, const struct job_record *r)
+{
+	const struct failed_row *row = &p->jobs.rows[i];
+	const bool has_key = p->keys[i] != NULL && r->key[0] != '\0';
+	const struct rk_failed_job job = {.index = row->job,
+					  .time_ms = row->value.time_ms,
+					  .key = has_key ? p->keys[i] : "",
+					  .data = row->value.data,
+					  .len = row->value.len,
+					  .end = end_of(r),
+					  .number = r->number,
+					  .host = r->host,
+					  .message = r->message};
+
+	return p->which->job == NULL || p->which->job(p->which->user, &job);
+}
+
+static enum rk_code
+deliver_all(struct failed_report *p, struct rk_error *err)
+{
+	size_t known = p->which->with_keys ? 0 : p->jobs.count, i;
+	struct job_record r;
+	struct job_keys k;
+
+	for (i = 0; i < p->jobs.count; i++) {
+		struct failed_row *row = &p->jobs.rows[i];
+
+		job_keys_init(&k, p->group.name, row->job);
+		if (failed_list_read(p->client, k.failed, row, err) ||
+		    (i >= known && find_keys(p, i, &known, err)) ||
+		    get_record(p, row->job, &r, err))
+			return err->code;
+		if (row->value.index != 0 && !deliver(p, i, &r))
+			break;
+		failed_list_forget(row);
+	}
+	return RK_OK;
+}
+
+static enum rk_code
+report(struct failed_report *p, const char *group, struct rk_error *err)
+{
+	char tree[KEY_CALLS_BYTES];
+
+	if (group_state_init(&p->group, group, err) ||
+	    failed_list_select(p->client, &p->group, p->which, true, &p->jobs,
+			       err))
+		return err->code;
+	if (p->jobs.count == 0)
+		return RK_OK;
+	p->keys = mem_alloc(p->jobs.count, sizeof *p->keys);
+	snprintf(tree, sizeof tree, JOB_RECORD_TREE, group);
+	if (failed_list_load(p->client, tree, true, &p->records, err) ||
+	    (p->which->with_keys && find_pattern(p, err)))
+		return err->code;
+	return deliver_all(p, err);
+}
+
+enum rk_code
+rk_group_failed(struct rk_client *c, const char *group,
+		const struct rk_failed_jobs *which, struct rk_error *err)
+{
+	static const struct rk_failed_jobs all;
+	struct failed_report p = {.client = c,
+				  .which = which != NULL ? which : &all};
+	struct rk_error why; /* A step may fail although the call succeeds. */
+	const enum rk_code rc = report(&p, group, &why);
+	size_t i;
+
+	for (i = 0; p.keys != NULL && i < p.jobs.count; i++)
+		mem_free(p.keys[i]);
+	mem_free(p.keys);
+	failed_list_close(&p.jobs);
+	failed_list_close(&p.records);
+	if (rc)
+		*err = why;
+	return rc;
+}

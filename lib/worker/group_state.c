@@ -1,0 +1,152 @@
+/* group_state.c - a worker's view of its group: position, keys and workers. */
+
+#include "worker/group_state.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "records/holder.h"
+
+enum rk_code
+group_state_init(struct group_state *g, const char *name, struct rk_error *err)
+{
+	if (name == NULL)
+		return error_set(err, RK_USAGE, "the group's name is missing");
+	/* A name with * would select the keys of other groups. */
+	if (rk_key_check(name, err))
+		return err->code;
+	memcpy(g->name, name, strlen(name) + 1);
+	snprintf(g->key, sizeof g->key, KEY_POSITIONS "%s", name);
+	snprintf(g->selection_key, sizeof g->selection_key, KEY_SELECTIONS "%s",
+		 name);
+	snprintf(g->pause_key, sizeof g->pause_key,
+		 KEY_ATTEMPTS "%s" KEY_PAUSED, name);
+	return RK_OK;
+}
+
+enum rk_code
+group_state_fail_erased(const struct group_state *g, const char *what,
+			rk_index index, struct rk_error *err)
+{
+	char word[RK_KEY_BYTES + 3];
+
+	error_set(err, RK_FAILED,
+		  "the %s of the group %s was erased (entry %" PRIu64 ")", what,
+		  g->name, index);
+	return error_hint(err,
+			  "to start over at the first entry that is kept: "
+			  "raft-each --remove -g %s",
+			  rk_shell_word(g->name, word, sizeof word));
+}
+
+enum rk_code
+group_state_get(struct rk_client *client, struct group_state *g,
+		struct rk_error *err)
+{
+	struct rk_key_value value;
+
+	g->is_current = false;
+	if (key_calls_get(client, g->key, &value, err))
+		return err->code;
+	if (value.data == NULL && value.index != 0)
+		return group_state_fail_erased(g, "position", value.index, err);
+	g->index = value.index;
+	g->is_current = position_parse(&g->position, value.data, value.len) ||
+			value.index == 0;
+	if (g->is_current)
+		return RK_OK;
+	error_set(err, RK_CORRUPT, "%s: not the position of a group", g->key);
+	return error_hint(
+		err, "a newer version or another program may have written it");
+}
+
+enum rk_code
+group_state_put(struct rk_client *client, struct group_state *g,
+		const char *conditions, struct rk_error *err)
+{
+	char only_if[KEY_CALLS_CONDITIONS_BYTES], text[POSITION_BYTES];
+	const struct rk_data data = {text, position_format(&g->position, text)};
+	const rk_index known = g->index;
+	struct rk_key_value selection;
+	enum rk_code rc;
+
+	snprintf(only_if, sizeof only_if, "%" PRIu64 "\n%s=%" PRIu64 "\n%s",
+		 g->index, g->selection_key, g->selection, conditions);
+	rc = key_calls_put(client, g->key, only_if, data, &g->index, err);
+	g->is_current = !rc;
+	if (rc != RK_ABSENT)
+		return rc;
+	if (group_state_get(client, g, err))
+		return err->code;
+	if (g->index != known)
+		return RK_ABSENT;
+	if (key_calls_get(client, g->selection_key, &selection, err))
+		return err->code;
+	if (selection.index == g->selection)
+		return RK_ABSENT;
+	return error_set(err, RK_REJECTED, "the group %s %s", g->name,
+			 selection.index == 0 ? "was removed"
+					      : "has changed its keys");
+}
+
+/* ---- workers ---- */
+
+struct listing {
+	const struct group_state *group;
+	const char *team;
+	struct group_workers *workers;
+	bool is_live[POSITION_RANGES];
+};
+
+static bool
+note_worker(void *user, const struct rk_entry *entry)
+{
+	struct listing *l = user;
+	const struct position *p = &l->group->position;
+	const size_t skip = strlen(KEY_WORKERS) + strlen(l->group->name) + 1;
+	struct group_workers *w = l->workers;
+	char key[RK_KEY_BYTES + 1];
+	struct holder h;
+	size_t i;
+
+	/* Other keys belong to a group whose name begins with this one's. */
+	if (!rk_entry_key(entry, key) || strlen(key) <= skip ||
+	    strchr(key + skip, '/') != NULL)
+		return true;
+	for (i = 0; i < p->count; i++)
+		l->is_live[i] |= p->ranges[i].worker == entry->index;
+	holder_parse(&h, (struct rk_data){entry->data, entry->len});
+	w->count++;
+	w->released += h.team.len == 0;
+	if (h.is_failing || (h.team.len > 0 && h.team.len == strlen(l->team) &&
+			     memcmp(h.team.data, l->team, h.team.len) == 0))
+		return true;
+	w->has_sound = true;
+	w->has_new_sound |= h.team.len > 0;
+	return true;
+}
+
+enum rk_code
+group_state_workers(struct rk_client *client, const struct group_state *g,
+		    const char *team, struct group_workers *workers,
+		    struct rk_error *err)
+{
+	struct group_workers found = {.count = 0};
+	struct listing l = {.group = g, .team = team, .workers = &found};
+	char tree[KEY_CALLS_BYTES];
+	size_t i;
+
+	snprintf(tree, sizeof tree, KEY_WORKERS "%s/", g->name);
+	if (key_calls_list(client, tree, note_worker, &l, err))
+		return err->code;
+	for (i = g->position.count; i-- > 0;) {
+		found.is_busy |= l.is_live[i];
+		if (!l.is_live[i] &&
+		    g->position.ranges[i].worker > POSITION_UNSTARTED)
+			found.lost = g->position.ranges[i].worker;
+	}
+	*workers = found;
+	return RK_OK;
+}

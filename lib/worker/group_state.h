@@ -1,0 +1,88 @@
+/* group_state.h - a worker's view of its group: position, keys and workers. */
+
+#ifndef WORKER_GROUP_STATE_H
+#define WORKER_GROUP_STATE_H
+
+#include "records/position_step.h"
+#include "worker/job_record.h"
+
+struct group_state {
+	char name[RK_KEY_BYTES + 1];
+	char key[KEY_CALLS_BYTES]; /* Of its position. */
+	char selection_key[KEY_CALLS_BYTES];
+	char pause_key[KEY_CALLS_BYTES];
+	rk_index selection; /* The entry that says what it works on. */
+	rk_index index;     /* Of the position's entry; 0: there is none. */
+	struct position position;
+	bool is_current; /* `position` need not be read again. */
+	bool is_paused;  /* As far as the last claim has shown. */
+	/* Until then, do not ask the leader: a member lacks the route. */
+	uint64_t old_until_ms;
+};
+
+/* RK_USAGE: no group can have this name. */
+RK_CHECKED enum rk_code
+group_state_init(struct group_state *g, const char *name, struct rk_error *err);
+
+/* Read the position. RK_FAILED: it was erased. */
+RK_CHECKED enum rk_code group_state_get(struct rk_client *client,
+					struct group_state *g,
+					struct rk_error *err);
+
+/* Write the position, if its entry is still `g->index`, and the `conditions`
+ * hold. RK_ABSENT: one of them does not, and `g` was read again. RK_REJECTED:
+ * it cannot be written, such as when a disk is full, or the group was removed.
+ */
+RK_CHECKED enum rk_code group_state_put(struct rk_client *client,
+					struct group_state *g,
+					const char *conditions,
+					struct rk_error *err);
+
+/* RK_FAILED, as the group's `what` in this entry was erased. */
+enum rk_code group_state_fail_erased(const struct group_state *g,
+				     const char *what, rk_index index,
+				     struct rk_error *err);
+
+/* ---- steps ---- */
+
+/* What a step that takes jobs needs besides. */
+struct group_taker {
+	const char *name;  /* The last part of the worker's key. */
+	const char *fence; /* The condition that it has its lease. */
+	/* Write the position here, whether or not the step changes it. */
+	bool must_write;
+	/* Search for up to `most` jobs; see position_step_wants(). */
+	enum rk_code (*find)(void *user, struct position_range where,
+			     uint64_t most, struct position_jobs *jobs,
+			     struct rk_error *err);
+	void *user;
+};
+
+/* Have the leader apply a step, or else apply it here. `g` then has the result.
+ * Without `s->take`, only `taker->name` is used. */
+RK_CHECKED enum rk_code group_state_step(struct rk_client *client,
+					 struct group_state *g,
+					 const struct position_step *s,
+					 const struct group_taker *taker,
+					 struct rk_error *err);
+
+/* ---- workers ---- */
+
+struct group_workers {
+	size_t count;
+	size_t released; /* Those of an older version. */
+	/* Whether another team has a worker whose jobs do not all fail: of any
+	 * version, and of this one. */
+	bool has_sound, has_new_sound;
+	bool is_busy;  /* One of them has a range. */
+	rk_index lost; /* The first that has a range, but no key; or 0. */
+};
+
+/* List the workers, and compare them with `team` and with the position. */
+RK_CHECKED enum rk_code group_state_workers(struct rk_client *client,
+					    const struct group_state *g,
+					    const char *team,
+					    struct group_workers *workers,
+					    struct rk_error *err);
+
+#endif /* WORKER_GROUP_STATE_H */

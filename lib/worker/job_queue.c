@@ -1,0 +1,70 @@
+/* job_queue.c - copies of the entries that a worker is to hand out. */
+
+#include "worker/job_queue.h"
+
+#include <string.h>
+
+#include "base/mem.h"
+
+void
+job_queue_add(struct job_queue *q, const char *key, const char *author,
+	      const struct rk_key_value *value)
+{
+	struct queued_entry *e;
+
+	q->entries = mem_grow(q->entries, &q->cap, q->count + 1, sizeof *e);
+	e = &q->entries[q->count++];
+	*e = (struct queued_entry){.index = value->index,
+				   .time_ms = value->time_ms,
+				   .at = q->data.len,
+				   .len = value->len};
+	memcpy(e->key, key, strlen(key) + 1);
+	memcpy(e->author, author, strlen(author) + 1);
+	bytes_append(&q->data, value->data, value->len);
+	bytes_append_char(&q->data, '\n');
+}
+
+void
+job_queue_clear(struct job_queue *q)
+{
+	q->count = q->data.len = 0;
+}
+
+void
+job_queue_close(struct job_queue *q)
+{
+	mem_free(q->entries);
+	mem_free(q->list);
+	bytes_close(&q->data);
+}
+
+struct rk_data
+job_queue_data(const struct job_queue *q, size_t i)
+{
+	return (struct rk_data){q->data.data + q->entries[i].at,
+				q->entries[i].len};
+}
+
+struct rk_job
+job_queue_describe(struct job_queue *q, size_t from, size_t count,
+		   bool as_lines)
+{
+	const struct queued_entry *e = &q->entries[from], *last = e + count - 1;
+	struct rk_job job = {.index = e->index,
+			     .time_ms = e->time_ms,
+			     .key = e->key,
+			     .author = e->author,
+			     .data = q->data.data + e->at,
+			     .len = last->at + last->len - e->at + as_lines,
+			     .count = count};
+	size_t i;
+
+	q->list = mem_grow(q->list, &q->list_cap, count, sizeof *q->list);
+	for (i = 0; i < count; i++) {
+		q->list[i] = job_queue_data(q, from + i);
+		if (strcmp(e[i].author, e->author) != 0)
+			job.author = "";
+	}
+	job.entries = q->list;
+	return job;
+}

@@ -1,0 +1,114 @@
+/* job_record.h - what the cluster knows about a single job of a group.
+ *
+ * records/group_key.h has its keys: a record, and two for its data.
+ * The data move between these two by a write and then a deletion. If both
+ * keys exist, the newer one counts, and anybody may delete the other.
+ *
+ * A job that waits for its next try has the retry key, and its record says for
+ * how long. So members need to know nothing about that. */
+
+#ifndef WORKER_JOB_RECORD_H
+#define WORKER_JOB_RECORD_H
+
+#include "raftkit_authors.h"
+#include "raftkit_worker.h"
+#include "records/group_key.h"
+#include "worker/key_calls.h"
+
+/* Formats of key prefixes, for the name of a group. */
+#define JOB_RECORD_TREE KEY_ATTEMPTS "%s/"
+#define JOB_FAILED_TREE "%s" KEY_FAILED
+#define JOB_RETRY_TREE  KEY_RETRIES "%s/"
+
+/* The condition that a lease is still held, `KEY=INDEX`, fits in this size. */
+#define JOB_FENCE_BYTES (RK_KEY_BYTES + 32)
+
+#define JOB_TEAM_BYTES 17
+
+struct job_keys {
+	char record[KEY_CALLS_BYTES];
+	char failed[KEY_CALLS_BYTES];
+	char retry[KEY_CALLS_BYTES];
+};
+
+void job_keys_init(struct job_keys *k, const char *group, rk_index job);
+
+/* How the last run ended. */
+enum job_end {
+	JOB_NONE,
+	JOB_RUNNING,
+	JOB_STATUS,
+	JOB_SIGNAL,
+	JOB_LOST,    /* Its worker died. */
+	JOB_STOPPED, /* Its worker was told to exit, or was cut off. */
+};
+
+struct job_record {
+	/* Of the record's entry, when it was read; 0: there is none. */
+	rk_index index;
+	uint64_t written_ms;
+	enum job_end end;
+	int number;                     /* The status or signal. */
+	unsigned failed, lost, stopped; /* How many runs ended so. */
+	/* The entry of the retry key since which they count; 0: they count
+	 * since the job's first run. */
+	rk_index retry;
+	/* The next try is due this long after `written_ms`, and the last one
+	 * was made by this team. 0: the job does not wait. */
+	uint64_t wait_ms;
+	char team[JOB_TEAM_BYTES];
+	char worker[JOB_FENCE_BYTES]; /* The lease of the job's last worker. */
+	char host[64];                /* Of the last run. */
+	char message[RK_JOB_MESSAGE_BYTES + 1];
+	/* Of the job's entry, which may be forgotten before it is retried. */
+	char key[RK_KEY_BYTES + 1];
+	uint64_t time_ms;
+};
+
+/* A record that is missing, erased or malformed is empty. */
+void job_record_parse(struct job_record *r, const struct rk_key_value *value);
+RK_CHECKED enum rk_code job_record_get(struct rk_client *client,
+				       const char *key, struct job_record *r,
+				       struct rk_error *err);
+
+/* RK_ABSENT: a condition does not hold. */
+RK_CHECKED enum rk_code job_record_put(struct rk_client *client,
+				       const char *key, const char *only_if,
+				       const struct job_record *r,
+				       struct rk_error *err);
+
+/* ---- the job's own entry ---- */
+
+/* Whether `pattern`, as for -k, selects an entry; `key` is "" for none. */
+bool job_is_selected(const char *pattern, const char *key);
+
+/* What is known of the entry from which the data of a job were copied. */
+struct job_origin {
+	enum {
+		ORIGIN_SAME,   /* It has these data. */
+		ORIGIN_OTHER,  /* It has others, or is no job of the group. */
+		ORIGIN_ERASED, /* It is a job, but has no data. */
+		ORIGIN_FORGOTTEN, /* The key and the time are the record's. */
+	} kind;
+	char key[RK_KEY_BYTES + 1];       /* "": none, or not known. */
+	char author[RK_AUTHOR_BYTES + 1]; /* "": none, or not known. */
+	uint64_t time_ms;                 /* 0: not known. */
+};
+
+/* Clients can write the keys of a job, so these prove nothing. Compare the data
+ * of a job with its `entry`, which the group selects; NULL data were erased. */
+void job_origin_compare(struct job_origin *o, struct rk_data data,
+			const struct rk_entry *entry);
+
+/* The job's entry was forgotten. */
+void job_origin_recall(struct job_origin *o, const char *pattern,
+		       const struct job_record *r);
+
+/* Read the entries [from, to] that `pattern` selects, also erased ones. */
+RK_CHECKED enum rk_code
+job_origin_read(struct rk_client *client, const char *pattern, rk_index from,
+		rk_index to,
+		bool (*entry)(void *user, const struct rk_entry *entry),
+		void *user, struct rk_error *err);
+
+#endif /* WORKER_JOB_RECORD_H */

@@ -1,0 +1,140 @@
+/* key_calls.c - read, write and delete the keys of groups and their jobs. */
+
+#include "worker/key_calls.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "client/client.h"
+
+/* Conditions are in the URL, and a request's head has 8 KiB. This leaves room
+ * for three more with the longest keys. */
+#define URL_BYTES 4500
+
+enum rk_code
+key_calls_get(struct rk_client *client, const char *key,
+	      struct rk_key_value *value, struct rk_error *err)
+{
+	const enum rk_code rc = rk_client_key_get(client, key, RK_LINEARIZABLE,
+						  0, 0, value, err);
+
+	if (rc != RK_ABSENT)
+		return rc;
+	value->data = NULL;
+	value->len = 0;
+	return RK_OK;
+}
+
+enum rk_code
+key_calls_put(struct rk_client *client, const char *key, const char *only_if,
+	      struct rk_data data, rk_index *index, struct rk_error *err)
+{
+	struct own_session session = {.seq = 0};
+	struct rk_batch batch = {
+		.entries = &data, .count = 1, .session = session.id};
+	const struct rk_keyed keyed = {
+		.key = key, .only_if = only_if, .reserved = key[0] == '@'};
+	struct rk_appended done;
+	rk_index there;
+	enum rk_code rc;
+
+	client_swap_session(client, &session);
+	do {
+		own_session_next(&session, rk_session_new);
+		batch.first_seq = session.seq;
+		rc = rk_client_append_keyed(client, &batch, &keyed, &done,
+					    &there, err);
+	} while (own_session_note(&session, rc, done.expired));
+	client_swap_session(client, &session);
+	if (!rc && index != NULL)
+		*index = done.runs[0].first;
+	if (rc != RK_REJECTED || there == RK_KEY_NO_INDEX)
+		return rc;
+	return err->code = RK_ABSENT;
+}
+
+enum rk_code
+key_calls_delete(struct rk_client *client, const char *key, rk_index index,
+		 struct rk_error *err)
+{
+	char only_if[24];
+	const struct rk_keyed keyed = {
+		.key = key, .only_if = only_if, .reserved = key[0] == '@'};
+	rk_index there;
+	enum rk_code rc;
+
+	if (index == 0)
+		return RK_OK;
+	snprintf(only_if, sizeof only_if, "%" PRIu64, index);
+	rc = rk_client_key_delete(client, &keyed, &there, err);
+	if (rc == RK_ABSENT || (rc == RK_REJECTED && there != RK_KEY_NO_INDEX))
+		return RK_OK;
+	return rc;
+}
+
+bool
+key_calls_delete_all(struct rk_client *client, const char *conditions)
+{
+	const struct rk_keyed keyed = {.only_if = conditions, .reserved = true};
+	struct client_request request = {.method = "DELETE",
+					 .nothing_done = "nothing was deleted",
+					 .changes = true,
+					 .is_idempotent = true};
+	struct bytes path = {.data = NULL};
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+	bool is_done;
+
+	bytes_append_text(&path, "/v1/keys");
+	is_done = c != NULL && !keys_put_query(&path, &keyed, &ignored);
+	bytes_append_char(&path, '\0');
+	request.path = (const char *)path.data;
+	is_done = is_done && !client_call(c, &request, NULL, &ignored);
+	bytes_close(&path);
+	return is_done;
+}
+
+bool
+key_calls_is_full(const struct bytes *conditions)
+{
+	struct bytes text = {.data = NULL}, url = {.data = NULL};
+	bool is_full;
+
+	bytes_append(&text, conditions->data, conditions->len);
+	bytes_append_char(&text, '\0');
+	keys_put_text(&url, (const char *)text.data);
+	is_full = url.len >= URL_BYTES;
+	bytes_close(&text);
+	bytes_close(&url);
+	return is_full;
+}
+
+enum rk_code
+key_calls_list(struct rk_client *client, const char *tree,
+	       bool (*entry)(void *user, const struct rk_entry *entry),
+	       void *user, struct rk_error *err)
+{
+	const struct rk_read what = {.types = 1U << RK_ENTRY_DATA |
+					      1U << RK_ENTRY_GONE};
+	char pattern[KEY_CALLS_BYTES + 1];
+	const struct rk_key_read keys = {.key = pattern, .latest = true};
+
+	snprintf(pattern, sizeof pattern, "%s*", tree);
+	return rk_client_read_keys(client, &what, &keys, entry, user, err);
+}
+
+rk_index
+key_calls_job(const struct rk_entry *entry, const char *tree)
+{
+	const size_t len = strlen(tree);
+	char key[RK_KEY_BYTES + 1];
+	rk_index job;
+
+	return rk_entry_key(entry, key) && strncmp(key, tree, len) == 0 &&
+			       key[len] != '0' &&
+			       bytes_parse_u64(key + len, strlen(key + len),
+					       LIMIT_NUMBER, &job)
+		       ? job
+		       : 0;
+}

@@ -1,0 +1,49 @@
+/* key_calls.h - read, write and delete the keys of groups and their jobs. */
+
+#ifndef WORKER_KEY_CALLS_H
+#define WORKER_KEY_CALLS_H
+
+#include "base/bytes.h"
+#include "raftkit_keys.h"
+
+/* These have room for names that are too long, which the client refuses. */
+#define KEY_CALLS_BYTES            (2 * RK_KEY_BYTES)
+#define KEY_CALLS_CONDITIONS_BYTES (5 * KEY_CALLS_BYTES)
+
+/* Get a key. `value->index` is 0 if it does not exist, and `value->data` is
+ * NULL then, or if it was erased. */
+RK_CHECKED enum rk_code key_calls_get(struct rk_client *client, const char *key,
+				      struct rk_key_value *value,
+				      struct rk_error *err);
+
+/* Write a key on these conditions. RK_ABSENT: one of them does not hold, or the
+ * key belongs to a job that was erased. `index` may be NULL. */
+RK_CHECKED enum rk_code key_calls_put(struct rk_client *client, const char *key,
+				      const char *only_if, struct rk_data data,
+				      rk_index *index, struct rk_error *err);
+
+/* Delete a key if its newest entry is still `index`. It is no error if not. */
+RK_CHECKED enum rk_code key_calls_delete(struct rk_client *client,
+					 const char *key, rk_index index,
+					 struct rk_error *err);
+
+/* Delete, in one request, each key of which a line of `conditions` names an
+ * entry. False: that may not have happened. A condition has failed, or the
+ * leader is too old; key_calls_delete() finds out. */
+bool key_calls_delete_all(struct rk_client *client, const char *conditions);
+
+/* Whether so many conditions leave no room for those of another job. */
+bool key_calls_is_full(const struct bytes *conditions);
+
+/* Call `entry` for the newest entry, also an erased one, of each key that
+ * begins with `tree`. */
+RK_CHECKED enum rk_code
+key_calls_list(struct rk_client *client, const char *tree,
+	       bool (*entry)(void *user, const struct rk_entry *entry),
+	       void *user, struct rk_error *err);
+
+/* The number that follows `tree` in the key of `entry`. 0: something else does,
+ * as in a key of a group whose name begins with this one's. */
+rk_index key_calls_job(const struct rk_entry *entry, const char *tree);
+
+#endif /* WORKER_KEY_CALLS_H */

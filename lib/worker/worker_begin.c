@@ -1,0 +1,238 @@
+/* worker_begin.c - record what a new group works on, and where it begins. */
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "records/selection_text.h"
+#include "worker/worker_parts.h"
+
+/* How many entries to search with one request: the lease must be renewed. */
+#define SEARCH_ENTRIES 100000
+
+/* ---- jobs that were forgotten before the group existed ---- */
+
+/* Rules of --keep replace the old entries that stay by copies, which workers do
+ * not get. Whoever appended a job has reason to believe that it still waits. */
+struct search {
+	const struct worker *worker;
+	rk_index kept; /* The first entry that is not forgotten. */
+	/* The oldest job that was replaced by a copy; 0: there is none. */
+	rk_index oldest;
+};
+
+static bool
+on_original(void *user, const struct rk_entry *entry)
+{
+	struct search *s = user;
+	char key[RK_KEY_BYTES + 1];
+
+	if (!rk_entry_key(entry, key))
+		key[0] = '\0';
+	if (entry->type == RK_ENTRY_DATA && entry->index < s->kept &&
+	    (s->oldest == 0 || entry->index < s->oldest) &&
+	    job_is_selected(s->worker->options.key, key) &&
+	    worker_is_job(s->worker, key))
+		s->oldest = entry->index;
+	return true;
+}
+
+static bool
+on_copy(void *user, const struct rk_entry *copy)
+{
+	(void)rk_entry_original(copy, on_original, user);
+	return true;
+}
+
+static enum rk_code
+search_copies(struct worker *w, struct search *s, struct rk_error *err)
+{
+	const struct rk_key_read keys = {.key = RK_KEPT_KEY};
+	struct rk_read what = {.from = (int64_t)s->kept, .repeats = true};
+	struct rk_key_value newest;
+	enum rk_code rc;
+
+	/* A client that is limited to some keys cannot ask for this one. */
+	if (rk_client_key_get(w->client, RK_KEPT_KEY, RK_LINEARIZABLE, 0, 0,
+			      &newest, err) == RK_ABSENT &&
+	    newest.index == 0)
+		return RK_OK;
+	do {
+		what.to = (rk_index)what.from + SEARCH_ENTRIES;
+		if (what.to >= w->lease.entry)
+			what.to = 0;
+		rc = worker_check_lease(w, err);
+		if (!rc)
+			rc = rk_client_read_keys(w->client, &what, &keys,
+						 on_copy, s, err);
+		what.from = (int64_t)what.to + 1;
+	} while (!rc && what.to != 0);
+	/* The worker joins again. */
+	return rc != RK_ABSENT
+		       ? rc
+		       : error_set(err, RK_REJECTED,
+				   "entries were forgotten during the start");
+}
+
+/* ---- the first position ---- */
+
+/* Write the position unless another worker or the leader has. The job `lost`,
+ * unless it is 0, becomes a range in any case: workers of all versions stop
+ * there, and the members report it. */
+static enum rk_code
+put_first(struct worker *w, rk_index kept, rk_index lost, struct rk_error *err)
+{
+	const struct position_range range = {lost, lost, 0};
+	struct group_state *g = &w->group;
+	struct position *p = &g->position;
+	enum rk_code rc;
+
+	do {
+		if (g->index == 0)
+			position_init(p, kept, g->selection);
+		else if (lost == 0 || position_first(p) <= lost)
+			return RK_OK;
+		if (lost != 0 && lost < position_first(p))
+			(void)position_add(p, range);
+		rc = group_state_put(w->client, g, "", err);
+	} while (rc == RK_ABSENT);
+	return rc;
+}
+
+static enum rk_code
+begin(struct worker *w, bool is_first, struct rk_error *err)
+{
+	const struct rk_read now = {.level = RK_LINEARIZABLE};
+	struct search s = {.worker = w};
+
+	if (rk_client_first(w->client, &now, &s.kept, err) ||
+	    (s.kept > 1 && search_copies(w, &s, err)) ||
+	    put_first(w, s.kept, s.oldest, err))
+		return err->code;
+	if (s.oldest != 0)
+		worker_notice(
+			w, true,
+			"the new group %s cannot get its jobs before entry "
+			"%" PRIu64 ": --keep has left only copies\n"
+			"  raft-dump -i :%" PRIu64
+			" shows them; see Forgotten jobs in raft-each(1)",
+			w->group.name, s.kept, s.kept - 1);
+	else if (s.kept > 1 && is_first)
+		worker_notice(
+			w, false,
+			"the new group %s begins with the first entry that is "
+			"kept\n  forgotten entries are left out, even those "
+			"that raft-dump --latest shows",
+			w->group.name);
+	return RK_OK;
+}
+
+/* ---- the keys that a group works on ---- */
+
+static enum rk_code
+refuse(const struct worker *w, const struct rk_key_value *there,
+       const char *wanted, struct rk_error *err)
+{
+	char word[RK_KEY_BYTES + 3];
+
+	error_set(err, RK_USAGE, "the group %s works on %.*s, not on %s",
+		  w->group.name, (int)there->len, (const char *)there->data,
+		  wanted);
+	return error_hint(err,
+			  "use another group, or add --new-key to keep its "
+			  "position, or delete it: raft-each --remove -g %s",
+			  rk_shell_word(w->group.name, word, sizeof word));
+}
+
+/* A busy worker could no longer record its range as done. Idle ones are refused
+ * at their next claim. RK_ABSENT: the entry `old` was replaced meanwhile. */
+static enum rk_code
+check_idle(struct worker *w, rk_index old, struct rk_error *err)
+{
+	struct group_state *g = &w->group;
+	struct rk_key_value there;
+
+	if (group_state_get(w->client, g, err) || worker_list(w, 0, err) ||
+	    key_calls_get(w->client, g->selection_key, &there, err))
+		return err->code;
+	if (there.index != old)
+		return RK_ABSENT;
+	if (!w->workers.is_busy)
+		return RK_OK;
+	error_set(err, RK_USAGE,
+		  "the group %s cannot change its keys while it has busy "
+		  "workers",
+		  g->name);
+	return error_hint(err, "pause the group, or stop them");
+}
+
+/* Make one attempt. RK_ABSENT: another worker was faster. */
+static enum rk_code
+record_keys(struct worker *w, bool *is_first, struct rk_error *err)
+{
+	char wanted[KEY_CALLS_BYTES], only_if[24];
+	struct group_state *g = &w->group;
+	struct rk_key_value there;
+	enum rk_code rc = RK_OK;
+
+	selection_text_format(wanted, sizeof wanted, w->options.key);
+	if (key_calls_get(w->client, g->selection_key, &there, err))
+		return err->code;
+	*is_first = there.index == 0;
+	if (!*is_first && there.data == NULL)
+		return group_state_fail_erased(g, "choice of keys", there.index,
+					       err);
+	if (!*is_first && there.len == strlen(wanted) &&
+	    memcmp(there.data, wanted, there.len) == 0) {
+		g->selection = there.index;
+		return RK_OK;
+	}
+	if (!*is_first)
+		rc = w->options.new_key ? check_idle(w, there.index, err)
+					: refuse(w, &there, wanted, err);
+	snprintf(only_if, sizeof only_if, "%" PRIu64, there.index);
+	if (!rc)
+		rc = key_calls_put(w->client, g->selection_key, only_if,
+				   (struct rk_data){wanted, strlen(wanted)},
+				   &g->selection, err);
+	if (!rc && !*is_first)
+		worker_notice(
+			w, false,
+			"the group %s now works on %s, from entry %" PRIu64
+			" on",
+			g->name, wanted, position_first(&g->position));
+	return rc;
+}
+
+enum rk_code
+worker_select(struct worker *w, struct rk_error *err)
+{
+	struct group_state *g = &w->group;
+	bool is_first = false;
+	enum rk_code rc;
+
+	do
+		rc = record_keys(w, &is_first, err);
+	while (rc == RK_ABSENT);
+	if (rc)
+		return rc;
+	/* Otherwise two workers could take turns for ever. */
+	w->options.new_key = false;
+	w->is_beginning |= is_first;
+	if (group_state_get(w->client, g, err))
+		return err->code;
+	w->is_beginning |= g->index == 0;
+	if (is_first && g->index != 0 && g->index < g->selection)
+		worker_notice(
+			w, true,
+			"the group %s is from an older version, which did not "
+			"record its -k\n"
+			"  if its -k was different, entries before %" PRIu64
+			" are skipped: use a new group for them",
+			w->group.name, position_first(&g->position));
+	else if (w->is_beginning && begin(w, is_first, err))
+		return err->code;
+	w->is_beginning = false;
+	return RK_OK;
+}

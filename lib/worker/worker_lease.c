@@ -1,0 +1,52 @@
+/* worker_lease.c - the key by which a worker shows that it lives. */
+
+#include "base/clock.h"
+#include "records/holder.h"
+#include "worker/worker_parts.h"
+
+/* After this part of a lease, its thread should have renewed it. */
+#define DUE_PERCENT 30
+
+enum rk_code
+worker_take_lease(struct worker *w, struct rk_error *err)
+{
+	struct worker_lease *l = &w->lease;
+	char value[HOLDER_BYTES];
+	const struct rk_lock_options options = {
+		.ttl_ms = w->options.ttl_ms, .data = value, .is_key = true};
+	struct rk_lock *lock;
+
+	holder_format_worker(value, w->host, (int)w->process,
+			     worker_is_failing(w), w->team);
+	if (rk_lock_retake(w->client, l->key, l->entry, &options, NULL, &lock,
+			   err))
+		return err->code;
+	rk_lock_close(l->lock);
+	l->lock = lock;
+	l->entry = rk_lock_entry(lock);
+	l->says_failing = worker_is_failing(w);
+	l->taken_ms = clock_boot_ms();
+	l->time_ms = 0;
+	return RK_OK;
+}
+
+enum rk_code
+worker_check_lease(struct worker *w, struct rk_error *err)
+{
+	const uint64_t due_ms = w->options.ttl_ms * DUE_PERCENT / 100;
+	struct rk_lock_state state;
+
+	while (rk_lock_check(w->lease.lock, &state, err) == RK_OK) {
+		if (clock_boot_ms() < state.renewed_ms + due_ms)
+			return RK_OK;
+		if (rk_lock_renew(w->client, w->lease.lock, err))
+			break;
+	}
+	return err->code;
+}
+
+const char *
+worker_fence(const struct worker *w)
+{
+	return rk_lock_condition(w->lease.lock);
+}

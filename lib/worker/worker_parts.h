@@ -1,0 +1,257 @@
+/* worker_parts.h - the state of a worker, shared by worker*.c.
+ *
+ * A worker has a key with a lease, and claims ranges of the log in the position
+ * of its group. One step marks its last range as done and gets the next. The
+ * ranges of workers that have lost their key are claimed first, job by job.
+ * Jobs that were put back, or wait for a try, have keys instead of ranges.
+ *
+ * After any failure a worker returns what it holds, and joins again with a new
+ * lease. So no request of the old lease can harm the new one. */
+
+#ifndef WORKER_WORKER_PARTS_H
+#define WORKER_WORKER_PARTS_H
+
+#include <sys/types.h>
+
+#include "worker/cutter.h"
+
+/* The longest wait, after which a worker looks at all that may have changed. */
+#define WORKER_WAIT_MS 1000
+
+/* Where the entries of the queue come from. */
+enum worker_source {
+	SOURCE_FRESH,    /* None of them has run. */
+	SOURCE_RETURNED, /* A range that a worker has given back. */
+	SOURCE_LOST,     /* The range of a worker that has lost its key. */
+	SOURCE_RETRY,    /* A retry key; it has no range. */
+};
+
+struct worker_lease {
+	char key[KEY_CALLS_BYTES];
+	const char *name;     /* The last part of `key`. */
+	struct rk_lock *lock; /* NULL: it has none. */
+	rk_index entry;       /* Of the last one. */
+	bool says_failing;
+	/* The cluster's time when `entry` was written, and the local time just
+	 * after; `time_ms` is 0 until it is needed. */
+	uint64_t time_ms, taken_ms;
+};
+
+struct worker_claim {
+	enum {
+		CLAIM_NONE,
+		CLAIM_GRANTED, /* The range is not fetched yet. */
+		CLAIM_WORKING,
+		CLAIM_CLOSING, /* `plan` is final, but may not be recorded. */
+	} state;
+	struct range_plan plan;
+	bool is_in_doubt; /* A step without an answer may have taken jobs. */
+	/* Of the jobs that the last step has asked for. */
+	enum worker_source wanted;
+	rk_index former;
+	bool is_prefetched; /* The queue has entries that are not claimed. */
+	bool has_fetched;   /* The last answer had entries, wanted or not. */
+	bool has_skipped;   /* The position does not record that yet. */
+	bool has_waited;    /* The last call found nothing to claim. */
+	bool wanted_rest;   /* The last step asked for the rest of a range. */
+	uint64_t span;      /* How many entries to claim next. */
+	rk_index seen;      /* No unclaimed entry before this one is wanted. */
+	uint64_t range_ms;  /* How long a range should take. */
+	uint64_t asked_ms;  /* When the last one ended; 0: it has waited. */
+	uint64_t cost_ms;   /* How long it took to get this one. */
+	uint64_t began_ms;  /* When it was fetched. */
+};
+
+/* The current job: the entries of one run. */
+struct worker_job {
+	size_t count; /* 0: there is none. */
+	struct job_keys keys;
+	struct job_record record;
+	bool is_counted; /* Its runs are recorded in the cluster. */
+	bool has_run, has_succeeded;
+	bool is_running;   /* The caller has it. */
+	bool is_at_gate;   /* RK_GATE_LEAVE is due. */
+	uint64_t start_ms; /* It does not start before. */
+	struct rk_job public;
+};
+
+/* The keys below a prefix, sorted by job. */
+struct mirror {
+	struct mirror_row {
+		rk_index job, index;
+		bool is_gone;
+		bool is_tried; /* A retry key: since the last update. */
+		/* A record: whether this worker's team has made the last try,
+		 * and when the next is due. */
+		bool is_own;
+		uint64_t due_ms;
+	} * rows;
+	size_t count, cap;
+	rk_index next; /* Changes from here on are missing; 0: all is. */
+};
+
+struct worker_retries {
+	struct mirror jobs;  /* The retry keys. */
+	struct mirror waits; /* The records of those that wait. */
+	uint64_t update_ms;  /* When to update both. */
+	size_t at;           /* The row to try first. */
+	bool has_lost;       /* A race for a job, since the last update. */
+	uint64_t soonest_ms; /* When the first row is due, if none is now. */
+	uint64_t shown_ms;   /* When the position was last written unchanged. */
+};
+
+struct worker_brake {
+	uint64_t failures; /* Jobs in a row that have failed. */
+	bool has_succeeded;
+	bool is_on;
+	uint64_t since_ms;
+	rk_index from; /* Others must claim `left` more jobs from here on. */
+	uint64_t left;
+};
+
+/* Times are those of clock_boot_ms(). */
+struct worker {
+	pid_t process;
+	struct rk_worker_options options;
+	char host[64], team[JOB_TEAM_BYTES];
+	char failed_tree[KEY_CALLS_BYTES];
+	struct rk_client *client; /* Of the current call. */
+	uint64_t until_ms;        /* When that must stop waiting. */
+	bool is_joined;
+	bool is_broken;     /* It must leave, and join again. */
+	uint64_t rejoin_ms; /* Not before. */
+	bool is_beginning;  /* The group still needs its first position. */
+	bool has_inherited; /* A failed job is older than the group. */
+	bool is_drained;
+
+	struct worker_lease lease;
+	struct group_state group;
+	struct group_workers workers;
+	uint64_t listed_ms, listing_ms; /* When, and how long that took. */
+	struct job_queue queue;
+	enum worker_source source;
+	uint64_t checked_ms; /* No entry of `queue` was erased before then. */
+	struct cutter cutter;
+	struct worker_claim claim;
+	struct worker_job job;
+	struct worker_retries retries;
+	struct worker_brake brake;
+};
+
+/* ---- worker.c ---- */
+
+void worker_notice(const struct worker *w, bool is_warning, const char *format,
+		   ...) __attribute__((format(printf, 3, 4)));
+
+/* How long to wait, if `most_ms` at most. */
+uint64_t worker_wait_ms(const struct worker *w, uint64_t most_ms);
+
+/* Read `w->workers` again, if that is older than `age_ms`. */
+RK_CHECKED enum rk_code worker_list(struct worker *w, uint64_t age_ms,
+				    struct rk_error *err);
+
+/* ---- worker_lease.c ---- */
+
+/* Take a new lease, in place of the last one. The worker must hold no jobs. */
+RK_CHECKED enum rk_code worker_take_lease(struct worker *w,
+					  struct rk_error *err);
+
+/* Check the lease, and renew it if its thread is late: the next step should
+ * have most of it. RK_REJECTED: it is lost. */
+RK_CHECKED enum rk_code worker_check_lease(struct worker *w,
+					   struct rk_error *err);
+
+/* The condition that the worker still has its lease. */
+const char *worker_fence(const struct worker *w);
+
+/* ---- worker_begin.c ---- */
+
+/* Record or check which keys the group works on, and give it a position if it
+ * has none. RK_USAGE: it works on other keys than this worker. */
+RK_CHECKED enum rk_code worker_select(struct worker *w, struct rk_error *err);
+
+/* ---- worker_fetch.c ---- */
+
+/* Whether an entry that the group selects is a job; `key` is "" for none. */
+bool worker_is_job(const struct worker *w, const char *key);
+
+/* Replace the queue by up to `most` jobs: the first of a range; or the next of
+ * the log, for which it waits up to `wait_ms`, and moves `w->claim.seen`.
+ * RK_ABSENT: entries were forgotten. */
+RK_CHECKED enum rk_code worker_fetch_range(struct worker *w,
+					   struct position_range r,
+					   uint64_t most, struct rk_error *err);
+RK_CHECKED enum rk_code worker_fetch_next(struct worker *w, uint64_t most,
+					  uint64_t wait_ms,
+					  struct rk_error *err);
+
+/* The first entry of the queue from the current job on that was erased since it
+ * was fetched; or 0. */
+RK_CHECKED enum rk_code worker_find_erased(const struct worker *w,
+					   rk_index *index,
+					   struct rk_error *err);
+
+/* ---- worker_claim.c ---- */
+
+/* The queue has no more jobs: do the next thing to get some. This waits for
+ * WORKER_WAIT_MS at most. RK_ABSENT: jobs were forgotten. */
+RK_CHECKED enum rk_code worker_claim(struct worker *w, struct rk_error *err);
+
+/* Record that the range is done up to the next job. */
+RK_CHECKED enum rk_code worker_shrink(struct worker *w, struct rk_error *err);
+
+/* Return what is not done, also after the lease has expired. If that fails, it
+ * can be called again. */
+RK_CHECKED enum rk_code worker_return(struct worker *w, struct rk_error *err);
+
+/* ---- worker_tries.c ---- */
+
+/* Do the next thing to start the next job of the queue; `w->job.is_running`
+ * says when it may. */
+RK_CHECKED enum rk_code worker_prepare(struct worker *w, struct rk_error *err);
+
+/* Make the first entry of the queue the current job, with `w->job.record`. */
+void worker_adopt(struct worker *w);
+
+/* Record how the run has ended. */
+RK_CHECKED enum rk_code worker_succeed(struct worker *w, struct rk_error *err);
+RK_CHECKED enum rk_code worker_fail(struct worker *w, enum rk_job_end end,
+				    int number, const char *message,
+				    struct rk_error *err);
+
+/* Delete the keys of the current job if it has succeeded, or else update its
+ * record. This needs no lease. If it fails, it can be called again. */
+RK_CHECKED enum rk_code worker_settle(struct worker *w, struct rk_error *err);
+
+void worker_leave_gate(struct worker *w);
+
+/* Removing a group keeps its failed jobs, and the next group of that name runs
+ * their entries again. Find out whether there are such jobs. */
+RK_CHECKED enum rk_code worker_find_inherited(struct worker *w,
+					      struct rk_error *err);
+
+/* ---- worker_retries.c ---- */
+
+/* Read what has changed among the retry keys, if it is time or `is_urgent`. */
+RK_CHECKED enum rk_code worker_update_retries(struct worker *w, bool is_urgent,
+					      struct rk_error *err);
+
+/* Whether one of their jobs is due for this worker; and try to claim it. */
+bool worker_has_retry(struct worker *w);
+RK_CHECKED enum rk_code worker_claim_retry(struct worker *w,
+					   struct rk_error *err);
+
+/* ---- worker_brake.c ---- */
+
+/* A job has succeeded, or has had its last try here. */
+void worker_note_outcome(struct worker *w, bool has_succeeded);
+
+/* Whether all jobs of this worker seem to fail. */
+bool worker_is_failing(const struct worker *w);
+
+/* Release the brake if its time has come; otherwise `*wait_ms` is the pause
+ * before the next look. `w->group` has a recent position. */
+RK_CHECKED enum rk_code worker_check_brake(struct worker *w, uint64_t *wait_ms,
+					   struct rk_error *err);
+
+#endif /* WORKER_WORKER_PARTS_H */

@@ -1,0 +1,472 @@
+/* worker_tries.c - count the runs of a job in the cluster; try it again, let it
+ * wait, or set it aside.
+ *
+ * Nothing is written for a job's first run. Every later run is recorded before
+ * it starts, so the next worker can tell which job was running when a worker
+ * died. */
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "client/client.h"
+#include "records/failure.h"
+#include "worker/worker_parts.h"
+
+/* A job is set aside after this many runs whose worker died, or was stopped.
+ * These are not tries, as the job is rarely the cause. */
+#define LOST_MOST    3
+#define STOPPED_MOST 10
+
+/* How often to ask the gate whether a job may start. */
+#define GATE_MS 50
+
+/* For so long after a check for erased entries, jobs start without another.
+ * One for each job would slow the short ones down. */
+#define ERASED_MS 1000
+
+/* Jobs that fail together must not all be due together: each waits up to this
+ * part longer. */
+#define JITTER_PART 4
+
+static const struct queued_entry *
+first_entry(const struct worker *w)
+{
+	return &w->queue.entries[w->cutter.done];
+}
+
+static bool
+is_used_up(const struct worker *w)
+{
+	const struct job_record *r = &w->job.record;
+
+	return r->failed >= w->options.tries || r->lost >= LOST_MOST ||
+	       r->stopped >= STOPPED_MOST;
+}
+
+/* The job is over for this worker. */
+static void
+advance(struct worker *w, size_t count)
+{
+	cutter_advance(&w->cutter, count);
+	w->job.count = 0;
+	w->job.start_ms = 0;
+	w->job.has_run = false;
+}
+
+/* ---- the record ---- */
+
+void
+worker_adopt(struct worker *w)
+{
+	const struct queued_entry *entry = first_entry(w);
+	struct job_record *r = &w->job.record;
+
+	if (r->end == JOB_RUNNING) {
+		r->end = JOB_LOST;
+		r->lost++;
+	}
+	snprintf(r->worker, sizeof r->worker, "%.*s=%" PRIu64, RK_KEY_BYTES,
+		 w->lease.key, w->lease.entry);
+	memcpy(r->key, entry->key, sizeof r->key);
+	r->time_ms = entry->time_ms;
+	r->wait_ms = 0;
+	w->job.has_succeeded = false;
+}
+
+static enum rk_code
+save(struct worker *w, struct rk_error *err)
+{
+	w->job.is_counted = true;
+	if (worker_check_lease(w, err))
+		return err->code;
+	return job_record_put(w->client, w->job.keys.record, worker_fence(w),
+			      &w->job.record, err);
+}
+
+enum rk_code
+worker_settle(struct worker *w, struct rk_error *err)
+{
+	struct worker_job *j = &w->job;
+	const char *key = j->keys.record;
+	enum rk_code rc = RK_OK;
+	struct job_record there;
+	char only_if[24];
+
+	if (!j->is_counted)
+		return RK_OK;
+	if (j->has_succeeded)
+		rc = key_calls_delete(w->client, j->keys.retry, j->record.retry,
+				      err);
+	if (rc || job_record_get(w->client, key, &there, err))
+		return err->code;
+	snprintf(only_if, sizeof only_if, "%" PRIu64, there.index);
+	/* Otherwise another worker has taken the job over. */
+	if (strcmp(there.worker, j->record.worker) == 0)
+		rc = j->has_succeeded ? key_calls_delete(w->client, key,
+							 there.index, err)
+				      : job_record_put(w->client, key, only_if,
+						       &j->record, err);
+	if (rc && rc != RK_ABSENT)
+		return rc;
+	j->is_counted = false;
+	return RK_OK;
+}
+
+/* ---- failed jobs of a group that was removed ---- */
+
+struct oldest {
+	const char *tree;
+	rk_index index;
+};
+
+static bool
+on_failed(void *user, const struct rk_entry *entry)
+{
+	struct oldest *o = user;
+
+	if (key_calls_job(entry, o->tree) != 0)
+		o->index = entry->index;
+	return o->index == 0;
+}
+
+enum rk_code
+worker_find_inherited(struct worker *w, struct rk_error *err)
+{
+	struct oldest o = {.tree = w->failed_tree};
+
+	if (key_calls_list(w->client, o.tree, on_failed, &o, err))
+		return err->code;
+	w->has_inherited = o.index != 0 && o.index < w->group.selection;
+	return RK_OK;
+}
+
+/* Take the next `count` entries off the list, so that putting the failed jobs
+ * back does not repeat a success. */
+static enum rk_code
+drop_inherited(struct worker *w, size_t count, struct rk_error *err)
+{
+	const struct queued_entry *entry = first_entry(w);
+	const rk_index selection = w->group.selection;
+	struct rk_key_value failed;
+	struct job_keys k;
+
+	for (; count > 0 && entry->index < selection; count--, entry++) {
+		job_keys_init(&k, w->group.name, entry->index);
+		if (worker_check_lease(w, err) ||
+		    key_calls_get(w->client, k.failed, &failed, err))
+			return err->code;
+		if (failed.index < selection &&
+		    key_calls_delete(w->client, k.failed, failed.index, err))
+			return err->code;
+	}
+	return RK_OK;
+}
+
+/* ---- handing a job to the cluster ---- */
+
+/* Check that none of the remaining entries was erased. Otherwise the worker is
+ * broken: it joins again, and fetches them anew. */
+static enum rk_code
+check_intact(struct worker *w, struct rk_error *err)
+{
+	rk_index erased;
+
+	w->checked_ms = clock_boot_ms();
+	if (worker_check_lease(w, err) || worker_find_erased(w, &erased, err))
+		return err->code;
+	if (erased == 0)
+		return RK_OK;
+	worker_notice(w, false, "entry %" PRIu64 " was erased, and is skipped",
+		      erased);
+	w->job.has_succeeded = true; /* So that its keys are deleted. */
+	w->is_broken = true;
+	return RK_OK;
+}
+
+static uint64_t
+backoff_ms(const struct worker *w)
+{
+	const uint64_t most_ms = w->options.backoff_most_ms;
+	uint64_t wait_ms = w->options.backoff_ms;
+	unsigned i;
+
+	for (i = 1; i < w->job.record.failed && wait_ms < most_ms; i++)
+		wait_ms *= 2;
+	wait_ms += prng_entropy() % (wait_ms / JITTER_PART + 1);
+	return wait_ms < most_ms ? wait_ms : most_ms;
+}
+
+static void
+describe(const struct job_record *r, char text[FAILURE_TEXT_BYTES])
+{
+	if (r->end == JOB_SIGNAL || r->end == JOB_STATUS)
+		failure_describe(r->end == JOB_SIGNAL, r->number, text);
+	else if (r->end == JOB_LOST)
+		snprintf(text, FAILURE_TEXT_BYTES, "lost its worker %u times",
+			 r->lost);
+	else
+		snprintf(text, FAILURE_TEXT_BYTES, "was interrupted %u times",
+			 r->stopped);
+}
+
+/* Write the record of one entry of the job, and then its data: to wait for
+ * `wait_ms`, or if that is 0, as failed. */
+static enum rk_code
+store(struct worker *w, size_t i, uint64_t wait_ms, struct rk_error *err)
+{
+	const struct queued_entry *entry = &w->queue.entries[i];
+	char failure[FAILURE_TEXT_BYTES];
+	struct job_record r = w->job.record;
+	struct job_keys k;
+
+	job_keys_init(&k, w->group.name, entry->index);
+	memcpy(r.key, entry->key, sizeof r.key);
+	memcpy(r.team, w->team, sizeof r.team);
+	r.time_ms = entry->time_ms;
+	r.wait_ms = wait_ms;
+	if (wait_ms != 0)
+		r.worker[0] = '\0';
+	if (worker_check_lease(w, err) ||
+	    job_record_put(w->client, k.record, worker_fence(w), &r, err))
+		return err->code;
+	if ((wait_ms == 0 || w->source != SOURCE_RETRY) &&
+	    key_calls_put(w->client, wait_ms != 0 ? k.retry : k.failed,
+			  worker_fence(w), job_queue_data(&w->queue, i), NULL,
+			  err))
+		return error_wrap(err, "cannot %s entry %" PRIu64 "%s",
+				  wait_ms != 0 ? "postpone" : "set",
+				  entry->index, wait_ms != 0 ? "" : " aside");
+	describe(&r, failure);
+	if (wait_ms == 0)
+		worker_notice(w, true, "entry %" PRIu64 " %s; kept as %s",
+			      entry->index, failure, k.failed);
+	else
+		worker_notice(w, false,
+			      "entry %" PRIu64 " %s; try %u of %" PRIu64
+			      " is in %.1fs",
+			      entry->index, failure, r.failed + 1,
+			      w->options.tries, (double)wait_ms / 1000);
+	return RK_OK;
+}
+
+/* Set the job aside, or let it wait for its next try. */
+static enum rk_code
+hand_over(struct worker *w, struct rk_error *err)
+{
+	const uint64_t wait_ms = is_used_up(w) ? 0 : backoff_ms(w);
+	struct worker_job *j = &w->job;
+	struct range_plan ignored;
+	size_t i;
+
+	if (check_intact(w, err))
+		return err->code;
+	if (w->is_broken)
+		return RK_OK;
+	for (i = 0; i < j->count; i++) {
+		if (store(w, w->cutter.done + i, wait_ms, err))
+			return err->code;
+	}
+	j->is_counted = false;
+	if (wait_ms == 0 &&
+	    key_calls_delete(w->client, j->keys.retry, j->record.retry, err))
+		return err->code;
+	if (wait_ms != 0)
+		w->retries.update_ms = 0;
+	if (j->has_run)
+		worker_note_outcome(w, false);
+	advance(w, j->count);
+	if (w->brake.is_on)
+		cutter_cut(&w->cutter, 0, 0, &ignored);
+	/* Otherwise a repetition of the range would undo a retry or a drop. */
+	return cutter_next(&w->cutter) > 0 ? worker_shrink(w, err) : RK_OK;
+}
+
+/* ---- before a run ---- */
+
+/* Whether the job was handed to the cluster. Its data move from the retry key
+ * to the other and back, so one of the three reads finds them. */
+static enum rk_code
+was_handed_over(struct worker *w, bool *was, struct rk_error *err)
+{
+	const struct job_keys *k = &w->job.keys;
+	const char *const keys[] = {k->retry, k->failed, k->retry};
+	struct rk_key_value value = {.index = 0};
+	size_t i;
+
+	for (i = 0; i < 3 && value.index == 0; i++) {
+		if (key_calls_get(w->client, keys[i], &value, err))
+			return err->code;
+	}
+	*was = value.index != 0;
+	return RK_OK;
+}
+
+/* Make the next entries the current job, and get its record if it may have run
+ * before. */
+static enum rk_code
+begin_job(struct worker *w, struct rk_error *err)
+{
+	const size_t count = cutter_next(&w->cutter);
+	struct worker_job *j = &w->job;
+	struct job_record *r = &j->record;
+	bool is_over = false;
+
+	if (w->has_inherited && drop_inherited(w, count, err))
+		return err->code;
+	job_keys_init(&j->keys, w->group.name, first_entry(w)->index);
+	*r = (struct job_record){.index = 0};
+	if (w->source != SOURCE_FRESH) {
+		if (worker_check_lease(w, err) ||
+		    was_handed_over(w, &is_over, err) ||
+		    job_record_get(w->client, j->keys.record, r, err))
+			return err->code;
+		/* The job may have had its first run. */
+		if (r->index == 0 || r->retry != 0)
+			*r = (struct job_record){
+				.lost = w->source == SOURCE_LOST,
+				.stopped = w->source != SOURCE_LOST};
+		j->is_counted = !is_over;
+	}
+	if (is_over) {
+		advance(w, 1);
+		return RK_OK;
+	}
+	j->count = count;
+	worker_adopt(w);
+	return RK_OK;
+}
+
+static bool
+enter_gate(struct worker *w)
+{
+	const struct job_record *r = &w->job.record;
+	const bool is_suspect =
+		r->lost == LOST_MOST - 1 || r->stopped == STOPPED_MOST - 1;
+
+	if (w->options.gate == NULL)
+		return true;
+	w->job.is_at_gate = true;
+	return w->options.gate(w->options.user, is_suspect ? RK_GATE_ENTER_ALONE
+							   : RK_GATE_ENTER);
+}
+
+void
+worker_leave_gate(struct worker *w)
+{
+	if (w->job.is_at_gate)
+		w->options.gate(w->options.user, RK_GATE_LEAVE);
+	w->job.is_at_gate = false;
+}
+
+static enum rk_code
+start_run(struct worker *w, struct rk_error *err)
+{
+	struct worker_job *j = &w->job;
+	struct job_record *r = &j->record;
+
+	if ((j->is_counted || clock_boot_ms() >= w->checked_ms + ERASED_MS) &&
+	    check_intact(w, err))
+		return err->code;
+	if (w->is_broken)
+		return RK_OK;
+	memcpy(r->host, w->host, sizeof r->host);
+	r->message[0] = '\0';
+	r->end = JOB_RUNNING;
+	if (j->is_counted && save(w, err)) {
+		r->end = JOB_NONE;
+		return err->code;
+	}
+	j->public = job_queue_describe(&w->queue, w->cutter.done, j->count,
+				       w->options.batch > 1);
+	j->public.failures = r->failed;
+	j->public.lock = w->lease.lock;
+	j->is_running = j->has_run = true;
+	return RK_OK;
+}
+
+enum rk_code
+worker_prepare(struct worker *w, struct rk_error *err)
+{
+	struct worker_job *j = &w->job;
+	const uint64_t now_ms = clock_boot_ms();
+
+	if (j->count == 0 && begin_job(w, err))
+		return err->code;
+	if (j->count == 0)
+		return RK_OK;
+	if (is_used_up(w))
+		return hand_over(w, err);
+	if (worker_check_lease(w, err))
+		return err->code;
+	if (now_ms < j->start_ms) {
+		client_sleep(w->client,
+			     worker_wait_ms(w, j->start_ms - now_ms));
+		return RK_OK;
+	}
+	if (enter_gate(w))
+		return start_run(w, err);
+	j->start_ms = now_ms + GATE_MS;
+	return RK_OK;
+}
+
+/* ---- after a run ---- */
+
+enum rk_code
+worker_succeed(struct worker *w, struct rk_error *err)
+{
+	w->job.is_running = false;
+	w->job.has_succeeded = true;
+	worker_note_outcome(w, true);
+	advance(w, w->job.count);
+	if (worker_settle(w, err))
+		return err->code;
+	return rk_lock_check(w->lease.lock, NULL, err);
+}
+
+/* The job is not at fault. It goes back when the worker leaves. */
+static void
+note_abort(struct worker *w, enum rk_job_end end)
+{
+	struct job_record *r = &w->job.record;
+
+	/* A lost run stays "running", as if the worker had died. */
+	if (end == RK_JOB_UNSTARTED) {
+		r->end = JOB_NONE;
+	} else if (end == RK_JOB_STOPPED) {
+		r->end = JOB_STOPPED;
+		r->stopped++;
+	}
+	w->is_broken = true;
+}
+
+enum rk_code
+worker_fail(struct worker *w, enum rk_job_end end, int number,
+	    const char *message, struct rk_error *err)
+{
+	struct job_record *r = &w->job.record;
+
+	w->job.is_running = false;
+	if (message != NULL)
+		snprintf(r->message, sizeof r->message, "%.*s",
+			 (int)strcspn(message, "\n"), message);
+	if (end != RK_JOB_STATUS && end != RK_JOB_SIGNAL) {
+		note_abort(w, end);
+		return RK_OK;
+	}
+	r->end = end == RK_JOB_SIGNAL ? JOB_SIGNAL : JOB_STATUS;
+	r->number = number;
+	r->failed++;
+	if (is_used_up(w) || w->options.backoff_ms != 0)
+		return hand_over(w, err);
+	if (end == RK_JOB_SIGNAL)
+		worker_notice(w, false,
+			      "entry %" PRIu64 " was interrupted; trying again",
+			      first_entry(w)->index);
+	if (save(w, err))
+		return err->code;
+	w->job.start_ms = clock_boot_ms() + failure_pause_ms(r->failed);
+	return RK_OK;
+}
