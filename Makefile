@@ -30,6 +30,10 @@ BINDIR ?= $(PREFIX)/bin
 LIBDIR ?= $(PREFIX)/lib
 INCLUDEDIR ?= $(PREFIX)/include
 MANDIR ?= $(PREFIX)/share/man
+# Where python3 looks for modules below PREFIX.
+PYTHONDIR ?= $(or $(shell python3 -c 'import site; print(*site.getsitepackages())' \
+	2>/dev/null | tr ' ' '\n' | grep -m 1 '^$(PREFIX)/lib/'),$(PYTHON_ELSE))
+PYTHON_ELSE = $(PREFIX)/lib/python3/dist-packages
 # Where programs look for the library first; empty if the system finds it.
 RPATH ?= $$ORIGIN/../lib
 PKG_CONFIG ?= pkg-config
@@ -218,6 +222,7 @@ format:
 OVERVIEW = $(MANDIR)/man1/raftkit.1
 
 HEADERS = $(wildcard lib/raftkit*.h)
+PYTHON := $(wildcard cmd/python/raftkit/*.py) cmd/python/raftkit/py.typed
 
 # Installed as they are, with the same names below PREFIX.
 SHARED := $(shell cd cmd && find share lib ! -type d)
@@ -240,6 +245,7 @@ install: all
 	ln -sf libraftkit.so.0 $(DESTDIR)$(LIBDIR)/libraftkit.so
 	$(PLACE) $(DESTDIR)$(LIBDIR)/pkgconfig $B/raftkit.pc
 	$(PLACE) $(DESTDIR)$(INCLUDEDIR) $(HEADERS)
+	$(PLACE) $(DESTDIR)$(PYTHONDIR)/raftkit $(PYTHON)
 	for n in $(subst .,,$(sort $(suffix $(MAN)))); do \
 		$(PLACE) $(DESTDIR)$(MANDIR)/man$$n man/*.$$n || exit; \
 	done
@@ -263,6 +269,9 @@ uninstall:
 		$(DESTDIR)$(OVERVIEW)
 	rm -f $(addprefix $(DESTDIR)$(MANDIR)/man3/,$(subst :, ,$(MAN_LINKS)))
 	rm -f $(addprefix $(DESTDIR)$(PREFIX)/,$(SHARED))
+	rm -f $(PYTHON:cmd/python/%=$(DESTDIR)$(PYTHONDIR)/%) \
+		$(DESTDIR)$(PYTHONDIR)/raftkit/__pycache__/*.pyc
+	rmdir $(addprefix $(DESTDIR)$(PYTHONDIR)/raftkit,/__pycache__ /) 2>/dev/null || true
 	$(UPDATE_CACHE)
 
 DIST = raftkit-$(VERSION)

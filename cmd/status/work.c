@@ -83,7 +83,7 @@ print_state(FILE *to, const struct rk_work_row *r)
 	else
 		fprintf(to, "%" PRIu64 " left", r->left);
 	if (r->paused != 0)
-		fputs(", PAUSED", to);
+		fputs(", paused", to);
 	if (has_failed_entries(r))
 		fprintf(to, ", %" PRIu64 " FAILED", r->failed);
 	if (r->kind == RK_WORK_QUEUE && has_failed(r))
@@ -129,7 +129,7 @@ print_workers(FILE *to, const struct rk_work_row *r)
 		fputs("no workers", to);
 	print_hosts(to, r->workers, r->worker_count);
 	if (r->failing_count > 0)
-		fputs("; FAILING: ", to);
+		fputs("; failing: ", to);
 	print_hosts(to, r->workers + r->worker_count, (size_t)r->failing_count);
 }
 

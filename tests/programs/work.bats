@@ -93,7 +93,7 @@ put() { # KEY DATA
 		'[["a\"\\","unknown",null,null,null,null],["b","done","\"\\\u0001",null,null,null]]'
 	work_is '.locks[0] | [(.host | length), .pid]' '[32,null]'
 	work_is '[.queues[] | [.key, .position, .left, .workers]]' \
-		'[["",null,null,[]],["@lock/*",1,1,[]],[null,1,null,[{"host":null,"pid":null}]]]'
+		'[["",null,null,[]],["@lock/*",1,1,[]],[null,1,null,[{"host":null,"pid":null,"failing":false}]]]'
 
 	put @once/z 'failed web1 status=1 try=1 since=2026-01-01T03:00:00.000Z'
 	seq 1000 | jq -c '{key: "@once/n\(.)", data: "x"}' |

@@ -8,12 +8,12 @@ load examples-all
 	all_work py
 }
 
-@test "examples: the structures of rk.py are those of the headers" {
-	cp "$EXAMPLES/rk.py" .
+@test "examples: the structures of the module are those of the headers" {
 	printf '#include "%s"\n' "$ROOT"/lib/raftkit*.h >layout.c
 	python3 - >>layout.c <<-'END'
-		import ctypes, re, rk
-		for name, c in vars(rk).items():
+		import ctypes, re
+		from raftkit import _c
+		for name, c in vars(_c).items():
 		    if hasattr(c, "_fields_"):
 		        s = "struct rk" + re.sub("([A-Z])", r"_\1", name).lower()
 		        print(f'_Static_assert(sizeof({s}) == {ctypes.sizeof(c)}, "");')

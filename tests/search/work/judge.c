@@ -231,7 +231,8 @@ check_others(struct judge *j, const struct event *e)
 			continue;
 		r->is_overtaken |= !r->has_ended && r->begin.fence < e->fence;
 		/* The worker at which it failed may still be working. */
-		if (w->is_retried && r->has_ended && r->status != 0)
+		if ((w->is_retried || w->postpones) && r->has_ended &&
+		    r->status != 0)
 			continue;
 		if (r->begin.fence != e->fence)
 			hold_of(j, &r->begin)->is_over = true;
@@ -275,7 +276,8 @@ on_begin(struct judge *j, const struct event *e)
 		       e->job + 1);
 	if (w->kind == WORK_ONCE)
 		check_due(j, e);
-	if (w->kind == WORK_EACH && w->hosts * w->copies == 1 && !w->has_slots)
+	if (w->kind == WORK_EACH && w->hosts * w->copies == 1 &&
+	    !w->has_slots && !w->postpones)
 		check_order(j, e);
 	j->runs = mem_grow(j->runs, &j->run_cap, j->run_count + 1,
 			   sizeof *j->runs);
@@ -541,13 +543,29 @@ on_exit(struct judge *j, const struct event *e)
 
 /* ---- what the log says ---- */
 
-/* --retry puts a job back once for each time that it was set aside. */
+static bool
+has_failed_run(const struct judge *j, const struct event *e)
+{
+	const struct run *r;
+
+	for (r = j->runs; r < j->runs + j->run_count; r++) {
+		if (r->begin.work == e->work && r->begin.job == e->job &&
+		    (!r->has_ended || r->status != 0))
+			return true;
+	}
+	return false;
+}
+
+/* --retry puts a job back once for each time that it was set aside. With
+ * --backoff a worker does so, too, after a run that has failed. */
 static void
 check_back(struct judge *j, const struct event *e)
 {
 	const struct event *aside = find_in_log(j, EVENT_ASIDE, e, e->fence);
 	const struct event *back = find_in_log(j, EVENT_BACK, e, e->fence);
 
+	if (work_of(j, e)->postpones && has_failed_run(j, e))
+		return;
 	if (aside == NULL || (back != NULL && back->fence > aside->fence))
 		report(j, VIOLATION_REPEATED, e,
 		       "job %" PRIu64 " was put back twice", e->job);

@@ -142,6 +142,25 @@ retry(struct round *r)
 	}
 }
 
+/* Pause groups for a moment. The end of the round resumes them in any case. */
+static void
+pause_groups(struct round *r, bool pauses)
+{
+	const struct work *w;
+	struct rk_error ignored;
+	char group[24];
+
+	for (w = r->site.works; w < r->site.works + WORKS; w++) {
+		snprintf(group, sizeof group, "w%" PRIu64, w->number);
+		if (w->is_paused && pauses)
+			(void)!rk_group_pause(r->cluster.quick, group,
+					      &ignored);
+		else if (w->is_paused)
+			(void)!rk_group_resume(r->cluster.quick, group,
+					       &ignored);
+	}
+}
+
 /* A new group does not get forgotten entries, so all must have begun. */
 static bool
 have_groups_begun(struct round *r)

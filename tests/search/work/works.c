@@ -120,6 +120,17 @@ draw_holders(struct work *w, struct prng *p)
 	}
 }
 
+static void
+draw_waits(struct work *w, struct prng *p)
+{
+	w->postpones = w->tries > 1 && one_in(p, 2);
+	w->is_paused = one_in(p, 2);
+	if (w->postpones)
+		add(w->options, " --backoff=200ms");
+	if (one_in(p, 2))
+		add(w->options, " --grace=1s");
+}
+
 void
 works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 {
@@ -162,6 +173,10 @@ works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 	for (w = works; w < works + WORKS; w++) {
 		if (w->kind == WORK_LOCK)
 			draw_holders(w, &p);
+	}
+	for (w = works; w < works + WORKS; w++) {
+		if (w->kind == WORK_EACH)
+			draw_waits(w, &p);
 	}
 }
 

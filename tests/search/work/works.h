@@ -60,6 +60,8 @@ struct work {
 	uint64_t holders; /* --slots; 0: not given. */
 	bool has_after;   /* --after */
 	bool writes;      /* The command appends an entry. */
+	bool postpones;   /* It has --backoff. */
+	bool is_paused;   /* The round pauses it for moments. */
 	bool is_retried;  /* The round calls raft-each --retry. */
 	char options[WORK_TEXT]; /* All of them, and a name, as words. */
 	char command[WORK_TEXT]; /* The options of work-job. */

@@ -4,7 +4,10 @@ set -eu
 
 # shellcheck disable=SC2046 # File names here hold no spaces.
 pyflakes3 $(git ls-files '*.py')
+check() {
+	mypy --strict --no-error-summary --no-site-packages --cache-dir=build/mypy "$@"
+}
+
+check cmd/python/raftkit cmd/share/doc/raftkit/examples/client/*.py
 # Patroni has no type information.
-# shellcheck disable=SC2046
-mypy --strict --ignore-missing-imports --allow-subclassing-any --no-error-summary \
-	--no-site-packages --cache-dir=build/mypy $(git ls-files 'cmd/*.py')
+check --ignore-missing-imports --allow-subclassing-any cmd/share/raftkit/patroni/*.py

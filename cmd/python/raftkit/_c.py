@@ -1,21 +1,24 @@
-"""rk.py - the parts of libraftkit that the examples in Python use, with ctypes
+"""The parts of libraftkit that the module uses, for ctypes.
 
 Each class is the structure of that name in the headers. Other threads run
 during a call.
 """
 
 import ctypes
-import signal
-import sys
-from ctypes import (POINTER, Structure, byref, c_bool, c_char, c_char_p, c_int,
-                    c_int64, c_size_t, c_uint, c_uint64, c_void_p)
-from typing import Any, Callable
+from ctypes import (CFUNCTYPE, POINTER, Structure, c_bool, c_char, c_char_p,
+                    c_int, c_int64, c_size_t, c_uint, c_uint64, c_void_p,
+                    py_object)
 
-USAGE, ABSENT = 2, 3
+FOREVER = 2**64 - 1
+NAME_BYTES = 256  # A key or an author, with its NUL.
 LINEARIZABLE = 0
-ENTRY_DATA = 0
+ENTRY_DATA, ENTRY_GONE, ENTRY_DELETE = 0, 3, 4
 FOLLOW_ENTRY, FOLLOW_COMPLETE, FOLLOW_RESET, FOLLOW_END = range(4)
-LOCK_FOREVER = 2**64 - 1
+WATCH_ON, WATCH_CANCEL = 0, 2
+JOB_STATUS = 0
+
+READY = CFUNCTYPE(c_int, c_void_p)
+NOTICE = CFUNCTYPE(None, py_object, c_bool, c_char_p)
 SPARE = ("spare", c_uint64 * 8)
 
 
@@ -28,14 +31,39 @@ class ClientOptions(Structure):
                 ("cluster", c_char_p)]
 
 
+class Tls(Structure):
+    _fields_ = [("dir", c_char_p), ("cacert", c_char_p), ("cert", c_char_p),
+                ("key", c_char_p), ("token_file", c_char_p)]
+
+
+class ClientConfig(Structure):
+    _fields_ = [("options", ClientOptions), ("tls", Tls), ("sources", c_char_p),
+                SPARE]
+
+
 class Data(Structure):
-    _fields_ = [("data", c_char_p), ("len", c_size_t)]
+    _fields_ = [("data", c_void_p), ("len", c_size_t)]
 
 
 class Batch(Structure):
     _fields_ = [("entries", POINTER(Data)), ("count", c_size_t),
                 ("session", c_char_p), ("first_seq", c_uint64),
                 ("is_json", c_bool)]
+
+
+class Keyed(Structure):
+    _fields_ = [("key", c_char_p), ("separator", c_char_p), ("only_if", c_char_p),
+                ("ttl_ms", c_uint64), ("reserved", c_bool)]
+
+
+class Run(Structure):
+    _fields_ = [("first", c_uint64), ("count", c_uint64)]
+
+
+class Appended(Structure):
+    _fields_ = [("count", c_uint64), ("term", c_uint64), ("replayed", c_bool),
+                ("expired", c_bool), ("runs", POINTER(Run)),
+                ("run_count", c_size_t), ("node", c_uint64)]
 
 
 class Entry(Structure):
@@ -78,10 +106,19 @@ class LockOptions(Structure):
                 ("waiting", c_void_p), ("user", c_void_p), SPARE]
 
 
-class QueueEntry(Structure):
-    _fields_ = [("data", c_char_p), ("len", c_size_t), ("key", c_char_p),
-                ("only_if", c_char_p), ("ttl_ms", c_uint64), ("tag", c_void_p),
-                SPARE]
+class WorkerOptions(Structure):
+    _fields_ = [("key", c_char_p), ("batch", c_uint64), ("tries", c_uint64),
+                ("backoff_ms", c_uint64), ("backoff_most_ms", c_uint64),
+                ("ttl_ms", c_uint64), ("team", c_uint64), ("drain", c_bool),
+                ("skip", c_bool), ("new_key", c_bool), ("notice", NOTICE),
+                ("gate", c_void_p), ("user", py_object), SPARE]
+
+
+class Job(Structure):
+    _fields_ = [("index", c_uint64), ("time_ms", c_uint64), ("key", c_char_p),
+                ("author", c_char_p), ("data", c_void_p), ("len", c_size_t),
+                ("entries", POINTER(Data)), ("count", c_size_t),
+                ("failures", c_uint64), ("lock", c_void_p), SPARE]
 
 
 class Member(Structure):
@@ -92,37 +129,8 @@ class Member(Structure):
 
 
 lib = ctypes.CDLL("libraftkit.so.0")
-lib.rk_follower_take.restype = c_bool
-lib.rk_lock_condition.restype = c_char_p
-lib.rk_member_url.restype = c_char_p
-
-
-class Failure(Exception):
-    def __init__(self, err: Error) -> None:
-        super().__init__((err.text + b"\n" + err.hint).decode(errors="replace"))
-        self.code: int = err.code
-
-
-def call(function: Any, *args: Any) -> None:
-    """Call a function, and raise its error. Pass 64-bit numbers as c_uint64."""
-    err = Error()
-    if function(*args, byref(err)) != 0:
-        raise Failure(err)
-
-
-def new(function: Any, *args: Any) -> c_void_p:
-    """The same for a function whose last result is a new object."""
-    handle = c_void_p()
-    call(function, *args, byref(handle))
-    return handle
-
-
-def run(main: Callable[[], None]) -> None:
-    """Run a program, and exit with the code of its failure."""
-    # Python's own handler would not run until a waiting call has returned.
-    signal.signal(signal.SIGINT, signal.SIG_DFL)
-    try:
-        main()
-    except Failure as failure:
-        print(failure, file=sys.stderr)
-        sys.exit(failure.code)
+for _name in ("client_cancelled", "client_config_has_timeout", "follower_take",
+              "worker_is_drained"):
+    getattr(lib, "rk_" + _name).restype = c_bool
+for _name in ("client_cluster", "lock_condition", "member_url"):
+    getattr(lib, "rk_" + _name).restype = c_char_p

@@ -1,0 +1,52 @@
+#!/usr/bin/env bats
+# python: the module raftkit; see python_calls.py.
+
+load examples
+
+call() { # FUNCTION
+	python3 "$BATS_TEST_DIRNAME/python_calls.py" "$1"
+}
+
+@test "python: it appends, reads keys and follows, also with certificates" {
+	SAFE=1 cluster_start 1
+	call log_and_keys
+}
+
+@test "python: each kind of failure is an exception" {
+	cluster_start 1
+	call errors
+}
+
+@test "python: a lock excludes raft-lock, and says when it is lost" {
+	cluster_start 1
+	call locks
+}
+
+@test "python: a job is done, fails or goes back" {
+	cluster_start 1
+	call jobs
+}
+
+@test "python: a signal ends each call that waits, and the client goes on" {
+	cluster_start 1
+	call signals
+}
+
+@test "python: the worker of the manual shares a group with raft-each, and ends with Ctrl-C" {
+	local pid status=0
+	cluster_start 1
+	awk '/^\.Sh DESCRIPTION/ { on = 1 } on && /^\.Ed/ { exit } on == 2; on && /^\.Bd/ { on = 2 }' \
+		"$ROOT/man/raftkit-python.7" >worker.py
+	[ "$(wc -l <worker.py)" -le 10 ]
+	raft-append -k names ann
+	[ "$(raft-each -g greeters -k names --drain -- cat)" = ann ]
+	raft-append -k names bob
+	env --default-signal=INT python3 worker.py 3>&- 2>said &
+	pid=$!
+	wait_for eval '[ "$(raft-dump --raw -k greetings)" = "hello, bob" ]'
+	kill -INT "$pid"
+	wait "$pid" || status=$?
+	[ "$status" -eq 130 ]
+	grep KeyboardInterrupt said
+	prints_nothing raft-dump --latest -k '@each/@workers/*'
+}

@@ -1,0 +1,140 @@
+/* worker.c - use raftkit_worker.h; see worker.bats.
+ *
+ *   worker print    print the jobs of the key `jobs` until the group g is done
+ *   worker calls    check calls that wait, are cancelled, or are out of order
+ */
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "raftkit_keys.h"
+#include "raftkit_worker.h"
+
+#define CHECK(what) check(what, #what, __LINE__)
+
+static struct rk_client *client;
+static struct rk_worker *worker;
+static const struct rk_job *job;
+static struct rk_error err;
+
+static void
+check(bool holds, const char *what, int line)
+{
+	if (holds)
+		return;
+	fprintf(stderr, "line %d: not %s; last error: %s\n", line, what,
+		err.text);
+	_exit(1);
+}
+
+static enum rk_code
+next(uint64_t wait_ms)
+{
+	return rk_worker_next(client, worker, wait_ms, &job, &err);
+}
+
+static void
+print_jobs(void)
+{
+	const struct rk_worker_options options = {.key = "jobs", .drain = true};
+
+	CHECK(rk_worker_open(client, "g", &options, &worker, &err) == RK_OK);
+	for (;;) {
+		CHECK(next(RK_WORKER_FOREVER) == RK_OK);
+		if (job == NULL)
+			break;
+		printf("%.*s\n", (int)job->len, (const char *)job->data);
+		CHECK(rk_worker_done(client, worker, &err) == RK_OK);
+	}
+	CHECK(rk_worker_is_drained(worker));
+}
+
+static enum rk_code
+append(const char *only_if)
+{
+	const struct rk_data data = {"x", 1};
+
+	return rk_client_append_keyed(
+		client, &(struct rk_batch){.entries = &data, .count = 1},
+		&(struct rk_keyed){.key = "jobs", .only_if = only_if}, NULL,
+		NULL, &err);
+}
+
+static enum rk_watch
+cancel(void *user)
+{
+	(void)user;
+	return RK_WATCH_CANCEL;
+}
+
+static void
+try_wrong_options(void)
+{
+	static const struct rk_worker_options wrong[] = {
+		{.key = "a*b"},
+		{.batch = RK_WORKER_BATCH_MOST + 1},
+		{.backoff_ms = 1},
+		{.tries = 2, .backoff_ms = 2, .backoff_most_ms = 1},
+		{.ttl_ms = 1},
+		{.spare = {1}}};
+	static const char *const names[] = {NULL, "", "@g", "g*"};
+	size_t i;
+
+	for (i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
+		CHECK(rk_worker_open(client, "g", &wrong[i], &worker, &err) ==
+		      RK_USAGE);
+	for (i = 0; i < sizeof names / sizeof names[0]; i++)
+		CHECK(rk_worker_open(client, names[i], NULL, &worker, &err) ==
+		      RK_USAGE);
+	CHECK(worker == NULL);
+}
+
+static void
+try_calls(void)
+{
+	const struct rk_worker_options options = {.key = "jobs"};
+	char condition[512];
+	rk_index index;
+	int status;
+
+	try_wrong_options();
+	CHECK(rk_worker_open(client, "g", &options, &worker, &err) == RK_OK);
+	CHECK(rk_worker_done(client, worker, &err) == RK_USAGE);
+	CHECK(next(0) == RK_OK && job == NULL);
+	CHECK(next(50) == RK_OK && job == NULL);
+	CHECK(!rk_worker_is_drained(worker));
+	CHECK(append(NULL) == RK_OK);
+	CHECK(next(0) == RK_OK && job != NULL);
+	index = job->index;
+	snprintf(condition, sizeof condition, "%s",
+		 rk_lock_condition(job->lock));
+	CHECK(next(0) == RK_USAGE);
+	if (fork() == 0)
+		_exit(rk_worker_done(client, worker, &err) != RK_USAGE ||
+		      rk_worker_close(client, worker, &err));
+	CHECK(wait(&status) > 0 && status == 0);
+	CHECK(rk_worker_failed(client, worker, RK_JOB_STOPPED, 0, NULL, &err) ==
+	      RK_OK);
+	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job->index == index);
+	CHECK(append(condition) == RK_REJECTED);
+	CHECK(rk_worker_done(client, worker, &err) == RK_OK);
+	rk_client_watch(client, eventfd(1, 0), cancel, NULL);
+	CHECK(next(RK_WORKER_FOREVER) == RK_FAILED);
+}
+
+int
+main(int argc, char **argv)
+{
+	CHECK(argc == 2 && rk_client_open_env(&client, &err) == RK_OK);
+	if (strcmp(argv[1], "print") == 0)
+		print_jobs();
+	else
+		try_calls();
+	CHECK(rk_worker_close(client, worker, &err) == RK_OK);
+	rk_client_close(client);
+	return 0;
+}

@@ -1,0 +1,291 @@
+#!/usr/bin/env bats
+# raft-each: slow jobs, broken workers, --backoff, --grace, --pause and --new-key.
+
+# shellcheck disable=SC2016 # The command's own shell expands them.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	: >out
+	cluster_start 1
+}
+
+teardown() {
+	local pid
+	for pid in $(jobs -p); do
+		kill -KILL "$pid" 2>/dev/null || true
+	done
+	cluster_stop
+}
+
+each() { # ARGUMENT...
+	raft-each -g g -k jobs "$@"
+}
+
+# Run a worker in the background, and set `worker` to its process.
+start_worker() { # ARGUMENT...
+	raft-each -g g -k jobs "$@" 3>&- &
+	worker=$!
+}
+
+ends_with() { # STATUS PID
+	local status=0
+	wait "$2" || status=$?
+	[ "$status" -eq "$1" ]
+}
+
+add() {
+	raft-append -k jobs --print=none "$@"
+}
+
+has_lines() { # COUNT [FILE]
+	[ "$(wc -l <"${2:-out}")" -ge "$1" ]
+}
+
+queue() { # FILTER
+	reply_holds "$(url_of 1)/v1/work" ".queues[0] | $1"
+}
+
+failed() { # JQ-FILTER
+	raft-each -g g --failed -J | jq -r "$1" | paste -sd,
+}
+
+keys_of_jobs() {
+	raft-dump --latest -k '@each-job/*' && raft-dump --latest -k '@each-retry/*'
+}
+
+WAIT='until [ -e go ]; do sleep 0.05; done'
+
+@test "queue: slow jobs behind many quick ones are spread over all workers" {
+	start_worker -j4 -- sh -c 'read -r job; [ "$job" = quick ] || { echo >>out; '"$WAIT"'; }'
+	yes quick | head -n 400 | add
+	wait_for queue '.left == 0'
+	add slow slow slow slow slow
+	wait_for has_lines 4
+	touch go
+	wait_for queue '.left == 0'
+	[ "$(wc -l <out)" -eq 5 ]
+	# The jobs that were returned have not counted as interrupted.
+	prints_nothing raft-dump -k '@each-job/*'
+}
+
+@test "queue: a single worker keeps the order although it returns jobs" {
+	seq 300 | add
+	each --drain -- sh -c 'n=$(cat); echo "$n" >>out; [ $((n % 100)) -ne 50 ] || sleep 2'
+	seq 300 | cmp - out
+}
+
+@test "queue: claims of many workers do not fail, and a step can be repeated" {
+	local lease step
+	seq 200 | add
+	each -j16 --drain -- sh -c 'awk 1 >>out'
+	sort -n out | cmp - <(seq 200)
+	curl -fsS "$(url_of 1)/metrics" >metrics
+	grep 'v1/claims.*"200"' metrics
+	run -1 grep -E '"(409|412)"' metrics
+
+	first=$(raft-append -k jobs a b c | head -n 1)
+	lease=$(curl -fsS -d x "$(url_of 1)/v1/keys/@each/@workers/g/w?reserved=1")
+	step="$(url_of 1)/v1/claims/g?name=w&worker=$lease&selection=$(
+		raft-dump --latest -k @each-selection/g --format=%i)"
+	for _ in 1 2; do
+		curl -fsS -X POST "$step&take=2" |
+			holds ".position == \"$first next=$((first + 2)) $first:$((first + 1))@$lease\""
+	done
+	for wrong in take=10001 old=5 "old=1:2@$lease&parts=1:3@0" "old=1:2@$lease&parts=1:1@7"; do
+		run -22 curl -fsS -X POST "$step&$wrong"
+		[[ $output == *400* ]]
+	done
+}
+
+@test "queue: with --backoff a job waits in the cluster, and its worker goes on" {
+	add bad good
+	start_worker --tries=3 --backoff=1h -- sh -c 'job=$(cat); echo "$job" >>out; [ "$job" = good ]'
+	wait_for has_lines 2
+	wait_for queue '.left == 1 and .failed == 0'
+	kill "$worker"
+	ends_with 143 "$worker"
+	run -124 timeout 2 raft-each -g g -k jobs --drain -- sh -c 'cat >>out'
+	[ "$(xargs <out)" = 'bad good' ]
+	raft-each -g g --remove
+	prints_nothing keys_of_jobs
+}
+
+@test "queue: the tries of --backoff are counted, never early, and leave no keys" {
+	local index
+	index=$(raft-append -k jobs always)
+	add twice
+	each --drain --batch=2 --tries=3 --backoff=300ms,500ms -- sh -c '
+		jobs=$(xargs); echo "$(date +%s%3N) $RAFT_INDEX $RAFT_KEY $jobs" >>out
+		[ "$jobs" = twice ]'
+	[ "$(cut -d ' ' -f 4- out | sort | paste -sd,)" = 'always,always,always twice,twice' ]
+	grep " $index jobs always" out |
+		awk 'NR > 1 && $1 - last < (NR == 2 ? 300 : 500) - 20 { exit 1 } { last = $1 } END { exit NR != 3 }'
+	[ "$(failed .data)" = always ]
+	raft-each -g g --drop
+	prints_nothing keys_of_jobs
+	run -125 each --backoff=1s -- true
+	run -125 each --tries=2 --backoff=2s,1s -- true
+	run -125 raft-each --latest --grace=1s -- true
+}
+
+@test "queue: beside a sound worker, a broken one sets no job aside with --backoff" {
+	local sound
+	start_worker --tries=2 --backoff=100ms -- sh -c 'awk 1 >>out; sleep 0.1'
+	sound=$worker
+	wait_for queue '.workers | length == 1'
+	start_worker --tries=2 --backoff=100ms -j2 -- sh -c 'echo >>broken; exit 1'
+	wait_for queue '.workers | length == 3'
+	seq 30 | add
+	wait_for queue '.left == 0'
+	[ -s broken ]
+	sort -n out | cmp - <(seq 30)
+	queue '.failed == 0 and any(.workers[]; .failing)'
+	raft-status --work | grep "x3; failing: $(uname -n)"
+	kill "$sound" "$worker"
+}
+
+@test "queue: with the defaults, a broken worker sets aside at most a tenth" {
+	start_worker -- sh -c 'awk 1 >>out; sleep 0.01'
+	wait_for queue '.workers | length == 1'
+	start_worker -- false
+	wait_for queue '.workers | length == 2'
+	seq 200 | add
+	wait_for queue '.left == 0'
+	queue '.failed >= 1 and .failed <= 20'
+}
+
+@test "queue: a worker that is alone slows down, gets through, and recovers" {
+	local began
+	seq 60 | add
+	began=$(date +%s%3N)
+	each --drain -- false 2>/dev/null
+	[ $(($(date +%s%3N) - began)) -ge 1700 ]
+	add bad
+	start_worker -- grep -q good
+	wait_for queue '.workers[0].failing'
+	add good
+	wait_for queue '.left == 0 and .workers[0].failing == false'
+}
+
+@test "queue: with --grace, running jobs finish after SIGTERM, and no other starts" {
+	seq 4 | add
+	start_worker -j2 --grace=1h -- sh -c 'n=$(cat); echo >>began; '"$WAIT"'; echo "$n" >>out'
+	wait_for has_lines 2 began
+	kill "$worker"
+	sleep 1
+	kill "$worker"
+	touch go
+	ends_with 143 "$worker"
+	[ "$(wc -l <began) $(wc -l <out)" = '2 2' ]
+	start_worker --grace=200ms -- sh -c 'echo >>began; exec sleep 1000'
+	wait_for has_lines 3 began
+	kill "$worker"
+	ends_with 143 "$worker"
+	each --drain -- sh -c 'awk 1 >>out'
+	[ "$(sort out | xargs)" = '1 2 3 4' ]
+}
+
+@test "queue: a paused group starts nothing, and goes on with --resume" {
+	run -3 raft-each -g g --pause
+	run -3 raft-each -g g --resume
+	add bad
+	each --drain -- false
+	raft-each -g g --pause
+	raft-each -g g --pause
+	raft-each -g g --retry
+	add one
+	start_worker --drain -j2 -- sh -c 'awk 1 >>out'
+	wait_for queue '.paused and .left == 2 and (.workers | length == 2)'
+	raft-status --work | grep '2 left, paused'
+	sleep 1.5
+	[ ! -s out ]
+	raft-each -g g --resume
+	wait "$worker"
+	[ "$(sort out | xargs)" = 'bad one' ]
+	# Nothing is left, so it need not wait.
+	raft-each -g g --pause
+	each --drain -- true
+	raft-each -g g --remove
+	prints_nothing keys_of_jobs
+}
+
+@test "queue: --pause says when an older worker goes on" {
+	each --drain -- true
+	curl -fsS -d 'web1 7' "$(url_of 1)/v1/keys/@each/@workers/g/web1-7?reserved=1"
+	run -1 raft-each -g g --pause
+	[[ $output == *'1 of its 1 workers have an older version'* ]]
+}
+
+@test "queue: --new-key keeps the position, unless a worker is busy" {
+	raft-append -k jobs2 early
+	add one
+	start_worker -- sh -c 'awk 1 >>out; '"$WAIT"
+	wait_for has_lines 1
+	run -125 raft-each -g g -k 'jobs*' --new-key --drain -- cat
+	[[ $output == *'has busy workers'* ]]
+	touch go
+	wait_for queue '.left == 0'
+	raft-append -k jobs2 two
+	kill "$worker"
+	ends_with 143 "$worker"
+	run -125 raft-each -g g -k 'jobs*' --drain -- cat
+	[[ $output == *--new-key* ]]
+	add three
+	[ "$(raft-each -q -g g -k 'jobs*' --new-key --drain -- awk 1 | tail -n 1)" = three ]
+	raft-append -k jobs2 four
+	[ "$(raft-each -g g -k 'jobs*' --drain -- cat)" = four ]
+	run -125 each --drain -- cat
+}
+
+@test "queue: --newline makes each job one line" {
+	add a ''
+	printf 'b\n' | add -1
+	[ "$(each --newline --drain -- sh -c 'while read -r x; do echo "<$x>"; done' | xargs)" = '<a> <> <b>' ]
+	raft-append -k config c
+	[ "$(raft-each --latest -k config --newline --drain -- wc -l)" -eq 1 ]
+	raft-each --help | grep 'no$' -A 1 | grep newline
+}
+
+@test "queue: the output of a job keeps its order in one file" {
+	add job job
+	each --drain -- sh -c 'for i in $(seq 1 2 199); do echo $i; echo $((i + 1)) >&2; done' >out 2>&1
+	cmp out <(seq 200; seq 200)
+	add job
+	each --drain -- sh -c 'echo out; echo error >&2' >out 2>errors
+	[ "$(cat out errors | xargs)" = 'out error' ]
+}
+
+# Print how many requests COMMAND sends.
+requests() { # COMMAND [ARG...]
+	ASAN_OPTIONS=detect_leaks=0 strace -o calls -e trace=sendto,sendmsg "$@" >out &&
+		grep -c ' /v1/' calls
+}
+
+@test "queue: --failed, --retry and --drop need few requests, and change each job once" {
+	{ seq 499; printf 'bin\0ary\n'; } | add
+	each --drain --batch=500 -- false 2>/dev/null
+	[ "$(requests raft-each -g g --failed -J)" -le 50 ]
+	holds -s 'length == 500 and all(.key == "jobs" and .status == 1) and .[7].data == "8"' out
+	[ "$(requests raft-each -g g --retry)" -le 50 ]
+	prints_nothing raft-each -g g --failed -J
+	each -j2 --drain -- sh -c 'tr "\0" - | awk 1 >>done'
+	sort -n 'done' | cmp - <(echo bin-ary; seq 499)
+	seq 500 | add
+	each --drain --batch=500 -- false 2>/dev/null
+	[ "$(requests raft-each -g g --drop)" -le 50 ]
+	prints_nothing raft-dump --latest -k 'g/failed/*'
+	prints_nothing keys_of_jobs
+}
+
+@test "queue: DELETE /v1/keys deletes all keys of its conditions, or none" {
+	local a b keys
+	a=$(raft-append -k a 1) b=$(raft-append -k b 2) keys=$(url_of 1)/v1/keys
+	run -22 curl -fsS -X DELETE "$keys?if=a=$a&if=b=$a"
+	run -22 curl -fsS -X DELETE "$keys"
+	run -22 curl -fsS -X DELETE "$keys?if=@each/g=1"
+	[ "$(raft-dump --latest --raw | xargs)" = '1 2' ]
+	curl -fsS -X DELETE "$keys?if=a=$a&if=a=$a&if=b=$b&if=c=0"
+	[ "$(raft-dump -y delete --format='%k\n' | xargs)" = 'a b' ]
+}
