@@ -51,12 +51,7 @@ struct rk_work_row {
 	const char *const *workers; /* The host of each. */
 	size_t worker_count;
 
-	/* A queue again. After all workers, `workers` has the hosts of those
-	 * whose jobs all fail once more. */
-	uint64_t failing_count;
-	uint64_t paused; /* 1 or 0. */
-
-	uint64_t spare[6]; /* Zero. */
+	uint64_t spare[8]; /* Zero. */
 };
 
 /* Call `row` for the summary, and then for the jobs, queues and locks, each
@@ -66,6 +61,13 @@ struct rk_work_row {
 RK_CALL rk_client_work(struct rk_client *c, enum rk_level level,
 		       bool (*row)(void *user, const struct rk_work_row *row),
 		       void *user, struct rk_error *err);
+
+/* Of a queue's row, while that is valid: whether its group is paused; and the
+ * hosts of the workers whose jobs all fail. `hosts` has room for all workers,
+ * and the result is their number. */
+RK_API bool rk_work_is_paused(const struct rk_work_row *row);
+RK_API size_t rk_work_failing(const struct rk_work_row *row,
+			      const char **hosts);
 
 #ifdef __cplusplus
 }

@@ -82,7 +82,7 @@ print_state(FILE *to, const struct rk_work_row *r)
 		fputs("? left", to);
 	else
 		fprintf(to, "%" PRIu64 " left", r->left);
-	if (r->paused != 0)
+	if (r->kind == RK_WORK_QUEUE && rk_work_is_paused(r))
 		fputs(", paused", to);
 	if (has_failed_entries(r))
 		fprintf(to, ", %" PRIu64 " FAILED", r->failed);
@@ -125,12 +125,19 @@ print_hosts(FILE *to, const char *const *hosts, size_t total)
 static void
 print_workers(FILE *to, const struct rk_work_row *r)
 {
+	const char **failing = calloc(r->worker_count + 1, sizeof *failing);
+	size_t count;
+
+	if (failing == NULL)
+		abort();
+	count = rk_work_failing(r, failing);
 	if (r->worker_count == 0)
 		fputs("no workers", to);
 	print_hosts(to, r->workers, r->worker_count);
-	if (r->failing_count > 0)
+	if (count > 0)
 		fputs("; failing: ", to);
-	print_hosts(to, r->workers + r->worker_count, (size_t)r->failing_count);
+	print_hosts(to, failing, count);
+	free(failing);
 }
 
 static void

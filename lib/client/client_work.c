@@ -45,7 +45,7 @@ deliver(const struct client *c, enum rk_work_kind kind, json_t *object,
 {
 	const json_t *workers = json_object_get(object, "workers");
 	size_t count = json_array_size(workers), i;
-	const char **hosts = mem_alloc(2 * count + 1, sizeof *hosts);
+	const char **hosts = mem_alloc(count + 1, sizeof *hosts);
 	struct bytes json = {.data = NULL};
 	struct rk_work_row row = {
 		.kind = kind,
@@ -69,18 +69,13 @@ deliver(const struct client *c, enum rk_work_kind kind, json_t *object,
 		.failed = number_of(object, "failed"),
 		.oldest_ms = time_of(object, "oldest"),
 		.moved_ms = time_of(object, "moved"),
-		.paused = json_is_true(json_object_get(object, "paused")),
 		.workers = hosts,
 		.worker_count = count};
 	bool continues;
 
-	for (i = 0; i < count; i++) {
-		const json_t *worker = json_array_get(workers, i);
-
-		hosts[i] = json_optional_text(worker, "host");
-		if (json_is_true(json_object_get(worker, "failing")))
-			hosts[count + (size_t)row.failing_count++] = hosts[i];
-	}
+	for (i = 0; i < count; i++)
+		hosts[i] =
+			json_optional_text(json_array_get(workers, i), "host");
 	if (kind != RK_WORK_SUMMARY)
 		json_write_steal(&json, json_incref(object));
 	bytes_append_char(&json, '\0');
@@ -154,4 +149,42 @@ rk_client_work(struct rk_client *client, enum rk_level level,
 					    row, user);
 	}
 	return RK_OK;
+}
+
+/* NULL if the row has no object. */
+static json_t *
+object_of(const struct rk_work_row *row)
+{
+	struct rk_error ignored;
+	json_t *root;
+
+	return json_read(slice_of(row->json), REPLY_BYTES, &root, &ignored)
+		       ? NULL
+		       : root;
+}
+
+bool
+rk_work_is_paused(const struct rk_work_row *row)
+{
+	json_t *root = object_of(row);
+	const bool is_paused = json_is_true(json_object_get(root, "paused"));
+
+	json_decref(root);
+	return is_paused;
+}
+
+size_t
+rk_work_failing(const struct rk_work_row *row, const char **hosts)
+{
+	json_t *root = object_of(row);
+	const json_t *workers = json_object_get(root, "workers");
+	size_t count = 0, i;
+
+	for (i = 0; i < row->worker_count; i++) {
+		if (json_is_true(json_object_get(json_array_get(workers, i),
+						 "failing")))
+			hosts[count++] = row->workers[i];
+	}
+	json_decref(root);
+	return count;
 }

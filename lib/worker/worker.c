@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "client/client.h"
 #include "entry/key.h"
-#include "worker/worker_parts.h"
+#include "worker/worker.h"
 
 #define TTL_DEFAULT_MS          10000
 #define BACKOFF_MOST_DEFAULT_MS 3600000
@@ -87,6 +87,9 @@ join(struct worker *w, struct rk_error *err)
 	/* What the last lease has left, if it could not be returned then. */
 	(void)!worker_return(w, &ignored);
 	w->claim.state = CLAIM_NONE;
+	/* The group may be a new one, or the log an older one. */
+	w->claim.seen = 0;
+	w->retries.jobs.count = 0;
 	w->claim.is_in_doubt = w->claim.is_prefetched = false;
 	w->job = (struct worker_job){.count = 0};
 	job_queue_clear(&w->queue);

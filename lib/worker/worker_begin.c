@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "records/selection_text.h"
-#include "worker/worker_parts.h"
+#include "worker/worker.h"
 
 /* How many entries to search with one request: the lease must be renewed. */
 #define SEARCH_ENTRIES 100000

@@ -9,7 +9,7 @@
  * through them. So the pause grows slowly. */
 
 #include "base/clock.h"
-#include "worker/worker_parts.h"
+#include "worker/worker.h"
 
 /* A worker that has done a job is failing after so many failures in a row; a
  * new one after the first. */

@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "client/client.h"
-#include "worker/worker_parts.h"
+#include "worker/worker.h"
 
 /* How long a range should take: this work is repeated if a worker fails. Where
  * claims are slow, as across a network, it is a multiple of their time. */
@@ -328,8 +328,11 @@ look_for_jobs(struct worker *w, struct rk_error *err)
 		return send_step(w, w->queue.count, err);
 	if (c->has_skipped || c->seen >= p->next + POSITION_IDLE_ENTRIES)
 		return send_step(w, span, err);
-	c->has_waited = true;
 	w->group.is_current = false;
+	/* After entries that are no jobs, the log may go on. */
+	if (c->has_fetched)
+		return RK_OK;
+	c->has_waited = true;
 	return check_drained(w, err);
 }
 

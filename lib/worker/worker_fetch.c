@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "records/selection_text.h"
-#include "worker/worker_parts.h"
+#include "worker/worker.h"
 
 /* The failed entries of this group are not new work, nor usually those of
  * others. */

@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "records/holder.h"
-#include "worker/worker_parts.h"
+#include "worker/worker.h"
 
 /* After this part of a lease, its thread should have renewed it. */
 #define DUE_PERCENT 30

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "client/client.h"
-#include "worker/worker_parts.h"
+#include "worker/worker.h"
 
 /* The time between two updates. With very many keys or across a network an
  * update is slow, so it may take only a part of the time. */

@@ -13,7 +13,7 @@
 #include "base/error.h"
 #include "client/client.h"
 #include "records/failure.h"
-#include "worker/worker_parts.h"
+#include "worker/worker.h"
 
 /* A job is set aside after this many runs whose worker died, or was stopped.
  * These are not tries, as the job is rarely the cause. */

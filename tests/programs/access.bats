@@ -178,7 +178,7 @@ plan() { # ID NAME PROVES SCOPE LIMITED REFUSED
 			$3 = $2
 		sub(/OWN/, own, $3)
 		if (proves == "password" && $4 != "none" && $1 ~ /^P/ ||
-		    proves == "password" && $1 == "DELETE" && $2 !~ /keys/)
+		    proves == "password" && $1 == "DELETE" && $2 !~ /keys\//)
 			$6 = $4 == "member" ? "403|401" : 401
 		else if (rank[scope] < rank[$4])
 			$6 = $4 == "member" ? "403|" refused : refused

@@ -239,6 +239,29 @@ WAIT='until [ -e go ]; do sleep 0.05; done'
 	run -125 each --drain -- cat
 }
 
+@test "queue: --drain looks behind entries that are no jobs, also after a retried one" {
+	add a
+	each --drain -- false
+	raft-append -k jobs --delete
+	add b
+	raft-each -g g --retry
+	[ "$(each --drain -- cat)" = ab ]
+	raft-each -g all --drain -- grep -q b
+	add c
+	raft-each -g all --retry
+	[ "$(raft-each -g all --drain -- cat)" = ac ]
+}
+
+@test "queue: a worker that joins a new group of its name begins anew" {
+	add a
+	start_worker --ttl=3s -- sh -c 'awk 1 >>out'
+	wait_for queue '.left == 0 and (.workers | length == 1)'
+	kill -STOP "$worker"
+	wait_for raft-each -g g --remove
+	kill -CONT "$worker"
+	wait_for has_lines 2
+}
+
 @test "queue: --newline makes each job one line" {
 	add a ''
 	printf 'b\n' | add -1

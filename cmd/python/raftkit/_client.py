@@ -51,7 +51,8 @@ class Client:
 
     def _append(self, data: list[bytes], keyed: _c.Keyed, session: str, seq: int,
                 done: _c.Appended) -> list[int]:
-        rows = (_c.Data * len(data))(*((cast(c_char_p(d), c_void_p), len(d)) for d in data))
+        rows = (_c.Data * len(data))(
+            *[_c.Data(cast(c_char_p(d), c_void_p), len(d)) for d in data])
         batch = _c.Batch(rows, len(data), c_text(session), c_number(seq, "seq"))
         self._connection.call(lib.rk_client_append_whole, byref(batch), byref(keyed),
                               byref(done), None)

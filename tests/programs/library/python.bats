@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # python: the module raftkit; see python_calls.py.
 
+# shellcheck disable=SC2016 # For eval.
+
 load examples
 
 call() { # FUNCTION

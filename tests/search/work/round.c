@@ -32,6 +32,7 @@
 #include "host.h"
 #include "judge.h"
 #include "raftkit_keys.h"
+#include "raftkit_worker.h"
 #include "setup.h"
 #include "shown.h"
 
@@ -142,22 +143,25 @@ retry(struct round *r)
 	}
 }
 
-/* Pause groups for a moment. The end of the round resumes them in any case. */
+/* A pause may fail. A resumption must not, or the jobs would never be done. */
 static void
 pause_groups(struct round *r, bool pauses)
 {
 	const struct work *w;
 	struct rk_error ignored;
 	char group[24];
+	unsigned tries;
 
 	for (w = r->site.works; w < r->site.works + WORKS; w++) {
 		snprintf(group, sizeof group, "w%" PRIu64, w->number);
 		if (w->is_paused && pauses)
 			(void)!rk_group_pause(r->cluster.quick, group,
 					      &ignored);
-		else if (w->is_paused)
-			(void)!rk_group_resume(r->cluster.quick, group,
-					       &ignored);
+		for (tries = 0;
+		     w->is_paused && !pauses && tries < 100 &&
+		     rk_group_resume(r->cluster.quick, group, &ignored);
+		     tries++)
+			nap_ms(AGAIN_MS);
 	}
 }
 
@@ -426,6 +430,8 @@ strike(struct round *r, uint64_t n)
 	prng_init(&s.prng, r->site.seed * STRIKES + n);
 	cluster_note(&r->cluster, "-- %s host%" PRIu64 " %s", f->name, h->id,
 		     s.kind != NULL ? s.kind->name : "");
+	if (n % 3 == 1)
+		pause_groups(r, true);
 	r->faults += f > faults || s.kind != NULL;
 	if (s.kind != NULL)
 		s.kind->begin(&s);
@@ -445,6 +451,8 @@ strike(struct round *r, uint64_t n)
 		s.kind->end(&s);
 	if (f->end != NULL)
 		f->end(r, h);
+	if (n % 3 == 1)
+		pause_groups(r, false);
 	pass(r, NULL, prng_range(&r->prng, 0, 2000));
 }
 

@@ -84,3 +84,41 @@ setup() {
 	wait_for grep -Fx . "$OUT"
 	kill "$table"
 }
+
+@test "workers: with a leader of 3a34355c, they wait, pause and change failed jobs themselves" {
+	local old
+	old=$(sh "$BATS_TEST_DIRNAME/build.sh" 3a34355c)
+	cluster_stop
+	export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/old
+	PATH=$old:$PATH cluster_start 1
+	seq 300 | raft-append -k jobs --print=none
+	raft-each -g g -k jobs --drain -j3 --tries=2 --backoff=100ms -- sh -c '
+		n=$(cat); [ "$n" != 150 ] || sleep 2; [ $((n % 50)) -ne 7 ] && echo "$n" >>"$OUT"'
+	raft-each -g g --pause
+	raft-each -g g --retry
+	raft-append -k jobs 301
+	run -124 timeout 2 raft-each -g g -k jobs --drain -- cat
+	[ -z "$output" ]
+	raft-each -g g --resume
+	"$old/raft-each" -g g -k jobs --drain -- sh -c 'echo "$(cat)" >>"$OUT"'
+	sort -n "$OUT" | cmp - <(seq 301)
+}
+
+@test "workers: old ones take the jobs that a new one has returned, or let wait" {
+	local old pid job='echo "$(cat)" >>"$OUT"'
+	old=$(sh "$BATS_TEST_DIRNAME/build.sh" 3a34355c)
+	seq 100 | raft-append -k jobs --print=none
+	raft-each -g g -k jobs --tries=2 --backoff=1h -- sh -c '
+		n=$(cat); [ "$n" != 5 ] || exit 1; echo "$n" >>"$OUT"; [ "$n" != 50 ] || exec sleep 1000' 3>&- &
+	pid=$!
+	wait_for grep -x 50 "$OUT"
+	"$OLD/raft-each" -g g -k jobs -- sh -c "$job" 3>&- &
+	wait_for grep -x 100 "$OUT"
+	run -1 raft-each -g g --pause
+	raft-each -g g --resume
+	wait_for eval '[ "$(wc -l <"$OUT")" -ge 99 ]'
+	kill "$pid" "$!"
+	wait "$pid" "$!" || true
+	"$old/raft-each" -g g -k jobs --drain -- sh -c "$job"
+	sort -nu "$OUT" | cmp - <(seq 100)
+}

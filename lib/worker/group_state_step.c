@@ -1,4 +1,4 @@
-/* group_step.c - have the leader apply a worker's step, or else apply it here.
+/* group_state_step.c - have the leader apply a step, or else apply it here.
  */
 
 #include <inttypes.h>

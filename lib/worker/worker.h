@@ -1,4 +1,4 @@
-/* worker_parts.h - the state of a worker, shared by worker*.c.
+/* worker.h - the state of a worker, shared by worker*.c.
  *
  * A worker has a key with a lease, and claims ranges of the log in the position
  * of its group. One step marks its last range as done and gets the next. The
@@ -8,8 +8,8 @@
  * After any failure a worker returns what it holds, and joins again with a new
  * lease. So no request of the old lease can harm the new one. */
 
-#ifndef WORKER_WORKER_PARTS_H
-#define WORKER_WORKER_PARTS_H
+#ifndef WORKER_WORKER_H
+#define WORKER_WORKER_H
 
 #include <sys/types.h>
 
@@ -254,4 +254,4 @@ bool worker_is_failing(const struct worker *w);
 RK_CHECKED enum rk_code worker_check_brake(struct worker *w, uint64_t *wait_ms,
 					   struct rk_error *err);
 
-#endif /* WORKER_WORKER_PARTS_H */
+#endif /* WORKER_WORKER_H */
