@@ -26,6 +26,7 @@
 
 struct reply {
 	unsigned request;
+	int error; /* The errno if some output was not written; or 0. */
 	char line[RK_JOB_MESSAGE_BYTES + 1];
 };
 
@@ -53,7 +54,7 @@ note_byte(struct last_line *l, char c)
 /* Other workers may write to the same pipe, which keeps only so many bytes
  * together. So do not split a line that fits. */
 static void
-write_lines(const char *bytes, size_t len)
+write_lines(const char *bytes, size_t len, struct reply *reply)
 {
 	const char *newline;
 	size_t piece;
@@ -62,7 +63,8 @@ write_lines(const char *bytes, size_t len)
 		newline =
 			len > PIPE_BUF ? memrchr(bytes, '\n', PIPE_BUF) : NULL;
 		piece = newline != NULL ? (size_t)(newline + 1 - bytes) : len;
-		cmd_write_all(STDERR_FILENO, bytes, piece);
+		if (cmd_write_all(STDERR_FILENO, bytes, piece) < piece)
+			reply->error = errno;
 	}
 }
 
@@ -77,7 +79,7 @@ copy(struct last_line *l)
 	for (i = 0; i < len; i++)
 		note_byte(l, bytes[i]);
 	if (len > 0)
-		write_lines(bytes, (size_t)len);
+		write_lines(bytes, (size_t)len, &l->reply);
 	return len != 0;
 }
 
@@ -178,9 +180,12 @@ receive(struct relay *r, struct cmd_hold *h, struct reply *reply)
 	struct rk_error ignored;
 
 	while (h->run_signal == 0 && h->idle_signal == 0 &&
-	       poll(polls, 2, RENEW_MS) == 0) {
+	       poll(polls, 2, RENEW_MS) >= 0 && polls[0].revents == 0) {
+		if (polls[1].revents != 0)
+			cmd_hold_wait(h, cmd_boot_ms());
 		cmd_hold_set_deadline(h, CMD_NEVER);
-		if (cmd_lease_renew_if_due(&h->lease, &ignored))
+		if (h->idle_signal == 0 &&
+		    cmd_lease_renew_if_due(&h->lease, &ignored))
 			break;
 	}
 	if (poll(polls, 1, EXIT_MS) <= 0)
@@ -191,7 +196,7 @@ receive(struct relay *r, struct cmd_hold *h, struct reply *reply)
 	return false;
 }
 
-void
+int
 relay_flush(struct relay *r, struct cmd_hold *h,
 	    char line[RK_JOB_MESSAGE_BYTES + 1])
 {
@@ -202,13 +207,14 @@ relay_flush(struct relay *r, struct cmd_hold *h,
 	line[0] = '\0';
 	/* The relay sets the flag before it empties the pipe. */
 	if (r->errors == 0 || (poll(polls, 2, 0) == 0 && !*r->has_read))
-		return;
+		return 0;
 	r->request++;
 	send(r->socket, &r->request, sizeof r->request,
 	     MSG_DONTWAIT | MSG_NOSIGNAL);
 	do {
 		if (!receive(r, h, &reply))
-			return;
+			return r->errors == 0 ? EPIPE : EINTR;
 	} while (reply.request != r->request);
 	memcpy(line, reply.line, sizeof reply.line);
+	return reply.error;
 }

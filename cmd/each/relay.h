@@ -28,8 +28,8 @@ bool relay_open(struct relay *r);
 
 /* Call this after each run. Waits until all that the command has written is
  * copied, and renews the lease meanwhile. Gets the last line that is not
- * blank, or "". */
-void relay_flush(struct relay *r, struct cmd_hold *h,
-		 char line[RK_JOB_MESSAGE_BYTES + 1]);
+ * blank, or "". Returns 0, or an errno if some of it may not be written. */
+int relay_flush(struct relay *r, struct cmd_hold *h,
+		char line[RK_JOB_MESSAGE_BYTES + 1]);
 
 #endif /* EACH_RELAY_H */

@@ -18,7 +18,8 @@ struct work {
 	struct relay relay;
 	struct cmd_hold hold;
 	struct rk_worker *worker;
-	int status; /* 126 or 127 if the command cannot be started. */
+	int status; /* If the command cannot be started, or its output is lost.
+		     */
 };
 
 static bool
@@ -59,6 +60,22 @@ client_of(struct work *w)
 	return w->hold.lease.client;
 }
 
+/* A wait for the output ends early if the worker must exit, or is cut off. */
+static int
+fail_output(struct work *w, const struct rk_job *job, int error)
+{
+	if (error == EINTR) {
+		w->hold.result.is_lost = true;
+		return CMD_STATUS_LOST;
+	}
+	w->status = error == EPIPE ? 128 + SIGPIPE : CMD_STATUS_FAILED;
+	if (error != EPIPE)
+		cmd_warn(w->each->cmd,
+			 "standard output: %s; entry %" PRIu64 " is not done",
+			 strerror(error), job->index);
+	return w->status;
+}
+
 /* Run the command once. Returns its exit status, or CMD_STATUS_LOST. If it
  * cannot be started, the job is not at fault, and the worker exits. */
 static int
@@ -69,13 +86,13 @@ run_once(struct work *w, const struct rk_job *job,
 	struct cmd_task task = {.errors = w->relay.errors,
 				.merges_output = w->relay.merges_output};
 	int status = CMD_STATUS_NOT_EXECUTABLE;
-	int error;
+	int error, unwritten = 0;
 
 	if (each_make_task(e, job, &task)) {
 		cmd_hold_borrow(&w->hold, job->lock);
 		status = cmd_hold_run(&w->hold, &task);
 		cmd_hold_await_signal(&w->hold);
-		relay_flush(&w->relay, &w->hold, message);
+		unwritten = relay_flush(&w->relay, &w->hold, message);
 		cmd_hold_borrow(&w->hold, NULL);
 		error = w->hold.result.error;
 		close(task.input);
@@ -86,6 +103,9 @@ run_once(struct work *w, const struct rk_job *job,
 		cmd_warn(e->cmd, "%s: %s; entry %" PRIu64 " is not done",
 			 e->command[0], strerror(error), job->index);
 		w->status = status;
+	} else if (unwritten != 0 && task.merges_output) {
+		/* The command has not seen its write fail. */
+		return fail_output(w, job, unwritten);
 	}
 	return status;
 }

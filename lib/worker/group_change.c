@@ -45,13 +45,17 @@ static size_t
 end_of_batch(struct group_change *c, const struct method *m, size_t from,
 	     struct bytes *conditions)
 {
-	size_t to = from, bytes = 0;
+	size_t to = from, bytes = 0, len = 0;
 
 	conditions->len = 0;
 	while (to < c->jobs.count && to - from < BATCH_JOBS &&
-	       bytes < BATCH_BYTES && !key_calls_is_full(conditions) &&
-	       m->describe(c, &c->jobs.rows[to], conditions))
+	       bytes < BATCH_BYTES &&
+	       m->describe(c, &c->jobs.rows[to], conditions) &&
+	       !key_calls_are_many(conditions)) {
 		bytes += c->jobs.rows[to++].value.len;
+		len = conditions->len;
+	}
+	conditions->len = len;
 	bytes_append_char(conditions, '\0');
 	return to > from ? to : from + 1;
 }

@@ -8,9 +8,8 @@
 
 #include "client/client.h"
 
-/* Conditions are in the URL, and a request's head has 8 KiB. This leaves room
- * for three more with the longest keys. */
-#define URL_BYTES 4500
+/* Conditions are in the URL, and a request's head has 8 KiB. */
+#define URL_BYTES 6500
 
 enum rk_code
 key_calls_get(struct rk_client *client, const char *key,
@@ -96,18 +95,18 @@ key_calls_delete_all(struct rk_client *client, const char *conditions)
 }
 
 bool
-key_calls_is_full(const struct bytes *conditions)
+key_calls_are_many(const struct bytes *conditions)
 {
 	struct bytes text = {.data = NULL}, url = {.data = NULL};
-	bool is_full;
+	bool are_many;
 
 	bytes_append(&text, conditions->data, conditions->len);
 	bytes_append_char(&text, '\0');
 	keys_put_text(&url, (const char *)text.data);
-	is_full = url.len >= URL_BYTES;
+	are_many = url.len > URL_BYTES;
 	bytes_close(&text);
 	bytes_close(&url);
-	return is_full;
+	return are_many;
 }
 
 enum rk_code

@@ -32,8 +32,8 @@ RK_CHECKED enum rk_code key_calls_delete(struct rk_client *client,
  * leader is too old; key_calls_delete() finds out. */
 bool key_calls_delete_all(struct rk_client *client, const char *conditions);
 
-/* Whether so many conditions leave no room for those of another job. */
-bool key_calls_is_full(const struct bytes *conditions);
+/* Whether these conditions are too many for one request. */
+bool key_calls_are_many(const struct bytes *conditions);
 
 /* Call `entry` for the newest entry, also an erased one, of each key that
  * begins with `tree`. */

@@ -106,9 +106,13 @@ leave(struct worker *w, struct rk_error *err)
 
 	worker_leave_gate(w);
 	w->is_joined = w->is_broken = false;
-	/* With a cancelled client, the release could not be cancelled. */
-	if (rk_client_cancelled(w->client))
+	/* The release would only wait as long, and could not be cancelled. */
+	if (rk_client_cancelled(w->client) ||
+	    (is_transient(rc) && rc != RK_REJECTED)) {
+		rk_lock_close(w->lease.lock);
+		w->lease.lock = NULL;
 		return rc;
+	}
 	why.code = rk_lock_release(w->client, w->lease.lock, &why);
 	w->lease.lock = NULL;
 	if (rc || !why.code || why.code == RK_REJECTED)

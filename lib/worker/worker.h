@@ -56,6 +56,7 @@ struct worker_claim {
 	bool wanted_rest;   /* The last step asked for the rest of a range. */
 	uint64_t span;      /* How many entries to claim next. */
 	rk_index seen;      /* No unclaimed entry before this one is wanted. */
+	rk_index pause;     /* The entry of the last pause that it has met. */
 	uint64_t range_ms;  /* How long a range should take. */
 	uint64_t asked_ms;  /* When the last one ended; 0: it has waited. */
 	uint64_t cost_ms;   /* How long it took to get this one. */

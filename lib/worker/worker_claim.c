@@ -358,6 +358,9 @@ stand_by(struct worker *w, uint64_t wait_ms, struct rk_error *err)
 	}
 	if (key_calls_get(w->client, g->pause_key, &pause, err))
 		return err->code;
+	if (pause.index != 0 && pause.index != w->claim.pause)
+		worker_notice(w, false, "the group %s is paused", g->name);
+	w->claim.pause = pause.index;
 	if (pause.index != 0) {
 		rc = rk_client_key_get(
 			w->client, g->pause_key, RK_LINEARIZABLE, pause.index,

@@ -280,6 +280,14 @@ WAIT='until [ -e go ]; do sleep 0.05; done'
 	[ "$(cat out errors | xargs)" = 'out error' ]
 }
 
+@test "queue: a job whose output cannot be written is not done" {
+	add a b
+	run -125 bash -c 'trap "" XFSZ; ulimit -f 1; raft-each -g g -k jobs --drain -- seq 1000 >out 2>&1'
+	run -141 perl -e 'pipe R, W; close R; open STDOUT, ">&W"; open STDERR, ">&W"; exec @ARGV' \
+		raft-each -g g -k jobs --drain -- echo lost
+	[ "$(each --drain -- cat)" = ab ]
+}
+
 # Print how many requests COMMAND sends.
 requests() { # COMMAND [ARG...]
 	ASAN_OPTIONS=detect_leaks=0 strace -o calls -e trace=sendto,sendmsg "$@" >out &&

@@ -132,5 +132,6 @@ lib = ctypes.CDLL("libraftkit.so.0")
 for _name in ("client_cancelled", "client_config_has_timeout", "follower_take",
               "worker_is_drained"):
     getattr(lib, "rk_" + _name).restype = c_bool
+lib.rk_client_set_timeout.restype = c_uint64
 for _name in ("client_cluster", "lock_condition", "member_url"):
     getattr(lib, "rk_" + _name).restype = c_char_p

@@ -95,7 +95,7 @@ class Client:
     def last_seq(self, session: str) -> int:
         """The highest number that was applied in a session; 0: none."""
         seq = c_uint64()
-        self._connection.call(lib.rk_client_last_seq, c_text(session), byref(seq))
+        self._connection.call(lib.rk_client_last_seq, c_text(session) or b"", byref(seq))
         return seq.value
 
     def get(self, key: str) -> Entry | None:
@@ -161,13 +161,13 @@ class Member:
                  members: str | None = None) -> None:
         self._settings = _c.Member(dir=_c_path(directory), id=c_number(id, "id"),
                                    listen=c_text(listen), cluster=c_text(members))
-        self._handle = c_void_p()
+        self._handle, self._process = c_void_p(), os.getpid()
         call(lib.rk_member_start, byref(self._settings), None, byref(self._handle))
         self.url = text_of(lib.rk_member_url(self._handle))
 
     def close(self) -> None:
         handle, self._handle = self._handle, c_void_p()
-        if handle:
+        if handle and os.getpid() == self._process:
             call(lib.rk_member_stop, handle)
 
     def __enter__(self) -> "Member":

@@ -11,9 +11,11 @@ import ctypes
 import os
 import time
 import weakref
-from collections.abc import Generator
+from collections.abc import Iterator
 from contextlib import suppress
 from ctypes import POINTER, byref, c_long, c_uint64, c_void_p
+from functools import partial
+from itertools import chain, repeat
 from typing import Any
 
 from . import _c
@@ -21,6 +23,9 @@ from ._base import c_ms, c_text, call, error_of, text_of
 from ._c import lib
 
 TICK_NS = 100_000_000
+
+# The time to clean up for a program that is leaving.
+HASTY_MS = 2000
 
 
 def _open_timer() -> int:
@@ -32,39 +37,35 @@ def _open_timer() -> int:
     return fd
 
 
-def _watch(timer: int, raised: list[BaseException]) -> Generator[int, object, None]:
-    while True:
-        try:
-            while True:
-                yield _c.WATCH_CANCEL if raised else _c.WATCH_ON
-                with suppress(BlockingIOError):
-                    os.read(timer, 8)
-        except GeneratorExit:
-            raise
-        except BaseException as exception:
-            raised.append(exception)
+def _watch(timer: int, raised: list[BaseException]) -> Iterator[int]:
+    try:
+        while True:
+            yield _c.WATCH_ON
+            with suppress(BlockingIOError):
+                os.read(timer, 8)
+    except GeneratorExit:
+        raise
+    except BaseException as exception:
+        raised.append(exception)
 
 
-def _close(handle: c_void_p, timer: int) -> None:
+def _close(handle: c_void_p) -> None:
     lib.rk_client_close(handle)
     handle.value = None
-    os.close(timer)
 
 
 class Connection:
     def __init__(self, endpoints: str | None, cluster: str | None,
                  tls: _c.Tls, timeout: float | None) -> None:
+        self._arguments = endpoints, cluster, tls, timeout
         self._endpoints, self._cluster = c_text(endpoints), c_text(cluster)
         self._tls, self._timeout = tls, timeout
         self._raised: list[BaseException] = []
         self._handle = c_void_p()
         self._timer = _open_timer()
-        self.close = weakref.finalize(self, _close, self._handle, self._timer)
-        # At the exit, another thread may still be in a call.
-        self.close.atexit = False
-        watch = _watch(self._timer, self._raised)
-        next(watch)
-        self._ready = _c.READY(watch.send)
+        self.close = weakref.finalize(self, _close, self._handle)
+        # After close(), and at the exit, another thread may still be in a call.
+        self.close.atexit = weakref.finalize(self, os.close, self._timer).atexit = False
         self._open()
 
     def _open(self) -> None:
@@ -85,6 +86,10 @@ class Connection:
         if self._timeout is not None:
             lib.rk_client_set_timeout(self._handle,
                                       c_uint64(c_ms(self._timeout, "timeout")))
+        self._raised.clear()
+        answers = chain(_watch(self._timer, self._raised), repeat(_c.WATCH_CANCEL))
+        next(answers)
+        self._ready = _c.READY(partial(next, answers))
         lib.rk_client_watch(self._handle, self._timer, self._ready, None)
 
     def handle(self) -> c_void_p:
@@ -104,11 +109,26 @@ class Connection:
         err = _c.Error()
         code = function(self.handle(), *args, byref(err))
         if self._raised:
-            exception = self._raised[0]
-            self._raised.clear()
-            raise exception
+            raise self._raised.pop()
+        if code != 0 and self._handle and lib.rk_client_cancelled(self._handle):
+            raise KeyboardInterrupt  # A second signal has hidden the first.
         if code != 0:
             raise error_of(err)
+
+    def finish(self, function: Any, handle: c_void_p, is_hasty: bool) -> None:
+        """Release a lock or close a worker, also after close()."""
+        connection = self
+        if not self.close.alive:
+            connection = Connection(*self._arguments)
+        client = connection.handle()
+        before = lib.rk_client_set_timeout(client, c_uint64(HASTY_MS))
+        if not is_hasty:
+            lib.rk_client_set_timeout(client, c_uint64(before))
+        try:
+            connection.call(function, handle)
+        finally:
+            if client:
+                lib.rk_client_set_timeout(client, c_uint64(before))
 
     def key_author(self) -> str:
         author = ctypes.create_string_buffer(_c.NAME_BYTES)

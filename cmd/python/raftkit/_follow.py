@@ -1,20 +1,21 @@
 """Follow the log, or a table of keys."""
 
 import ctypes
+import os
 import select
 import weakref
 from collections.abc import Iterator, Mapping
 from ctypes import byref, c_void_p
 
 from . import _c
-from ._base import Entry, data_of, error_of, text_of
+from ._base import Entry, UsageError, data_of, error_of, text_of
 from ._c import lib
 from ._connection import Connection
 
 
 class _Events:
     def __init__(self, connection: Connection, options: _c.FollowerOptions) -> None:
-        self._handle = c_void_p()
+        self._handle, self._process = c_void_p(), os.getpid()
         self.close = weakref.finalize(self, lib.rk_follower_close, self._handle)
         self.close.atexit = False
         connection.call(lib.rk_follower_open, byref(options), byref(self._handle))
@@ -23,6 +24,8 @@ class _Events:
     def fileno(self) -> int:
         if not self.close.alive:
             raise ValueError("the follower is closed")
+        if os.getpid() != self._process:
+            raise UsageError(f"the follower belongs to process {self._process}")
         return int(lib.rk_follower_fd(self._handle))
 
     def take(self, waits: bool) -> _c.FollowEvent | None:

@@ -40,21 +40,21 @@ def hold(connection: Connection, name: bytes | None,
     handle, process = c_void_p(), os.getpid()
     lock = None
 
-    def release() -> None:
+    def release(is_hasty: bool) -> None:
         if lock is not None:
             lock._handle = None
-        if os.getpid() == process:
-            connection.call(lib.rk_lock_release, handle)
+        if handle and os.getpid() == process:
+            connection.finish(lib.rk_lock_release, handle, is_hasty)
 
     try:
         connection.call(lib.rk_lock_take, name, byref(options), None, byref(handle))
         lock = Lock(handle)
         yield lock
-    except BaseException:
+    except BaseException as exception:
         with suppress(Error):
-            release()
+            release(not isinstance(exception, Exception))
         raise
-    release()
+    release(False)
 
 
 class Job:
@@ -71,11 +71,12 @@ class Job:
         self.lock = Lock(c_void_p(job.lock))
 
     def _end(self, function: Any, *args: Any) -> None:
-        if self.lock._handle is None:
-            raise UsageError("the job has ended already")
+        self.__enter__()
         self.lock._handle = None
         try:
             self._connection.call(function, self._worker, *args)
+        except UsageError:
+            raise
         except Error as error:
             log.warning("%s; entry %d may run again", error.text, self.index)
 
@@ -84,10 +85,14 @@ class Job:
 
     def fail(self, message: str = "", status: int = 1) -> None:
         """Use up a try. The message is kept if the job is set aside."""
+        if not 1 <= status <= 255:
+            raise UsageError(f"status={status!r} is not from 1 to 255")
         text = message.replace("\0", "").encode(errors="replace")
         self._end(lib.rk_worker_failed, _c.JOB_STATUS, status, text)
 
     def __enter__(self) -> "Job":
+        if self.lock._handle is None:
+            raise UsageError("the job has ended, or its worker was closed")
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
@@ -131,7 +136,9 @@ def jobs(connection: Connection, group: bytes | None,
         if job is not None:
             job.lock._handle = None
         try:
-            connection.call(lib.rk_worker_close, worker)
+            if worker:
+                connection.finish(lib.rk_worker_close, worker,
+                                  not lib.rk_worker_is_drained(worker))
         except Error as error:
             log.warning("%s; others take over when the lease has expired", error.text)
         _log(notices)

@@ -1,10 +1,13 @@
 """python_calls.py FUNCTION - use the module raftkit; see python.bats."""
 
+import contextlib
 import itertools
 import json
+import os
 import signal
 import subprocess
 import sys
+import time
 from collections.abc import Callable
 
 import raftkit
@@ -52,6 +55,7 @@ def errors() -> None:
         raises(raftkit.UsageError, lambda: raftkit.append("x", key=key))
     raises(raftkit.UsageError, lambda: hold("x", wait=-1))
     raises(raftkit.UsageError, lambda: next(raftkit.worker("g", tries=2**64 + 1)))
+    raises(raftkit.UsageError, lambda: raftkit.last_seq(None))
     raises(TypeError, lambda: raftkit.append(3))
     raises(TypeError, lambda: raftkit.append_all("text"))
     raises(raftkit.Unreachable, lambda: raftkit.Client("unix:nobody", timeout=0.1).get("k"))
@@ -79,6 +83,9 @@ def locks() -> None:
     raises(raftkit.Rejected, held.check)
     raises(raftkit.Rejected, lose)
     raises(KeyError, fail)
+    client = raftkit.Client()
+    with client.lock("l"):
+        client.close()
     sh("raft-lock --no-wait l -- true")
 
 
@@ -97,6 +104,7 @@ def jobs() -> None:
     assert runs == [(b"good", 0), (b"raises", 0), (b"raises", 1), (b"fails", 0),
                     (b"fails", 1), (b"breaks", 0)]
     raises(raftkit.UsageError, job.done)
+    raises(raftkit.UsageError, job.__enter__)
     failed = [json.loads(row) for row in sh("raft-each -g g --failed -J").splitlines()]
     assert [(f["status"], f["message"]) for f in failed] == [
         (1, "OSError: no disk"), (7, "by hand")]
@@ -113,6 +121,13 @@ def signals() -> None:
 
     signal.signal(signal.SIGALRM, signal.default_int_handler)
     with raftkit.lock("l"):
+        is_interrupted(lambda: hold("l"))
+        # Two signals at once leave the client able to get a third.
+        signal.signal(signal.SIGTERM, signal.default_int_handler)
+        subprocess.Popen(f"sleep 0.3; kill -ALRM {os.getpid()}; kill {os.getpid()}", shell=True)
+        with contextlib.suppress(KeyboardInterrupt):
+            raises(KeyboardInterrupt, lambda: hold("l"))
+            time.sleep(1)
         is_interrupted(lambda: hold("l"))
     is_interrupted(lambda: next(raftkit.follow("none")))
     is_interrupted(lambda: next(raftkit.worker("g", "none")))

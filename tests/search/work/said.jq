@@ -58,8 +58,9 @@ def queue($name; $at):
 		 select((.repeat | not) and is_job($key)))] | length
 		else null end),
 	failed: ([below("\($name)/failed/")] | length),
+	paused: has("@each-job/\($name)/paused"),
 	workers: [below("@each/@workers/\($name)/") |
-		{host: word(0), pid: (word(1) | number)}]};
+		{host: word(0), pid: (word(1) | number), failing: (word(2) == "failing")}]};
 
 def rows($at; $times):
 	jobs($times),
@@ -70,12 +71,15 @@ def rows($at; $times):
 	([below("@later/")] | select(length > 0) | {kind: "later", delayed: length});
 
 # Whether a row has these values. A job may become overdue during the call, or
-# by a wrong clock. Released members do not know the state of a queue.
+# by a wrong clock. Released members do not know the state of a queue, its pause,
+# or which workers fail.
 def shows($model): . as $row | all($model | to_entries[];
 	if .key == "overdue" then
 		(.value | index($row.overdue)) or ($with | contains("clock"))
-	else $row[.key] == .value or .key == "state" and $row.kind == "queue" and
-		$row.state == null and ($with | contains("3a34355c")) end);
+	elif $row.kind == "queue" and $row.state == null and ($with | contains("3a34355c")) then
+		.key == "state" or .key == "paused" or
+		$row[.key] == (if .key == "workers" then .value | map(del(.failing)) else .value end)
+	else $row[.key] == .value end);
 
 def are($models): length == ($models | length) and
 	all([., $models] | transpose[]; .[1] as $model | .[0] | shows($model));
