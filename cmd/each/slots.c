@@ -14,8 +14,6 @@
 
 /* ---- the first process ---- */
 
-#define SIGNAL_READY SIGURG
-
 struct parent {
 	const struct cmd *cmd;
 	pid_t pids[SLOTS_MOST]; /* 0: it has ended. */
@@ -36,7 +34,6 @@ block_signals(struct parent *p)
 	sigemptyset(&p->signals);
 	sigaddset(&p->signals, SIGCHLD);
 	sigaddset(&p->signals, SIGTSTP);
-	sigaddset(&p->signals, SIGNAL_READY);
 	for (i = 0; i < sizeof forwarded / sizeof forwarded[0]; i++) {
 		if (sigaction(forwarded[i], NULL, &action) == 0 &&
 		    action.sa_handler != SIG_IGN)
@@ -66,7 +63,7 @@ fail(struct parent *p, int status)
 	p->is_stopping = true;
 }
 
-/* Start slots until there are `count`. Returns true in each of them. */
+/* Start `count` slots. Returns true in each of them. */
 static bool
 fork_slots(struct parent *p, size_t count)
 {
@@ -147,19 +144,17 @@ slots_start(struct slots *s, const struct cmd *c, size_t count)
 		exit(CMD_STATUS_FAILED);
 	}
 	block_signals(&p);
-	s->parent = getpid();
-	if (fork_slots(&p, 1))
+	if (fork_slots(&p, count)) {
+		s->number = p.started;
 		return;
-	s->parent = 0;
+	}
 	while (p.running > 0) {
 		if (sigwaitinfo(&p.signals, &info) < 0)
 			continue;
 		if (info.si_signo == SIGCHLD)
 			reap(&p);
-		else if (info.si_signo != SIGNAL_READY)
+		else
 			forward(&p, &info);
-		else if (fork_slots(&p, count))
-			return;
 	}
 	exit_as_slot(&p);
 }
@@ -169,14 +164,6 @@ slots_start(struct slots *s, const struct cmd *c, size_t count)
 /* The bytes of `locks`. A slot that waits to run alone keeps the first locked,
  * so that no other command starts meanwhile. */
 enum { BYTE_WAITING, BYTE_RUNNING };
-
-void
-slots_ready(struct slots *s)
-{
-	if (s->parent != 0)
-		kill(s->parent, SIGNAL_READY);
-	s->parent = 0;
-}
 
 static bool
 lock(const struct slots *s, short type, off_t from, off_t len)

@@ -14,18 +14,14 @@
 
 /* Zeroed: there is only one. */
 struct slots {
-	int locks;    /* A file that all slots share; 0: none. */
-	pid_t parent; /* It waits for slots_ready(); or 0. */
+	int locks;     /* A file that all slots share; 0: none. */
+	size_t number; /* Of this slot, from 0. */
 };
 
 /* Start `count` slots, and return in each of them. The calling process exits
  * when they have. If one fails, it stops the others and ends in the same way.
  */
 void slots_start(struct slots *s, const struct cmd *c, size_t count);
-
-/* This slot has joined its group. The others start only after the first has, so
- * that a wrong option is reported once. */
-void slots_ready(struct slots *s);
 
 /* Ask to run a command, beside others or alone. False: ask again later. In any
  * case call slots_leave() in the end. */

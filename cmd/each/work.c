@@ -12,6 +12,10 @@
 #include "each/slots.h"
 #include "shared/progress.h"
 
+/* A slot that cannot join leaves the first one this long to fail, too, and to
+ * stop the others. Otherwise each would report the same cause. */
+#define FIRST_SLOT_MS 5000
+
 struct work {
 	const struct each *each;
 	struct slots slots;
@@ -192,13 +196,17 @@ prepare(struct work *w, struct each *e)
 {
 	char team[17];
 
+	cmd_lease_check_ttl(e->cmd, e->options.ttl_ms);
 	rk_session_new(team);
 	e->options.team = strtoull(team, NULL, 16);
 	e->options.notice = on_notice;
 	e->options.gate = on_gate;
 	e->options.user = w;
-	if (e->slots > 1)
+	if (e->slots > 1) {
+		/* So that a wrong setting is reported once. */
+		rk_client_close(cmd_client(e->cmd));
 		slots_start(&w->slots, e->cmd, e->slots);
+	}
 	if (!relay_open(&w->relay)) {
 		cmd_warn(e->cmd, "cannot start a process: %s", strerror(errno));
 		exit(CMD_STATUS_FAILED);
@@ -220,10 +228,10 @@ each_work(struct each *e, const char *group)
 	cmd_progress(e->cmd, "waiting for the cluster");
 	rc = rk_worker_open(client_of(&w), group, &e->options, &w.worker, &err);
 	cmd_progress_end();
-	if (!rc) {
-		slots_ready(&w.slots);
+	if (!rc)
 		rc = run_jobs(&w, &err);
-	}
+	else if (w.slots.number > 0 && !is_told_to_exit(&w.hold))
+		cmd_hold_wait(&w.hold, cmd_boot_ms() + FIRST_SLOT_MS);
 	status = conclude(&w, rc, &err);
 	if (rk_worker_close(client_of(&w), w.worker, &err) &&
 	    !w.hold.result.is_lost && (!rc || is_told_to_exit(&w.hold)))

@@ -86,6 +86,13 @@ lease_fate(const struct cmd_lease *l)
 	return l->is_endless ? "stays until --break" : "expires with its lease";
 }
 
+void
+cmd_lease_check_ttl(const struct cmd *c, uint64_t ttl_ms)
+{
+	if (ttl_ms < CMD_TTL_LEAST_MS || ttl_ms > CMD_TTL_MOST_MS)
+		cmd_usage(c, "--ttl is not between 3s and 1h");
+}
+
 uint64_t
 cmd_lease_due_ms(const struct cmd_lease *l)
 {
@@ -595,8 +602,7 @@ init_lease(struct cmd_hold *h, const char *tree, const char *name)
 		snprintf(key, sizeof key, "%s%s", tree, name);
 		cmd_hold_choose(h, key, name);
 	}
-	if (l->ttl_ms < CMD_TTL_LEAST_MS || l->ttl_ms > CMD_TTL_MOST_MS)
-		cmd_usage(h->cmd, "--ttl is not between 3s and 1h");
+	cmd_lease_check_ttl(h->cmd, l->ttl_ms);
 	gethostname(host, sizeof host - 1);
 	holder_format_process(h->holder, host, getpid());
 }

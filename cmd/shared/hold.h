@@ -37,6 +37,9 @@ struct cmd_lease {
 	rk_index other;              /* The entry of another holder; or 0. */
 };
 
+/* Exit if the cluster would refuse a lease of this length. */
+void cmd_lease_check_ttl(const struct cmd *c, uint64_t ttl_ms);
+
 /* When the lease is to be checked again. */
 uint64_t cmd_lease_due_ms(const struct cmd_lease *l);
 

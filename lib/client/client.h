@@ -350,6 +350,10 @@ void client_discover(struct client *c);
  * client should know the other members in case its endpoint fails. */
 void client_rediscover(struct client *c);
 
+/* For a client that will make many calls: go to the leader if a follower gave
+ * the last reply, and learn the members now and then. */
+void client_settle(struct rk_client *client);
+
 /* Whether a connection to the leader would pay, instead of one to a member that
  * forwards requests. */
 bool client_wants_leader(const struct client *c);

@@ -14,6 +14,7 @@
 
 #define DISCOVER_MS   1000
 #define REDISCOVER_MS 2000
+#define SETTLED_MS    30000
 
 /* A handshake costs two round trips, and milliseconds of both processors. Short
  * programs make fewer calls than this, so they keep their one connection. */
@@ -260,5 +261,23 @@ void
 client_rediscover(struct client *c)
 {
 	if (c->was_reached && clock_now_ms() >= c->discover_ms)
+		client_discover(c);
+}
+
+void
+client_settle(struct rk_client *client)
+{
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+
+	if (c == NULL)
+		return;
+	if (c->call_count < TLS_CALLS)
+		c->call_count = TLS_CALLS;
+	if (c->reply.leader != c->reply.node && client_wants_leader(c))
+		client_rediscover(c);
+	else if (c->discover_ms == 0)
+		c->discover_ms = clock_now_ms() + REDISCOVER_MS;
+	else if (clock_now_ms() >= c->discover_ms + SETTLED_MS)
 		client_discover(c);
 }

@@ -45,12 +45,24 @@ enum rk_code
 group_state_get(struct rk_client *client, struct group_state *g,
 		struct rk_error *err)
 {
-	struct rk_key_value value;
+	return group_state_await(client, g, 0, err);
+}
 
+enum rk_code
+group_state_await(struct rk_client *client, struct group_state *g,
+		  uint64_t wait_ms, struct rk_error *err)
+{
+	struct rk_key_value value;
+	const enum rk_code rc =
+		rk_client_key_get(client, g->key, RK_LINEARIZABLE, g->index,
+				  wait_ms, &value, err);
+
+	if (!rc && wait_ms > 0 && value.index == g->index)
+		return RK_OK;
 	g->is_current = false;
-	if (key_calls_get(client, g->key, &value, err))
-		return err->code;
-	if (value.data == NULL && value.index != 0)
+	if (rc && rc != RK_ABSENT)
+		return rc;
+	if (rc && value.index != 0)
 		return group_state_fail_erased(g, "position", value.index, err);
 	g->index = value.index;
 	g->is_current = position_parse(&g->position, value.data, value.len) ||

@@ -29,6 +29,12 @@ RK_CHECKED enum rk_code group_state_get(struct rk_client *client,
 					struct group_state *g,
 					struct rk_error *err);
 
+/* The same, but wait up to `wait_ms` for another one than the current. */
+RK_CHECKED enum rk_code group_state_await(struct rk_client *client,
+					  struct group_state *g,
+					  uint64_t wait_ms,
+					  struct rk_error *err);
+
 /* Write the position, if its entry is still `g->index`, and the `conditions`
  * hold. RK_ABSENT: one of them does not, and `g` was read again. RK_REJECTED:
  * it cannot be written, such as when a disk is full, or the group was removed.

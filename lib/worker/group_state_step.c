@@ -79,7 +79,6 @@ ask_leader(struct rk_client *client, struct group_state *g,
 	if (c == NULL)
 		return err->code;
 	g->is_current = false;
-	client_rediscover(c);
 	put_path(&path, g, s, name);
 	request.path = (const char *)path.data;
 	c->reply.status = 0;
@@ -189,6 +188,7 @@ group_state_step(struct rk_client *client, struct group_state *g,
 		 struct rk_error *err)
 {
 	if (!taker->must_write && clock_now_ms() >= g->old_until_ms) {
+		client_settle(client);
 		if (ask_leader(client, g, s, taker->name, err))
 			return err->code;
 		if (g->is_current)

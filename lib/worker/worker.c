@@ -82,6 +82,7 @@ join(struct worker *w, struct rk_error *err)
 {
 	struct rk_error ignored;
 
+	client_settle(w->client);
 	if (worker_select(w, err) || worker_find_inherited(w, err))
 		return err->code;
 	/* What the last lease has left, if it could not be returned then. */

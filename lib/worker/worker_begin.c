@@ -81,7 +81,8 @@ search_copies(struct worker *w, struct search *s, struct rk_error *err)
  * unless it is 0, becomes a range in any case: workers of all versions stop
  * there, and the members report it. */
 static enum rk_code
-put_first(struct worker *w, rk_index kept, rk_index lost, struct rk_error *err)
+put_first(struct worker *w, rk_index kept, rk_index lost, bool *has_written,
+	  struct rk_error *err)
 {
 	const struct position_range range = {lost, lost, 0};
 	struct group_state *g = &w->group;
@@ -97,6 +98,7 @@ put_first(struct worker *w, rk_index kept, rk_index lost, struct rk_error *err)
 			(void)position_add(p, range);
 		rc = group_state_put(w->client, g, "", err);
 	} while (rc == RK_ABSENT);
+	*has_written = !rc;
 	return rc;
 }
 
@@ -105,12 +107,14 @@ begin(struct worker *w, bool is_first, struct rk_error *err)
 {
 	const struct rk_read now = {.level = RK_LINEARIZABLE};
 	struct search s = {.worker = w};
+	bool has_written = false;
 
 	if (rk_client_first(w->client, &now, &s.kept, err) ||
 	    (s.kept > 1 && search_copies(w, &s, err)) ||
-	    put_first(w, s.kept, s.oldest, err))
+	    put_first(w, s.kept, s.oldest, &has_written, err))
 		return err->code;
-	if (s.oldest != 0)
+	/* Of workers that begin together, not each. */
+	if (s.oldest != 0 && (is_first || has_written))
 		worker_notice(
 			w, true,
 			"the new group %s cannot get its jobs before entry "

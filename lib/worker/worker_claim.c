@@ -314,6 +314,8 @@ look_for_jobs(struct worker *w, struct rk_error *err)
 {
 	const struct position *p = &w->group.position;
 	struct worker_claim *c = &w->claim;
+	/* The last jobs run elsewhere, and their end changes the position. */
+	const bool awaits_end = w->options.drain && p->count > 0;
 	uint64_t span;
 
 	if (choose(w, SCAN_MS, err))
@@ -322,12 +324,16 @@ look_for_jobs(struct worker *w, struct rk_error *err)
 	if (c->wanted != SOURCE_FRESH ||
 	    position_find(p, POSITION_UNSTARTED) != NULL)
 		return send_step(w, span, err);
-	if (worker_fetch_next(w, span, idle_ms(w), err))
+	if (worker_fetch_next(w, span, awaits_end ? 0 : idle_ms(w), err))
 		return err->code;
 	if (w->queue.count > 0)
 		return send_step(w, w->queue.count, err);
 	if (c->has_skipped || c->seen >= p->next + POSITION_IDLE_ENTRIES)
 		return send_step(w, span, err);
+	if (awaits_end) {
+		c->has_waited = true;
+		return group_state_await(w->client, &w->group, idle_ms(w), err);
+	}
 	w->group.is_current = false;
 	/* After entries that are no jobs, the log may go on. */
 	if (c->has_fetched)

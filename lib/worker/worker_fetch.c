@@ -43,12 +43,13 @@ on_entry(void *user, const struct rk_entry *entry)
 /* Fetch up to `most` entries of [*next, to], and move `*next` to the first one
  * that was not examined. */
 static enum rk_code
-fetch(struct worker *w, rk_index *next, rk_index to, uint64_t most,
-      uint64_t wait_ms, struct rk_error *err)
+fetch(struct worker *w, enum rk_level level, rk_index *next, rk_index to,
+      uint64_t most, uint64_t wait_ms, struct rk_error *err)
 {
 	/* Members send the deletions of a key anyway. */
 	struct rk_read what = {.from = (int64_t)*next,
 			       .to = to,
+			       .level = level,
 			       .types = 1U << RK_ENTRY_DATA |
 					1U << RK_ENTRY_DELETE};
 	const struct rk_key_read keys = {.key = w->options.key};
@@ -79,14 +80,21 @@ enum rk_code
 worker_fetch_range(struct worker *w, struct position_range r, uint64_t most,
 		   struct rk_error *err)
 {
+	/* A majority has just confirmed the leader. What a deposed one lacks
+	 * comes with the next request. */
+	enum rk_level level = w->group.is_current ? RK_LEADER : RK_LINEARIZABLE;
 	rk_index next = r.from, from;
+	bool was_confirmed;
 
 	begin_fetch(w);
 	do {
 		from = next;
-		if (fetch(w, &next, r.to, most - w->queue.count, 0, err))
+		if (fetch(w, level, &next, r.to, most - w->queue.count, 0, err))
 			return err->code;
-	} while (next > from && next <= r.to && w->queue.count < most);
+		was_confirmed = level == RK_LINEARIZABLE;
+		level = RK_LINEARIZABLE;
+	} while ((next > from || !was_confirmed) && next <= r.to &&
+		 w->queue.count < most);
 	/* What is missing would count as done. */
 	if (next <= r.to && w->queue.count < most)
 		return error_set(
@@ -109,7 +117,7 @@ worker_fetch_next(struct worker *w, uint64_t most, uint64_t wait_ms,
 	/* An answer without any entry comes from the end of the log. A worker
 	 * that waits need not reach the end. */
 	do {
-		if (fetch(w, &next, 0, most, wait_ms, err))
+		if (fetch(w, RK_LINEARIZABLE, &next, 0, most, wait_ms, err))
 			return err->code;
 	} while (c->has_fetched && w->queue.count == 0 && wait_ms == 0);
 	c->is_prefetched = w->queue.count > 0;

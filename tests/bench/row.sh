@@ -49,17 +49,22 @@ threads() { # THREADS
 
 # Jobs of 10 ms, done by WORKERS processes with SLOTS commands each. The floor is
 # xargs with as many commands at a time. $QUEUE_JOBS replaces JOBS.
-queue() { # JOBS WORKERS SLOTS
+queue() { # JOBS WORKERS SLOTS [SECONDS]
 	count=${QUEUE_JOBS:-$1}
-	yes 0.01 | head -n "$count" >"$work/lines"
+	yes "${4:-0.01}" | head -n "$count" >"$work/lines"
 	raft-append -k jobs --print=none <"$work/lines"
 	start=$(now)
 	xargs -n 1 -P "$(($2 * $3))" sleep <"$work/lines"
 	floor=$(echo "$(now) $start" | awk '{ print $1 - $2 }')
 	start=$(now)
 	seq "$2" | xargs -P "$2" -I{} \
-		raft-each -k jobs -g workers -j "$3" --drain -- sleep 0.01
+		raft-each -k jobs -g workers -j "$3" --drain -- sleep "${4:-0.01}"
 	print_seconds "$row" "$start" "$(now)" "$floor"
+}
+
+far_queue() { # JOBS WORKERS SLOTS SECONDS
+	far_cluster
+	queue "$@"
 }
 
 # How long an entry takes beside a bulk load; the floor is what it takes alone.
