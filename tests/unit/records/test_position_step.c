@@ -1,12 +1,8 @@
 /* test_position_step.c - steps change a position once, and lose no job. */
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <string.h>
+#include "unit.h"
 
-#include <cmocka.h>
+#include <string.h>
 
 #include "records/position_step.h"
 
