@@ -3,8 +3,8 @@
  *
  * Only the member that has the authority's key can issue them. */
 
-#ifndef API_INVITE_H
-#define API_INVITE_H
+#ifndef MEMBERS_INVITE_H
+#define MEMBERS_INVITE_H
 
 #include "node/node.h"
 
@@ -23,4 +23,4 @@ void invite_join_handle(struct node *n, struct inbound_request *r);
 /* POST /v1/certificate: renew a member's certificate for the same names. */
 void invite_renew_handle(struct node *n, struct inbound_request *r);
 
-#endif /* API_INVITE_H */
+#endif /* MEMBERS_INVITE_H */

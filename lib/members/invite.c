@@ -1,7 +1,7 @@
 /* invite.c - issue certificates to new members, and renew those of existing
  * ones. */
 
-#include "api/invite.h"
+#include "members/invite.h"
 
 #include <stdio.h>
 #include <string.h>
