@@ -78,6 +78,7 @@ WAIT='until [ -e go ]; do sleep 0.05; done'
 
 @test "queue: claims of many workers do not fail, and a step can be repeated" {
 	local lease step
+	each --drain -- false # Of workers that create a group, only one succeeds.
 	seq 200 | add
 	each -j16 --drain -- sh -c 'awk 1 >>out'
 	sort -n out | cmp - <(seq 200)

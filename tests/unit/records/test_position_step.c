@@ -155,5 +155,5 @@ main(void)
 			unstarted_jobs_are_lost_although_the_group_has_workers),
 	};
 
-	return cmocka_run_group_tests_name("position_step", tests, NULL, NULL);
+	return unit_run("position_step", tests, LEN(tests));
 }
