@@ -56,7 +56,9 @@ add_endpoints(struct bench *b, struct load *l, struct rk_error *err)
 		snprintf(url, sizeof url, "%s%.*s",
 			 strspn(p, "0123456789") == len ? "127.0.0.1:" : "",
 			 (int)len, p);
-		if (strncmp(p, "unix:", 5) != 0 || p[len] == '\0')
+		if ((strncmp(p, "unix:", 5) != 0 &&
+		     strncmp(p, "file:/", 6) != 0) ||
+		    p[len] == '\0')
 			rc = load_target(l, 0, url, err);
 	}
 	return rc;

@@ -12,19 +12,21 @@
 #include "raftkit_keys.h"
 #include "raftkit_tls.h"
 #include "shared/progress.h"
+#include "shared/rights.h"
 
-enum { OPTION_SCOPE = 0x2000, OPTION_FOR, OPTION_KEYS, OPTION_OFFLINE };
-
-#define KEYS_MOST 64
+enum {
+	OPTION_SCOPE = 0x2000,
+	OPTION_FOR,
+	OPTION_KEYS,
+	OPTION_OFFLINE,
+	OPTION_ADDRESS
+};
 
 struct cert_cmd {
 	struct cmd cmd;
-	enum rk_scope scope;
-	bool has_scope;
-	uint64_t valid_ms; /* 0: not given. */
-	const char **keys; /* NULL-terminated; NULL: not given. */
-	const char *patterns[KEYS_MOST + 1];
-	size_t key_count;
+	struct rights rights;
+	uint64_t valid_ms;   /* 0: not given. */
+	const char *address; /* NULL: not given. */
 	bool is_offline;
 	const char *revoked;             /* The name; NULL in other commands. */
 	struct rk_client_config *config; /* NULL: contact no cluster. */
@@ -112,6 +114,12 @@ new_member(void *program, char **args, struct rk_error *err)
 	return RK_OK;
 }
 
+static void
+find_member(void *user, const struct rk_cert *cert)
+{
+	*(bool *)user = strcmp(cert->scope, "member") == 0;
+}
+
 /* The invitation comes from standard input, so that other users cannot see
  * it. */
 static enum rk_code
@@ -119,16 +127,20 @@ join(void *program, char **args, struct rk_error *err)
 {
 	const struct cert_cmd *o = program;
 	char invitation[RK_INVITATION];
+	bool is_member = false;
 
 	if (isatty(STDIN_FILENO))
 		cmd_note(&o->cmd, "paste the invitation (Ctrl-D gives up):");
 	if (rk_invitation_read(STDIN_FILENO, invitation, err))
 		return err->code;
 	cmd_progress(&o->cmd, "waiting for the member that has the authority");
-	if (rk_cert_join(args[0], invitation, err))
+	if (rk_cert_join_at(args[0], invitation, o->address, err))
 		return err->code;
 	cmd_progress_end();
-	note_settings(o, args[0]);
+	if (rk_cert_owner(args[0], find_member, &is_member, err))
+		return err->code;
+	if (is_member)
+		note_settings(o, args[0]);
 	return RK_OK;
 }
 
@@ -137,8 +149,8 @@ new_client(void *program, char **args, struct rk_error *err)
 {
 	const struct cert_cmd *o = program;
 
-	if (rk_cert_client_keys(args[0], args[1], o->scope, o->keys,
-				o->valid_ms, err))
+	if (rk_cert_client_keys(args[0], args[1], rights_scope(&o->rights),
+				rights_keys(&o->rights), o->valid_ms, err))
 		return err->code;
 	printf("%s/%s\n", args[0], args[1]);
 	return RK_OK;
@@ -269,13 +281,33 @@ send_change(struct cert_cmd *o, const char *dir, const char *by_hand,
 	return RK_OK;
 }
 
+/* Set `*user` to NULL if the token has that name. */
+static void
+find_token(void *user, const struct rk_cert *token)
+{
+	const char **name = user;
+
+	if (*name != NULL && strcmp(token->name, *name) == 0)
+		*name = NULL;
+}
+
 static enum rk_code
 new_token(void *program, char **args, struct rk_error *err)
 {
 	struct cert_cmd *o = program;
 	char token[68], by_hand[4200];
+	const char *missing = args[1];
+	struct rk_error ignored;
 
-	if (rk_cert_token_keys(args[0], args[1], o->scope, o->keys, token, err))
+	if (rk_cert_list_tokens(args[0], find_token, &missing, &ignored) ==
+		    RK_OK &&
+	    missing == NULL)
+		cmd_note(&o->cmd,
+			 "%s has a token already, which stays valid until "
+			 "`raft-cert revoke'",
+			 args[1]);
+	if (rk_cert_token_keys(args[0], args[1], rights_scope(&o->rights),
+			       rights_keys(&o->rights), token, err))
 		return err->code;
 	printf("%s\n", token);
 	snprintf(by_hand, sizeof by_hand, "copy %s/tokens", args[0]);
@@ -341,14 +373,10 @@ list(void *program, char **args, struct rk_error *err)
 	return rk_cert_list_tokens(args[0], print_token, program, err);
 }
 
-/* Set `*user` to NULL if the token has that name. */
-static void
-find_token(void *user, const struct rk_cert *token)
+static enum rk_code
+owner(void *program, char **args, struct rk_error *err)
 {
-	const char **name = user;
-
-	if (*name != NULL && strcmp(token->name, *name) == 0)
-		*name = NULL;
+	return rk_cert_owner(args[0], print_cert, program, err);
 }
 
 static enum rk_code
@@ -397,6 +425,7 @@ static const struct cmd_command commands[] = {
 	{"token", "DIR NAME",
 	 "print a token, for a client without a certificate", new_token},
 	{"list", "DIR", "list the certificates and tokens", list},
+	{"owner", "DIR", "print whose certificate DIR has", owner},
 	{"revoke", "DIR NAME", "revoke all certificates and tokens of NAME",
 	 revoke_name},
 	{"send", "DIR", "give the revocations and tokens to the members again",
@@ -405,11 +434,13 @@ static const struct cmd_command commands[] = {
 };
 
 static const struct cmd_option options[] = {
-	{OPTION_SCOPE, "scope", "read|append|admin",
+	{OPTION_SCOPE, "scope", RIGHTS_SCOPES,
 	 "client, token: the access to grant (append)"},
 	{OPTION_KEYS, "keys", "PATTERN,...",
 	 "client, token: allow only these keys, such as 'web/*'"},
 	{OPTION_FOR, "for", "DUR", "new, member, client: the lifetime (365d)"},
+	{OPTION_ADDRESS, "address", "HOST:PORT",
+	 "join: where others reach this member"},
 	{'e', "endpoints", "LIST",
 	 "token, revoke, send: members of the cluster (RAFT_ENDPOINTS, "
 	 "client.conf, 127.0.0.1:7400); fail unless all get the change"},
@@ -432,25 +463,6 @@ static const struct cmd_spec spec = {
 		    "prometheus\n"
 		    "  raft-cert client --keys='web/*' /etc/raft-tls web\n",
 };
-
-/* Add the patterns in `list`, without the blanks around them. */
-static void
-add_keys(struct cert_cmd *o, char *list)
-{
-	char *pattern, *end;
-
-	while ((pattern = strsep(&list, ",")) != NULL) {
-		pattern += strspn(pattern, " \t");
-		end = pattern + strlen(pattern);
-		while (end > pattern && strchr(" \t\r\n", end[-1]) != NULL)
-			*--end = '\0';
-		if (o->key_count == KEYS_MOST)
-			cmd_usage(&o->cmd, "--keys: at most %d patterns",
-				  KEYS_MOST);
-		o->patterns[o->key_count++] = pattern;
-	}
-	o->keys = o->patterns;
-}
 
 #define NO_LIBRARY "cannot load "
 
@@ -482,7 +494,7 @@ configure(struct cert_cmd *o, const struct cmd_command *c, struct rk_error *err)
 int
 main(int argc, char **argv)
 {
-	struct cert_cmd o = {.scope = RK_SCOPE_APPEND};
+	struct cert_cmd o = {.valid_ms = 0};
 	const struct cmd_command *c;
 	struct rk_error err;
 	enum rk_code rc;
@@ -490,30 +502,28 @@ main(int argc, char **argv)
 
 	cmd_begin(&o.cmd, &spec);
 	while ((option = cmd_option(&o.cmd, argc, argv)) >= 0) {
-		if (option == OPTION_OFFLINE) {
+		if (option == OPTION_OFFLINE)
 			o.is_offline = true;
-			continue;
-		}
-		if (option == OPTION_FOR) {
+		else if (option == OPTION_FOR)
 			o.valid_ms = cmd_duration_ms(&o.cmd, "--for", optarg);
-			continue;
-		}
-		if (option == OPTION_KEYS) {
-			add_keys(&o, optarg);
-			continue;
-		}
-		o.scope = (enum rk_scope)(
-			1 + cmd_choice(&o.cmd, "--scope", optarg));
-		o.has_scope = true;
+		else if (option == OPTION_ADDRESS)
+			o.address = optarg;
+		else if (option == OPTION_KEYS)
+			rights_add_keys(&o.rights, &o.cmd, optarg);
+		else
+			rights_set_scope(&o.rights, &o.cmd, optarg);
 	}
 	/* The usual message would repeat the secret. */
 	if (argc - optind > 2 && strcmp(argv[optind], "join") == 0)
 		cmd_usage(&o.cmd, "join: give only DIR; the invitation is read "
 				  "from standard input");
 	c = cmd_command(&o.cmd, argc, argv);
-	if (o.has_scope && c->run != new_client && c->run != new_token)
+	if (o.address != NULL && c->run != join)
+		cmd_usage(&o.cmd, "--address is for join");
+	if (o.rights.scope != 0 && c->run != new_client && c->run != new_token)
 		cmd_usage(&o.cmd, "--scope is for client and token");
-	if (o.keys != NULL && c->run != new_client && c->run != new_token)
+	if (o.rights.key_count > 0 && c->run != new_client &&
+	    c->run != new_token)
 		cmd_usage(&o.cmd, "--keys is for client and token");
 	if (o.valid_ms > 0 && c->run != new_authority && c->run != new_member &&
 	    c->run != new_client)

@@ -5,11 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "shared/rights.h"
 #include "shared/table.h"
 
 enum {
 	OPTION_VOTER = 0x2000,
 	OPTION_LEARNER,
+	OPTION_SCOPE,
+	OPTION_KEYS,
 };
 
 struct member_cmd {
@@ -19,6 +22,7 @@ struct member_cmd {
 	struct rk_member_change change;
 	enum rk_member_kind kind;
 	bool dry_run;
+	struct rights rights;
 };
 
 static rk_id
@@ -180,16 +184,42 @@ set(void *program, char **args, struct rk_error *err)
 }
 
 static enum rk_code
+print_invitation(struct member_cmd *m, enum rk_code rc, const char *text)
+{
+	if (!rc) {
+		cmd_protect_output(&m->cmd);
+		puts(text);
+	}
+	return rc;
+}
+
+static enum rk_code
 invite(void *program, char **args, struct rk_error *err)
 {
 	struct member_cmd *m = program;
 	char text[RK_INVITATION];
 
-	if (rk_client_invite(m->client, id_of(m, args[0]), args[1], text, err))
-		return err->code;
-	cmd_protect_output(&m->cmd);
-	puts(text);
-	return RK_OK;
+	return print_invitation(m,
+				rk_client_invite(m->client, id_of(m, args[0]),
+						 args[1], text, err),
+				text);
+}
+
+static enum rk_code
+welcome(void *program, char **args, struct rk_error *err)
+{
+	struct member_cmd *m = program;
+	char text[RK_INVITATION];
+
+	if (args[0] == NULL)
+		return print_invitation(
+			m, rk_client_invite_any(m->client, text, err), text);
+	return print_invitation(
+		m,
+		rk_client_invite_client(m->client, args[0],
+					rights_scope(&m->rights),
+					rights_keys(&m->rights), text, err),
+		text);
 }
 
 static enum rk_code
@@ -231,6 +261,8 @@ static const struct cmd_command commands[] = {
 	 "make MEMBER the leader (the most up-to-date one)", transfer},
 	{"invite", "ID HOST:PORT", "print an invitation for `raft-cert join'",
 	 invite},
+	{"welcome", "[CLIENT]", "the same for any member, or for a client",
+	 welcome},
 	{NULL, NULL, NULL, NULL},
 };
 
@@ -239,6 +271,10 @@ static const struct cmd_option options[] = {
 	{OPTION_VOTER, "voter", NULL, "add: as a voter at once"},
 	{OPTION_LEARNER, "learner", NULL,
 	 "add: as a learner until it is promoted"},
+	{OPTION_SCOPE, "scope", RIGHTS_SCOPES,
+	 "welcome: the client's access (append)"},
+	{OPTION_KEYS, "keys", "PATTERN,...",
+	 "welcome: allow it only these keys"},
 	{'t', "request-timeout", "DUR",
 	 "time limit for the request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},
@@ -283,11 +319,19 @@ main(int argc, char **argv)
 	while ((option = cmd_option(&m.cmd, argc, argv)) != -1) {
 		if (option == 'n')
 			m.dry_run = true;
+		else if (option == OPTION_SCOPE)
+			rights_set_scope(&m.rights, &m.cmd, optarg);
+		else if (option == OPTION_KEYS)
+			rights_add_keys(&m.rights, &m.cmd, optarg);
 		else
 			m.kind = option == OPTION_VOTER ? RK_MEMBER_VOTER
 							: RK_MEMBER_LEARNER;
 	}
 	command = cmd_command(&m.cmd, argc, argv);
+	if ((m.rights.scope != 0 || m.rights.key_count > 0) &&
+	    (command->run != welcome || argv[optind] == NULL))
+		cmd_usage(&m.cmd,
+			  "--scope and --keys are for `welcome CLIENT'");
 	cmd_configure(&m.cmd);
 	if (cmd_is_encrypted(&m.cmd.tls))
 		drop_https(argv + optind);

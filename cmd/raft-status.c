@@ -19,9 +19,10 @@ struct wait {
 		WAIT_LEADER,
 		WAIT_HEALTHY,
 		WAIT_MEMBERS,
-		WAIT_APPLIED
+		WAIT_APPLIED,
+		WAIT_VOTER
 	} state;
-	uint64_t n;       /* Of members=N or applied=N. */
+	uint64_t n;       /* The number after `=`. */
 	const char *text; /* As on the command line. */
 	const struct cmd *cmd;
 };
@@ -29,15 +30,26 @@ struct wait {
 #define STATE_BYTES 320
 #define PAUSE_MS    50
 
+/* The leader must reach it, too. */
+static bool
+is_voting(const struct rk_member_status *m)
+{
+	return m->voter && m->reachable && m->error[0] == '\0' &&
+	       m->leader != 0;
+}
+
 static bool
 is_reached(const struct wait *w, const struct rk_cluster_status *s)
 {
 	rk_index applied = 0;
+	bool votes = false;
 	uint64_t up = 0;
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
 		up += s->members[i].reachable;
+		if (s->members[i].id == w->n)
+			votes = is_voting(&s->members[i]);
 		if (s->members[i].id == s->leader)
 			applied = s->members[i].applied;
 	}
@@ -52,6 +64,8 @@ is_reached(const struct wait *w, const struct rk_cluster_status *s)
 		return up >= w->n;
 	case WAIT_APPLIED:
 		return applied >= w->n;
+	case WAIT_VOTER:
+		return votes && s->verdict != RK_NO_QUORUM;
 	}
 	return true;
 }
@@ -118,10 +132,13 @@ parse_wait(const struct cmd *c, const char *text, struct wait *w)
 	} else if (strncmp(text, "applied=", 8) == 0) {
 		w->state = WAIT_APPLIED;
 		w->n = cmd_number(c, "--wait", text + 8, 0, UINT64_MAX);
+	} else if (strncmp(text, "voter=", 6) == 0) {
+		w->state = WAIT_VOTER;
+		w->n = cmd_number(c, "--wait", text + 6, 1, CMD_NUMBER_MAX);
 	} else {
 		cmd_usage(c,
 			  "--wait: '%s' is none of: leader, healthy, "
-			  "members=N, applied=N",
+			  "members=N, applied=N, voter=ID",
 			  text);
 	}
 }
@@ -138,7 +155,7 @@ enum {
 	OPTION_METRICS,
 };
 
-#define STATES "leader|healthy|members=N|applied=N"
+#define STATES "leader|healthy|members=N|applied=N|voter=ID"
 
 static const struct cmd_option options[] = {
 	{'w', "watch", "[SEC]", "refresh every SEC seconds (1)"},
@@ -225,6 +242,16 @@ note_open_member(const struct cmd *c, const struct rk_cluster_status *s)
 	}
 }
 
+static void
+note_signer(const struct cmd *c, const struct rk_cluster_status *s)
+{
+	char text[512];
+
+	rk_cluster_signer_text(s, text, sizeof text);
+	if (text[0] != '\0' && cmd_flush())
+		cmd_note(c, "%s", text);
+}
+
 static int
 show_members(struct status *st)
 {
@@ -248,6 +275,8 @@ show_members(struct status *st)
 	/* Scripts take the last line for the verdict. */
 	if (!st->cmd.json && isatty(STDOUT_FILENO))
 		status_print_tolerance(s);
+	if (!st->cmd.json && (isatty(STDOUT_FILENO) || st->cmd.verbose))
+		note_signer(&st->cmd, s);
 	if (st->watch_ms > 0 && !st->cmd.json)
 		watch_print_rates(&st->rates, s);
 	status = exits[s->verdict];

@@ -304,6 +304,11 @@ RK_API void rk_cluster_status_text(const struct rk_cluster_status *status,
 RK_API void rk_cluster_tolerance_text(const struct rk_cluster_status *status,
 				      char *text, size_t size);
 
+/* Write which members can issue and renew certificates, or that none can; "" if
+ * the members do not say. */
+RK_API void rk_cluster_signer_text(const struct rk_cluster_status *status,
+				   char *text, size_t size);
+
 /* Query each member; this needs no leader. One that does not reply is queried
  * through another member. A silent one gets about a second. The caller releases
  * `*status` with rk_cluster_status_free(). RK_UNREACHABLE: no member replied,

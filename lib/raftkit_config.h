@@ -1,6 +1,7 @@
 /* raftkit_config.h - the client settings that all raftkit programs read.
  *
- * They come from /etc/raftkit/client.conf, or the file that RAFT_CONFIG names.
+ * They come from the file that RAFT_CONFIG names, or else from the user's
+ * ~/.config/raftkit/client.conf, or else from /etc/raftkit/client.conf.
  * RAFT_ENDPOINTS, RAFT_TIMEOUT, RAFT_CLUSTER, RAFT_TLS and RAFT_TOKEN_FILE
  * override the file. Without usable settings, the endpoints are the sockets in
  * /run/raftkit; raftkit(7) has the rules. A set-user-ID or set-group-ID

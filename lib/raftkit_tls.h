@@ -82,15 +82,32 @@ RK_CALL rk_cert_token_keys(const char *dir, const char *name,
 RK_CALL rk_client_invite(struct rk_client *c, rk_id id, const char *address,
 			 char invitation[RK_INVITATION], struct rk_error *err);
 
+/* Like rk_client_invite(), for a member that names its address when it joins,
+ * and gets an id that was never used. */
+RK_CALL rk_client_invite_any(struct rk_client *c,
+			     char invitation[RK_INVITATION],
+			     struct rk_error *err);
+
+/* Like rk_client_invite(), for a client, which makes its own key. The arguments
+ * are those of rk_cert_client_keys(). */
+RK_CALL rk_client_invite_client(struct rk_client *c, const char *name,
+				enum rk_scope scope, const char *const *keys,
+				char invitation[RK_INVITATION],
+				struct rk_error *err);
+
 /* Read from `fd` until an invitation is complete, in any form that
  * rk_token_read() accepts. RK_USAGE: there is none. */
 RK_CALL rk_invitation_read(int fd, char invitation[RK_INVITATION],
 			   struct rk_error *err);
 
 /* Create `dir` with a new key, and redeem the invitation for its
- * certificate. */
+ * certificate. A call that was interrupted may be repeated. */
 RK_CALL rk_cert_join(const char *dir, const char *invitation,
 		     struct rk_error *err);
+
+/* Like rk_cert_join(), for a member at `address` (HOST:PORT). */
+RK_CALL rk_cert_join_at(const char *dir, const char *invitation,
+			const char *address, struct rk_error *err);
 
 struct rk_cert {
 	char name[65];
@@ -105,6 +122,11 @@ RK_CALL rk_cert_list(const char *dir,
 		     void (*each)(void *user, const struct rk_cert *cert),
 		     void *user, struct rk_error *err);
 
+/* Call `each` once, for the certificate cert.pem of `dir`. */
+RK_CALL rk_cert_owner(const char *dir,
+		      void (*each)(void *user, const struct rk_cert *cert),
+		      void *user, struct rk_error *err);
+
 /* Call `each` for every token that is valid, the oldest first. `until` is "": a
  * token does not expire. */
 RK_CALL rk_cert_list_tokens(const char *dir,
@@ -112,7 +134,7 @@ RK_CALL rk_cert_list_tokens(const char *dir,
 					 const struct rk_cert *token),
 			    void *user, struct rk_error *err);
 
-/* Inside the `each` of rk_cert_list() or rk_cert_list_tokens(), and only with
+/* Inside the `each` of the three calls above, and only with
  * the pointer that it got: the patterns to which the owner is limited, each
  * followed by a newline; "": it is not limited. */
 RK_API const char *rk_cert_keys(const struct rk_cert *cert);

@@ -2,6 +2,7 @@
 
 #include "client/client.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -67,6 +68,17 @@ has_only_sockets(const struct client *c)
 	return true;
 }
 
+static enum rk_code
+check_has_endpoints(const struct client *c, struct rk_error *err)
+{
+	if (c->endpoint_count > 0)
+		return RK_OK;
+	error_set(err, RK_USAGE, "%s: %s", c->members_file,
+		  access(c->members_file, R_OK) < 0 ? strerror(errno)
+						    : "no address in it");
+	return error_hint(err, "write HOST:PORT of a member into this file");
+}
+
 enum rk_code
 client_open(const struct rk_client_options *options, bool is_tls,
 	    struct rk_client **out, struct rk_error *err)
@@ -75,6 +87,7 @@ client_open(const struct rk_client_options *options, bool is_tls,
 
 	c->is_tls = is_tls;
 	if (client_add_given(c, options->endpoints, err) ||
+	    check_has_endpoints(c, err) ||
 	    set_cluster(c, options->cluster, err) ||
 	    outbound_open_client(&c->out, err)) {
 		mem_free(c);
@@ -363,6 +376,7 @@ clone_new(struct client *c, struct rk_error *err)
 	memcpy(s->endpoints, c->endpoints, sizeof s->endpoints);
 	s->endpoint_count = c->endpoint_count;
 	s->uses_only_given = c->uses_only_given;
+	memcpy(s->members_file, c->members_file, sizeof s->members_file);
 	s->at = c->at;
 	s->timeout_ms = c->timeout_ms;
 	s->uses_full_timeout = c->uses_full_timeout;

@@ -30,6 +30,10 @@
 /* A list of endpoints that begins with this names all that may be used. */
 #define CLIENT_ONLY "only="
 
+/* An endpoint that begins with this and a slash is a file with the addresses of
+ * the members, which clients keep up to date. */
+#define CLIENT_FILE "file:"
+
 /* A member that does not reply within this time counts as hung, and the next
  * one is tried. The time is enough for a committed write on a busy cluster. It
  * doubles after each round through all endpoints. */
@@ -110,7 +114,11 @@ struct client {
 	uint64_t revoked_tried; /* The size of the last list asked for. */
 	struct endpoint endpoints[CLIENT_ENDPOINTS];
 	size_t endpoint_count;
-	bool uses_only_given; /* See CLIENT_ONLY. */
+	bool uses_only_given;               /* See CLIENT_ONLY. */
+	char members_file[LIMIT_URL_BYTES]; /* See CLIENT_FILE; "": none. */
+	uint64_t members_ms;                /* When to ask for the members. */
+	uint64_t renew_ms; /* When to look at the client's certificate. */
+	bool is_renewing;  /* A request for a new one is under way. */
 	uint64_t call_count;
 	size_t at; /* The endpoint to try first: the leader, if known. */
 	/* A reply from `referrer` has led to `referred`; equal: none has. */
@@ -327,6 +335,9 @@ RK_CHECKED enum rk_code client_use_trust(struct client *c, struct trust *trust,
 RK_CHECKED enum rk_code client_add_given(struct client *c, const char *list,
 					 struct rk_error *err);
 
+/* Add a valid URL as if the user had given it, if there is room. */
+void client_add_url(struct client *c, const char *url);
+
 /* The index of `url` among the endpoints, where it is added if new. Returns
  * `otherwise` if that is not possible, or the URL is invalid. */
 size_t client_endpoint(struct client *c, const char *url, size_t otherwise);
@@ -363,6 +374,26 @@ bool client_wants_leader(const struct client *c);
 /* If the last reply announced a longer revocation list, get it from the
  * endpoint at c->at, verify it, use it, and store it if that is possible. */
 void client_learn_revoked(struct client *c);
+
+/* ---- client_upkeep.c ---- */
+
+/* Add the endpoints of c->members_file, as far as it can be read. */
+void client_read_members(struct client *c);
+
+/* Whether this request should ask for the members. */
+bool client_wants_members(const struct client *c);
+
+/* Write a list of URLs, separated by commas, to c->members_file. */
+void client_keep_members(struct client *c, const char *list);
+
+/* If the client's certificate is due, begin to renew it at this endpoint, which
+ * is up. The request goes on while the client waits for anything. Returns when
+ * to call this again. */
+uint64_t client_renew(struct client *c, const char *url,
+		      unsigned first_address);
+
+/* Wait for the end of that request, as the program may be about to exit. */
+void client_await_renewal(struct client *c);
 
 /* ---- client_keys.c: shared by all requests about keys ---- */
 

@@ -281,31 +281,38 @@ rk_client_transfer(struct rk_client *client, rk_id to, bool dry_run,
 /*   INVITER ID PIN SECRET
  *
  * An invitation is text, so that a person can see what it is: the URL of the
- * member that gave it, the id of the new one, the hash of the inviter's key,
- * and the secret. */
+ * member that gave it, the id of the new one or 0, the hash of the inviter's
+ * key, and the secret. */
 
-enum rk_code
-rk_client_invite(struct rk_client *client, rk_id id, const char *address,
-		 char invitation[RK_INVITATION], struct rk_error *err)
+/* Ask for an invitation for the guest that `body` describes, and release that.
+ */
+static enum rk_code
+invite(struct rk_client *client, json_t *body, char invitation[RK_INVITATION],
+       struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct admin_request d = {.method = "POST",
 				  .path = "/v1/invitations",
+				  .body = body,
 				  .nothing_done = "nothing was changed",
 				  .maybe_done = "an invitation may have been "
 						"issued, but was not received"};
+	const bool has_id = json_object_get(body, "id") != NULL;
 	const char *inviter, *pin, *secret;
+	rk_id id;
 
-	if (c == NULL)
+	if (c == NULL) {
+		json_decref(body);
 		return err->code;
-	d.body = json_pack("{s:I, s:s}", "id", (json_int_t)id, "address",
-			   address);
-	if (d.body == NULL)
-		return error_set(err, RK_USAGE, "'%.64s' is not HOST:PORT",
-				 address);
-	if (admin_send(c, &d, err))
+	}
+	if (admin_send(c, &d, err)) {
+		if (!has_id && err->code == RK_USAGE &&
+		    strstr(err->text, "\"id\"") != NULL)
+			client_explain_old(c, "invites only with an id", err);
 		return err->code;
+	}
 	if (json_get_text(c->reply.json, "inviter", &inviter, err) ||
+	    json_get_u64(c->reply.json, "id", LIMIT_NUMBER, &id, err) ||
 	    json_get_text(c->reply.json, "pin", &pin, err) ||
 	    json_get_text(c->reply.json, "secret", &secret, err))
 		return admin_bad_reply(c, &d, err);
@@ -314,6 +321,52 @@ rk_client_invite(struct rk_client *client, rk_id id, const char *address,
 		return RK_OK;
 	error_set(err, RK_FAILED, "the invitation is too long");
 	return admin_bad_reply(c, &d, err);
+}
+
+static enum rk_code
+refuse_address(const char *address, struct rk_error *err)
+{
+	return error_set(err, RK_USAGE, "'%.64s' is not HOST:PORT", address);
+}
+
+enum rk_code
+rk_client_invite(struct rk_client *client, rk_id id, const char *address,
+		 char invitation[RK_INVITATION], struct rk_error *err)
+{
+	json_t *body = json_pack("{s:I, s:s}", "id", (json_int_t)id, "address",
+				 address);
+
+	return body != NULL ? invite(client, body, invitation, err)
+			    : refuse_address(address, err);
+}
+
+enum rk_code
+rk_client_invite_any(struct rk_client *client, char invitation[RK_INVITATION],
+		     struct rk_error *err)
+{
+	return invite(client, json_pack("{s:b}", "any_member", 1), invitation,
+		      err);
+}
+
+enum rk_code
+rk_client_invite_client(struct rk_client *client, const char *name,
+			enum rk_scope scope, const char *const *keys,
+			char invitation[RK_INVITATION], struct rk_error *err)
+{
+	json_t *body, *patterns;
+	struct who who;
+
+	if (cert_dir_owner(name, scope, keys, &who, err))
+		return err->code;
+	body = json_pack("{s:s, s:s}", "client", who.name, "scope",
+			 scope_name(who.scope));
+	if (keys != NULL) {
+		patterns = json_array();
+		for (; *keys != NULL; keys++)
+			json_array_append_new(patterns, json_string(*keys));
+		json_object_set_new(body, "keys", patterns);
+	}
+	return invite(client, body, invitation, err);
 }
 
 struct invitation {
@@ -338,18 +391,20 @@ read_invitation(const char *text, struct invitation *i, struct rk_error *err)
 /* Get a certificate from the inviter, which is authenticated only by its pinned
  * key. `texts` points into `*client`, which the caller closes. */
 static enum rk_code
-ask_inviter(const struct invitation *i, const struct bytes *request,
-	    struct rk_client **client, struct cert_texts *texts,
-	    struct rk_error *err)
+ask_inviter(const struct invitation *i, const char *address,
+	    const struct bytes *request, struct rk_client **client,
+	    struct cert_texts *texts, struct rk_error *err)
 {
 	const struct rk_client_options options = {.endpoints = i->inviter,
 						  .timeout_ms = 10000};
-	struct admin_request d = {.method = "POST",
-				  .path = "/v1/join",
-				  .has_lists = true,
-				  .given_only = true,
-				  .nothing_done = "no certificate was received",
-				  .maybe_done = "ask for another invitation"};
+	struct admin_request d = {
+		.method = "POST",
+		.path = "/v1/join",
+		.has_lists = true,
+		.given_only = true,
+		.nothing_done = "no certificate was received",
+		.maybe_done =
+			"repeat the command, or ask for another invitation"};
 	const json_t *reply;
 	struct client *c;
 
@@ -360,6 +415,11 @@ ask_inviter(const struct invitation *i, const struct bytes *request,
 		return err->code;
 	d.body = json_pack("{s:s, s:s#}", "secret", i->secret, "request",
 			   request->data, (int)request->len);
+	if (address != NULL &&
+	    json_object_set_new(d.body, "address", json_string(address)) < 0) {
+		json_decref(d.body);
+		return refuse_address(address, err);
+	}
 	if (admin_send(c, &d, err))
 		return err->code;
 	reply = c->reply.json;
@@ -371,29 +431,33 @@ ask_inviter(const struct invitation *i, const struct bytes *request,
 }
 
 enum rk_code
+rk_cert_join_at(const char *dir, const char *invitation, const char *address,
+		struct rk_error *err)
+{
+	struct bytes request = {.data = NULL};
+	struct cert_texts texts = {.cert = NULL};
+	struct rk_client *c = NULL;
+	enum rk_code rc = RK_OK;
+	struct invitation i;
+	struct joining j;
+
+	if (lazy_load(LAZY_GNUTLS, err) || read_invitation(invitation, &i, err))
+		return err->code;
+	if (cert_dir_begin(dir, &j, err) ||
+	    request_make(&j.key, &request, err) ||
+	    ask_inviter(&i, address, &request, &c, &texts, err) ||
+	    cert_dir_keep(dir, &j, &texts, err))
+		rc = err->code;
+	cert_dir_end(dir, &j, rc);
+	rk_client_close(c);
+	bytes_close(&request);
+	return rc;
+}
+
+enum rk_code
 rk_cert_join(const char *dir, const char *invitation, struct rk_error *err)
 {
-	struct bytes key = {.data = NULL}, request = {.data = NULL};
-	struct cert_texts texts = {.cert = NULL};
-	struct invitation i;
-	struct rk_client *c = NULL;
-	bool made = false;
-	/* An invitation works only once, so do the local steps first. */
-	bool has_failed = read_invitation(invitation, &i, err) ||
-			  cert_dir_begin(dir, &made, err) ||
-			  key_make(&key, err) ||
-			  request_make(&key, &request, err) ||
-			  ask_inviter(&i, &request, &c, &texts, err) ||
-			  cert_dir_keep(dir, &key, &texts, err);
-
-	if (lazy_load(LAZY_GNUTLS, err))
-		return err->code;
-	if (has_failed && made)
-		(void)rmdir(dir); /* Only if it is empty. */
-	rk_client_close(c);
-	bytes_wipe(&key);
-	bytes_close(&request);
-	return has_failed ? err->code : RK_OK;
+	return rk_cert_join_at(dir, invitation, NULL, err);
 }
 
 /* ---- forgetting old entries, and erasing data ---- */

@@ -51,7 +51,7 @@
 /* The value of `found` if no other endpoint has replied. */
 #define PROBE_NONE CLIENT_ENDPOINTS
 
-#define HEADERS_MAX 8
+#define HEADERS_MAX 9
 
 /* A probe to one endpoint. */
 struct probe {
@@ -244,6 +244,9 @@ note_headers(struct client *c, const struct outbound_call *call)
 	r->names_members = text != NULL && r->node != 0;
 	if (r->names_members)
 		client_add_learned(c, text);
+	text = outbound_reply_header(call, HEADER_CURRENT_MEMBERS);
+	if (text != NULL && r->node != 0)
+		client_keep_members(c, text);
 	text = outbound_reply_header(call, "ETag");
 	snprintf(r->etag, sizeof r->etag, "%s", text != NULL ? text : "");
 }
@@ -331,19 +334,26 @@ abandon(struct attempt *a, struct outbound_call *call)
 static void
 wait_for_end(struct attempt *a, struct outbound_call *call)
 {
-	uint64_t until_ms;
+	const struct endpoint *e = &a->c->endpoints[a->c->at];
+	uint64_t until_ms, wake_ms;
 
 	while (!a->is_done) {
 		step_probes(a, call);
 		until_ms = quiet_until_ms(a);
+		/* A request may last longer than a certificate. */
+		wake_ms = outbound_was_sent(call)
+				  ? client_renew(a->c, e->url, e->first_address)
+				  : CLIENT_NEVER;
+		if (a->due_ms < wake_ms)
+			wake_ms = a->due_ms;
 		if (a->c->is_cancelled)
 			outbound_cancel(call);
 		else if (clock_now_ms() >= until_ms ||
 			 should_fail_over(a, call))
 			abandon(a, call);
 		else
-			client_wait(a->c, until_ms < a->due_ms ? until_ms
-							       : a->due_ms);
+			client_wait(a->c,
+				    until_ms < wake_ms ? until_ms : wake_ms);
 	}
 }
 
@@ -377,13 +387,15 @@ run_attempt(struct attempt *a)
 	size_t count = 0;
 
 	for (; q->headers != NULL && q->headers[count] != NULL; count++) {
-		assert(count < HEADERS_MAX - 2);
+		assert(count < HEADERS_MAX - 3);
 		headers[count] = q->headers[count];
 	}
 	/* A member that waits for a leader should reply "nothing was proposed"
 	 * before this attempt ends. Otherwise the outcome would be unknown. */
 	snprintf(wait, sizeof wait, "Raft-Wait-Ms: %" PRIu64, answer_ms / 2);
 	headers[count++] = wait;
+	if (client_wants_members(a->c))
+		headers[count++] = HEADER_WANT_MEMBERS ": 1";
 	headers[count++] = cluster_header(a->c, cluster);
 	headers[count] = NULL;
 	a->active_ms = clock_now_ms();
@@ -393,6 +405,10 @@ run_attempt(struct attempt *a)
 	wait_for_end(a, outbound_start(a->c->out, &request));
 	cancel_probes(a);
 	client_learn_revoked(a->c);
+	if (a->outcome == OUTBOUND_OK)
+		client_renew(a->c, request.url, request.first_address);
+	if (!q->is_urgent)
+		client_await_renewal(a->c);
 }
 
 /* ---- the attempts of a call ---- */
@@ -408,6 +424,10 @@ run_attempt(struct attempt *a)
 #define PAUSE_FIRST_MS 20U
 #define PAUSE_MAX_MS   400U
 #define ATTEMPT_MAX_MS 30000U
+
+#define OTHER_NAMES_HINT                                                       \
+	"Use one of these names, or give the member a certificate from "       \
+	"`raft-cert member DIR ID HOST'"
 
 /* How long to wait for the name server, if the wrong server has answered. */
 #define LOOKUP_MS 500
@@ -533,6 +553,8 @@ after_no_reply(struct tries *t, const struct attempt *a)
 		e->has_denied = true;
 		error_set(&t->last, RK_DENIED, "%s is not trusted: %s",
 			  status_short_url(e->url), a->why);
+		if (strstr(a->why, TRUST_OTHER_NAMES) != NULL)
+			error_hint(&t->last, OTHER_NAMES_HINT);
 		return STEP_NEXT;
 	}
 	if (a->outcome == OUTBOUND_UNREACHABLE || !q->changes)
@@ -844,8 +866,10 @@ denied(const struct client *c, const struct client_request *q,
 		  t->last.text, text.len > 0 ? ": " : "", (int)text.len,
 		  (const char *)text.data);
 	bytes_close(&text);
-	return error_hint(err, "%s. Try again when they are back",
-			  nothing_done(q));
+	return error_hint(err, "%s. %s", nothing_done(q),
+			  strstr(err->text, TRUST_OTHER_NAMES) != NULL
+				  ? OTHER_NAMES_HINT
+				  : "Try again when they are back");
 }
 
 /* Fill `err` with the reason why the call has failed. */

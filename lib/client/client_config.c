@@ -19,6 +19,7 @@
 #include "wire/codec_members.h"
 
 #define FILE_DEFAULT       "/etc/raftkit/client.conf"
+#define FILE_OWN           "raftkit/client.conf"
 #define TIMEOUT_DEFAULT_MS 10000
 #define TIMEOUT_MAX_MS     (UINT64_C(1) << 40)
 
@@ -140,16 +141,36 @@ take_line(void *user, const struct conf_line *line, struct rk_error *err)
 	return RK_OK;
 }
 
+/* Find the user's own file. That of another user does not count, as for root
+ * with the environment of whoever has called sudo. */
+static bool
+find_own_file(char path[PATH_MAX])
+{
+	const char *dir = secure_getenv("XDG_CONFIG_HOME"), *below = "";
+	struct stat status;
+
+	if (dir == NULL || dir[0] != '/') {
+		dir = secure_getenv("HOME");
+		below = "/.config";
+	}
+	return dir != NULL && dir[0] == '/' &&
+	       snprintf(path, PATH_MAX, "%s%s/" FILE_OWN, dir, below) <
+		       PATH_MAX &&
+	       stat(path, &status) == 0 && status.st_uid == geteuid();
+}
+
 /* The file to read; "": none. Only the default file may be absent, and a
  * dangling link there is an error. */
 static const char *
-choose_file(void)
+choose_file(char own[PATH_MAX])
 {
 	const char *path = secure_getenv("RAFT_CONFIG");
 	struct stat status;
 
 	if (path != NULL)
 		return path;
+	if (find_own_file(own))
+		return own;
 	if (lstat(FILE_DEFAULT, &status) < 0 &&
 	    (errno == ENOENT || errno == ENOTDIR))
 		return "";
@@ -383,7 +404,8 @@ static enum rk_code
 load(struct config *c, const char *given[SETTING_COUNT], struct rk_error *err)
 {
 	struct rk_client_options *options = &c->public.options;
-	const char *path = choose_file();
+	char own[PATH_MAX];
+	const char *path = choose_file(own);
 	bool has_lines = false;
 	char **v = c->values;
 	enum setting s;

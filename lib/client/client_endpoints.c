@@ -58,6 +58,12 @@ find_or_add(struct client *c, const char *url, unsigned first_address,
 	return c->endpoint_count++;
 }
 
+void
+client_add_url(struct client *c, const char *url)
+{
+	find_or_add(c, url, 0, true);
+}
+
 size_t
 client_endpoint(struct client *c, const char *url, size_t otherwise)
 {
@@ -112,6 +118,30 @@ read_endpoint(const char *text, size_t len, char url[LIMIT_URL_BYTES])
 	return len - prefix < sizeof((struct sockaddr_un *)0)->sun_path;
 }
 
+static bool
+is_file(struct slice part)
+{
+	const size_t len = strlen(CLIENT_FILE "/");
+
+	return part.len >= len && memcmp(part.data, CLIENT_FILE "/", len) == 0;
+}
+
+static enum rk_code
+add_file(struct client *c, struct slice part, struct rk_error *err)
+{
+	const size_t skip = strlen(CLIENT_FILE);
+
+	if (c->members_file[0] != '\0' ||
+	    part.len - skip >= sizeof c->members_file)
+		return error_set(err, RK_USAGE,
+				 "only one endpoint may be a file, with up to "
+				 "%zu bytes in its path",
+				 sizeof c->members_file - 1);
+	memcpy(c->members_file, part.data + skip, part.len - skip);
+	client_read_members(c);
+	return RK_OK;
+}
+
 enum rk_code
 client_add_given(struct client *c, const char *list, struct rk_error *err)
 {
@@ -128,6 +158,11 @@ client_add_given(struct client *c, const char *list, struct rk_error *err)
 		list += strlen(CLIENT_ONLY);
 	while (list != NULL) {
 		list = bytes_list_part(list, &part);
+		if (is_file(part)) {
+			if (add_file(c, part, err))
+				return err->code;
+			continue;
+		}
 		text = (const char *)part.data;
 		is_https = part.len >= 8 && memcmp(text, "https://", 8) == 0;
 		if (is_https && !c->is_tls) {

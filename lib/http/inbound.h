@@ -197,6 +197,11 @@ enum who_scope inbound_scope(const struct inbound_request *r);
 #define INBOUND_KEYS   "Raft-Keys"
 bool inbound_client(const struct inbound_request *r, struct who *who);
 
+/* The name in the certificate of the connection, if that is a client's; or
+ * NULL. */
+const char *inbound_certified(const struct inbound_request *r,
+			      struct validity *validity);
+
 /* The scope of the local user, on the socket of inbound_open_users(); on any
  * other connection SCOPE_NONE. */
 enum who_scope inbound_user_scope(const struct inbound_request *r);

@@ -51,10 +51,11 @@ access_identify(struct link *l)
 static void
 note_expiry(struct link *l)
 {
-	const uint64_t until_s = tls_session_valid_until_s(l->conn.tls);
-	const uint64_t end_ms = 1000 * (until_s + 1), wall_ms = clock_wall_ms();
+	const int64_t until_s = l->validity.until_s;
+	const uint64_t end_ms = 1000 * (uint64_t)(until_s + 1);
+	const uint64_t wall_ms = clock_wall_ms();
 
-	if (until_s == 0 || end_ms > wall_ms + 2 * VERIFY_STEP_MS)
+	if (until_s <= 0 || end_ms > wall_ms + 2 * VERIFY_STEP_MS)
 		return;
 	l->expires_ms =
 		clock_now_ms() + (end_ms > wall_ms ? end_ms - wall_ms : 0);
@@ -69,6 +70,7 @@ access_verify(struct link *l)
 	char why[TLS_WHY_BYTES];
 
 	if (tls_session_verify(l->conn.tls, l->in->trust, who, why)) {
+		l->validity = tls_session_validity(l->conn.tls);
 		note_expiry(l);
 		return;
 	}
@@ -86,6 +88,18 @@ access_verify_again(struct link *l)
 	access_verify(l);
 	if (l->refusal != NULL)
 		link_close(l);
+}
+
+const char *
+inbound_certified(const struct inbound_request *r, struct validity *validity)
+{
+	const struct link *l = r->link;
+
+	if (inbound_is_gone(r) || l->validity.until_s == 0 ||
+	    l->who->scope == SCOPE_NONE || l->who->scope == SCOPE_MEMBER)
+		return NULL;
+	*validity = l->validity;
+	return l->who->name;
 }
 
 /* The credentials of a request in this scheme; NULL: it has none. */

@@ -56,7 +56,8 @@ struct link {
 	struct link_node holder; /* In one of in->holders, or in none. */
 	uint64_t since_ms;       /* When it got this rank. */
 	uint64_t deadline_ms;
-	uint64_t expires_ms;  /* Its certificate ends then; 0: not soon. */
+	struct validity validity; /* Of its certificate; zeros: none. */
+	uint64_t expires_ms;      /* Its certificate ends then; 0: not soon. */
 	uint64_t left_ms;     /* Of the deadline, while that is suspended. */
 	uint64_t client;      /* A hash of the client's address and name. */
 	uint64_t mark;        /* See inbound_mark(); 0: none. */

@@ -1,14 +1,17 @@
-/* invite.c - issue certificates to new members, and renew those of existing
- * ones. */
+/* invite.c - issue certificates to new members and clients, and renew those
+ * of members. */
 
 #include "members/invite.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/json.h"
 #include "base/line_text.h"
 #include "base/mem.h"
+#include "members/certificates.h"
+#include "members/invitations.h"
 #include "node/parser.h"
 #include "node/reply.h"
 #include "tls/cert_dir.h"
@@ -16,57 +19,11 @@
 #include "tls/secret.h"
 #include "tls/trust.h"
 
-#define INVITES_MOST 16
-#define INVITE_MS    3600000 /* An hour. */
-
 #define PEM_BYTES (64U << 10)
 
 /* If revocations and tokens have more bytes, a thread puts them into an
  * answer. */
 #define SHORT_LISTS_BYTES (1U << 20)
-
-struct invitation {
-	rk_id id;
-	char host[LIMIT_URL_BYTES]; /* By which others reach the member. */
-	uint8_t hash[SECRET_HASH];
-	uint64_t until_ms;
-	/* The member that has asked for it, and how often that was revoked. */
-	rk_id asker;
-	size_t asker_revocations;
-};
-
-/* The open invitations, oldest first. They are lost when the process ends. */
-struct invites {
-	struct invitation open[INVITES_MOST];
-	size_t count;
-};
-
-void
-invites_open(struct node *n)
-{
-	n->invites = mem_alloc(1, sizeof *n->invites);
-}
-
-void
-invites_close(struct node *n)
-{
-	mem_free(n->invites);
-}
-
-static void
-drop(struct invites *all, size_t i)
-{
-	all->count--;
-	memmove(&all->open[i], &all->open[i + 1],
-		(all->count - i) * sizeof all->open[0]);
-}
-
-static size_t
-count_revocations(const struct node *n, rk_id member)
-{
-	return revocations_of(trust_revocations(n->trust),
-			      who_member(member).name, NULL);
-}
 
 /* Read a file of the directory of certificates. */
 static enum rk_code
@@ -112,18 +69,69 @@ accept_request(struct node *n, struct inbound_request *r)
 
 /* ---- inviting ---- */
 
-/* The host of `http://host:port`, without brackets. */
-static void
-copy_host(const char *url, char host[LIMIT_URL_BYTES])
+/* Read the field `address` as a URL, and find its host. */
+static enum rk_code
+read_address(const json_t *body, char url[LIMIT_URL_BYTES],
+	     char host[LIMIT_URL_BYTES], struct rk_error *err)
 {
-	const char *start = url + strlen("http://");
-	const char *end = strrchr(start, ':');
+	const char *address;
 
-	if (start[0] == '[') {
-		start++;
-		end--;
+	if (json_get_text(body, "address", &address, err))
+		return err->code;
+	if (!url_complete(address, strlen(address), url) || !url_is_valid(url))
+		return error_set(err, RK_USAGE, "not an id and HOST:PORT");
+	url_copy_host(url, host);
+	return RK_OK;
+}
+
+static enum rk_code
+read_client(const json_t *body, struct who *who, struct rk_error *err)
+{
+	const json_t *keys = json_object_get(body, "keys"), *pattern;
+	const char *name, *scope;
+	size_t i;
+
+	if (json_get_text(body, "client", &name, err) ||
+	    json_get_text(body, "scope", &scope, err))
+		return err->code;
+	if (!who_name_is_valid(name) || !scope_read(scope, &who->scope))
+		return error_set(err, RK_USAGE,
+				 "not the name and the scope of a client");
+	snprintf(who->name, sizeof who->name, "%s", name);
+	if (keys != NULL && json_array_size(keys) == 0)
+		return error_set(err, RK_USAGE, "keys: not a list of patterns");
+	json_array_foreach(keys, i, pattern)
+	{
+		if (!json_is_string(pattern) ||
+		    strlen(json_string_value(pattern)) !=
+			    json_string_length(pattern))
+			return error_set(err, RK_USAGE, "keys: not a pattern");
+		if (who_add_keys(who, json_string_value(pattern), err))
+			return err->code;
 	}
-	snprintf(host, LIMIT_URL_BYTES, "%.*s", (int)(end - start), start);
+	return RK_OK;
+}
+
+/* Read whom to invite: a client, any member, or a certain one at `url`. */
+static enum rk_code
+read_guest(const json_t *body, struct invitation *i, char url[LIMIT_URL_BYTES],
+	   struct rk_error *err)
+{
+	rk_id id;
+
+	if (json_object_get(body, "client") != NULL)
+		return read_client(body, &i->guest, err);
+	/* Only on request: a misspelled field must not invite any member. */
+	if (json_is_true(json_object_get(body, "any_member"))) {
+		i->guest = (struct who){.scope = SCOPE_MEMBER};
+		return RK_OK;
+	}
+	if (json_get_u64(body, "id", LIMIT_NUMBER, &id, err))
+		return err->code;
+	if (id == 0)
+		return error_set(err, RK_USAGE, "not an id and HOST:PORT");
+	i->guest = who_member(id);
+	return read_address(body, url, i->host, err);
 }
 
 /* Write the pin of this member's certificate. A new member recognises this
@@ -143,12 +151,10 @@ own_pin(const struct node *n, struct bytes *pin)
 void
 invite_handle(struct node *n, struct inbound_request *r)
 {
-	struct invites *all = n->invites;
-	struct invitation i = {.until_ms = n->now_ms + INVITE_MS};
-	char url[LIMIT_URL_BYTES], secret[SECRET_BYTES];
+	struct invitation i = {.host = ""};
+	char url[LIMIT_URL_BYTES] = "", secret[SECRET_BYTES];
 	struct bytes pin = {0};
 	struct rk_error err;
-	const char *address;
 	json_t *body;
 
 	if (inbound_member(r) == 0) {
@@ -161,30 +167,19 @@ invite_handle(struct node *n, struct inbound_request *r)
 	}
 	if ((body = accept_request(n, r)) == NULL)
 		return;
-	if (json_get_u64(body, "id", LIMIT_NUMBER, &i.id, &err) ||
-	    json_get_text(body, "address", &address, &err)) {
+	if (read_guest(body, &i, url, &err)) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
-	} else if (i.id == 0 || !url_complete(address, strlen(address), url) ||
-		   !url_is_valid(url)) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
-			      "not an id and HOST:PORT");
 	} else if (!secret_make(secret) || !own_pin(n, &pin)) {
 		reply_problem(n, r, PROBLEM_INTERNAL, NULL,
 			      "cannot make an invitation");
 	} else {
-		copy_host(url, i.host);
-		secret_hash(secret, i.hash);
-		i.asker = inbound_member(r);
-		i.asker_revocations = count_revocations(n, i.asker);
-		if (all->count == INVITES_MOST)
-			drop(all, 0);
-		all->open[all->count++] = i;
-		trace_line(n->trace, TRACE_INFO,
-			   "invited member %" PRIu64 " at %s, for an hour",
-			   i.id, i.host);
+		invitations_add(n, &i, inbound_member(r), secret);
+		trace_line(n->trace, TRACE_INFO, "invited %s%s%s, for an hour",
+			   i.guest.name[0] != '\0' ? i.guest.name : "a member",
+			   i.host[0] != '\0' ? " at " : "", i.host);
 		reply_json(n, r,
 			   json_pack("{s:I, s:s, s:s, s:s#, s:s}", "id",
-				     (json_int_t)i.id, "address", url,
+				     (json_int_t)i.guest.member, "address", url,
 				     "inviter", n->url, "pin", pin.data,
 				     (int)pin.len, "secret", secret));
 	}
@@ -220,6 +215,7 @@ struct answer {
 	struct node *node;
 	struct inbound_request *request;
 	struct bytes body;
+	bool is_for_member;
 	struct rk_error error; /* Why there is no answer; or RK_OK. */
 };
 
@@ -230,7 +226,8 @@ add_lists(struct job *job)
 	struct rk_error err;
 
 	if (add_file(a->node, &a->body, "revoked", TLS_REVOKED, &err) ||
-	    add_file(a->node, &a->body, "tokens", TLS_TOKENS, &err)) {
+	    (a->is_for_member &&
+	     add_file(a->node, &a->body, "tokens", TLS_TOKENS, &err))) {
 		trace_line(a->node->trace, TRACE_WARNING,
 			   "%s; the certificate is not sent", err.text);
 		a->error = err;
@@ -268,33 +265,36 @@ has_long_lists(const struct node *n)
 	       SHORT_LISTS_BYTES;
 }
 
-/* Sign a request for a certificate, and answer with that and the authority. A
- * new member also gets the lists: it must not accept clients that the others
+/* Answer with `cert` and the authority. If `cert` is empty, it is signed first.
+ * A newcomer also gets the lists: it must not accept those whom the others
  * refuse. */
 static void
-sign(struct node *n, struct inbound_request *r, const char *request,
-     const struct cert_spec *spec)
+sign(struct node *n, struct inbound_request *r, struct slice request,
+     const struct cert_spec *spec, struct bytes *cert)
 {
-	const bool is_new = spec->like.data == NULL;
-	const struct slice text = {(const uint8_t *)request, strlen(request)};
+	const bool is_new = spec->like.data == NULL, must_sign = cert->len == 0;
 	struct answer *a = mem_alloc(1, sizeof *a);
-	struct bytes cert = {0};
 	struct rk_error err;
 
 	*a = (struct answer){.job = {.run = add_lists, .done = send_answer},
 			     .node = n,
-			     .request = r};
+			     .request = r,
+			     .is_for_member = spec->who.scope == SCOPE_MEMBER};
 	bytes_append_char(&a->body, '{');
 	if (add_file(n, &a->body, "authority", TLS_AUTHORITY, &err) ||
-	    cert_dir_sign(n->settings.tls, text, spec, &cert, &err)) {
+	    (must_sign &&
+	     cert_dir_sign(n->settings.tls, request, spec, cert, &err))) {
 		a->error = err;
+		cert->len = 0;
 	} else {
-		trace_line(n->trace, TRACE_INFO, "issued a certificate to %s",
-			   spec->who.name);
-		json_put_text(&a->body, "cert", (const char *)cert.data,
-			      cert.len);
+		if (must_sign)
+			trace_line(n->trace, TRACE_INFO,
+				   "issued a certificate to %s",
+				   spec->who.name);
+		json_put_text(&a->body, "cert", (const char *)cert->data,
+			      cert->len);
+		certificates_look_soon(n);
 	}
-	bytes_close(&cert);
 	if (is_new && !a->error.code) {
 		if (has_long_lists(n) && parser_submit(n, &a->job))
 			return;
@@ -303,33 +303,84 @@ sign(struct node *n, struct inbound_request *r, const char *request,
 	send_answer(&a->job);
 }
 
-/* Find the invitation for this secret, and remove it: it works once. A revoked
- * member must not come back with one that it has made before. */
-static bool
-redeem(struct node *n, const char *secret, struct invitation *found)
+/* Check that the guest is of the kind that was invited, and find the host of a
+ * member. */
+static enum rk_code
+check_guest(const struct invitation *i, const json_t *body,
+	    char host[LIMIT_URL_BYTES], struct rk_error *err)
 {
-	struct invites *all = n->invites;
-	uint8_t hash[SECRET_HASH];
-	size_t i;
+	const bool is_member = i->guest.scope == SCOPE_MEMBER;
+	char url[LIMIT_URL_BYTES];
 
-	secret_hash(secret, hash);
-	for (i = 0; i < all->count; i++) {
-		if (!secret_equal(all->open[i].hash, hash))
-			continue;
-		*found = all->open[i];
-		drop(all, i);
-		return n->now_ms < found->until_ms &&
-		       count_revocations(n, found->asker) ==
-			       found->asker_revocations;
+	memcpy(host, i->host, LIMIT_URL_BYTES);
+	if (json_object_get(body, "address") == NULL)
+		return is_member && host[0] == '\0'
+			       ? error_set(err, RK_USAGE,
+					   "this invitation is for a member, "
+					   "which must name its address")
+			       : RK_OK;
+	if (!is_member)
+		return error_set(err, RK_USAGE,
+				 "this invitation is for a client");
+	if (read_address(body, url, host, err))
+		return err->code;
+	if (i->host[0] != '\0' && strcmp(host, i->host) != 0)
+		return error_set(err, RK_USAGE,
+				 "this invitation is for the host %.200s",
+				 i->host);
+	return RK_OK;
+}
+
+static void
+redeem(struct node *n, struct inbound_request *r, struct invitation *i,
+       const json_t *body, struct slice request)
+{
+	char host[LIMIT_URL_BYTES];
+	const char *const hosts[] = {host, NULL};
+	const bool is_member = i->guest.scope == SCOPE_MEMBER;
+	struct cert_spec spec = {.who = i->guest,
+				 .hosts = is_member ? hosts : NULL,
+				 .after = trust_revocations(n->trust),
+				 .is_renewable = !is_member};
+	struct rk_error err;
+	rk_id id = i->guest.member;
+
+	if (check_guest(i, body, host, &err) ||
+	    (is_member && id == 0 && invitations_free_id(n, &id, &err))) {
+		reply_error(n, r,
+			    err.code == RK_USAGE ? PROBLEM_BAD_REQUEST
+						 : PROBLEM_INTERNAL,
+			    &err);
+		return;
 	}
-	return false;
+	/* Unless a certain member was invited, the guest gets the lifetime with
+	 * which the cluster was set up. */
+	if (i->guest.member == 0)
+		spec.valid_ms =
+			1000 *
+			(uint64_t)cert_life_s(
+				(int64_t)(trust_from_ms(n->trust) / 1000),
+				(int64_t)(trust_until_ms(n->trust) / 1000));
+	if (is_member)
+		spec.who = who_member(id);
+	sign(n, r, request, &spec, &i->cert);
+	if (is_member && i->cert.len > 0) {
+		i->guest = spec.who;
+		memcpy(i->host, host, sizeof host);
+	}
+}
+
+static struct slice
+slice_of_text(const char *text)
+{
+	return (struct slice){(const uint8_t *)text, strlen(text)};
 }
 
 void
 invite_join_handle(struct node *n, struct inbound_request *r)
 {
 	const char *secret, *request;
-	struct invitation i;
+	struct invitation *i;
 	struct rk_error err;
 	json_t *body;
 
@@ -338,18 +389,17 @@ invite_join_handle(struct node *n, struct inbound_request *r)
 	if (json_get_text(body, "secret", &secret, &err) ||
 	    json_get_text(body, "request", &request, &err)) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
-	} else if (!redeem(n, secret, &i)) {
+	} else if ((i = invitations_find(n, secret)) == NULL ||
+		   (i->cert.len > 0 &&
+		    !request_matches(
+			    slice_of_text(request),
+			    (struct slice){i->cert.data, i->cert.len}))) {
 		reply_problem(n, r, PROBLEM_FORBIDDEN,
 			      "each works once, for an hour, and until the "
 			      "member that issued it stops",
 			      "no such invitation");
 	} else {
-		const char *const hosts[] = {i.host, NULL};
-		struct cert_spec spec = {.who = who_member(i.id),
-					 .hosts = hosts,
-					 .after = trust_revocations(n->trust)};
-
-		sign(n, r, request, &spec);
+		redeem(n, r, i, body, slice_of_text(request));
 	}
 	json_decref(body);
 }
@@ -358,6 +408,7 @@ void
 invite_renew_handle(struct node *n, struct inbound_request *r)
 {
 	struct cert_spec spec = {.who = who_member(inbound_member(r))};
+	struct bytes cert = {0};
 	const char *request, *old;
 	struct rk_error err;
 	json_t *body;
@@ -378,8 +429,9 @@ invite_renew_handle(struct node *n, struct inbound_request *r)
 	    json_get_text(body, "cert", &old, &err)) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
 	} else {
-		spec.like = (struct slice){(const uint8_t *)old, strlen(old)};
-		sign(n, r, request, &spec);
+		spec.like = slice_of_text(old);
+		sign(n, r, slice_of_text(request), &spec, &cert);
 	}
+	bytes_close(&cert);
 	json_decref(body);
 }

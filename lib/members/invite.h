@@ -1,5 +1,5 @@
-/* invite.h - issue certificates to new members, and renew those of existing
- * ones.
+/* invite.h - issue certificates to new members and clients, and renew those
+ * of members.
  *
  * Only the member that has the authority's key can issue them. */
 
@@ -8,13 +8,8 @@
 
 #include "node/node.h"
 
-struct invites;
-
-void invites_open(struct node *n);
-void invites_close(struct node *n);
-
-/* POST /v1/invitations: invite a member. The reply has a secret that works
- * once. */
+/* POST /v1/invitations: invite a member or a client. The reply has a secret
+ * that works for one key. */
 void invite_handle(struct node *n, struct inbound_request *r);
 
 /* POST /v1/join: exchange the secret of an invitation for a certificate. */

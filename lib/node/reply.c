@@ -62,6 +62,21 @@ reply_add_tag(struct inbound_request *r, rk_index index)
 	inbound_add_header(r, "ETag", tag);
 }
 
+void
+reply_add_members(const struct node *n, struct inbound_request *r,
+		  const char *header)
+{
+	struct bytes urls = {0};
+	size_t i;
+
+	for (i = 0; i < n->addresses.count; i++)
+		bytes_printf(&urls, "%s%s", i > 0 ? "," : "",
+			     n->addresses.members[i].url);
+	bytes_append_char(&urls, '\0');
+	inbound_add_header(r, header, (const char *)urls.data);
+	bytes_close(&urls);
+}
+
 bool
 reply_charge(struct node *n, struct inbound_request *r, size_t bytes)
 {

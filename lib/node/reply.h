@@ -7,6 +7,10 @@
 
 /* The index of a key's newest entry, as an ETag. */
 void reply_add_tag(struct inbound_request *r, rk_index index);
+
+/* Add a header with the URLs of all members. */
+void reply_add_members(const struct node *n, struct inbound_request *r,
+		       const char *header);
 void reply_add_headers(struct node *n, struct inbound_request *r);
 /* Like inbound_charge(), but if there is not enough memory, answer `r`. */
 bool reply_charge(struct node *n, struct inbound_request *r, size_t bytes);

@@ -162,6 +162,23 @@ advise_copies(struct bytes *out, const struct rk_cluster_status *s)
 	}
 }
 
+static void
+advise_certificates(struct bytes *out, const struct rk_cluster_status *s)
+{
+	json_t *clients = status_ending_clients(s), *until;
+	const char *name;
+
+	json_object_foreach(clients, name, until)
+	{
+		bytes_append_text(out, "<dt><b>Client ");
+		markup_string(out, name);
+		bytes_append_text(out, "</b>: its certificate ends at ");
+		markup_string(out, json_string_value(until));
+		bytes_append_text(out, "." COMMAND "man raft-cert" END);
+	}
+	json_decref(clients);
+}
+
 /* The list is there even if it is empty: the script adds to it. */
 static void
 write_to_do(struct bytes *out, const struct view *v)
@@ -181,6 +198,7 @@ write_to_do(struct bytes *out, const struct view *v)
 		else if (m->id != 0)
 			advise_down(out, v, m);
 	}
+	advise_certificates(out, s);
 	if (out->len == empty && s->verdict != RK_HEALTHY) {
 		bytes_append_text(out, "<dt>Watch whether this passes: ");
 		markup_string(out, s->reason);
@@ -285,7 +303,7 @@ write_members(struct bytes *out, const struct view *v)
 {
 	const struct rk_cluster_status *s = v->status;
 	const struct rk_member_status *m;
-	char date[sizeof "2000-01-01"];
+	char date[sizeof "2000-01-01"], signer[TEXT_BYTES];
 
 	bytes_printf(out,
 		     "<section id=members><h2>Members</h2><table><thead><tr>"
@@ -315,7 +333,13 @@ write_members(struct bytes *out, const struct view *v)
 					   ? date
 					   : DASH);
 	}
-	bytes_append_text(out, "</table></section>");
+	bytes_append_text(out, "</table>");
+	rk_cluster_signer_text(s, signer, sizeof signer);
+	if (signer[0] != '\0')
+		bytes_printf(out, "<p class=%s>%c%s.",
+			     status_lacks_signer(s) ? "trouble" : "note",
+			     signer[0] - 'a' + 'A', signer + 1);
+	bytes_append_text(out, "</section>");
 }
 
 /* ---- the whole page ---- */

@@ -12,6 +12,7 @@
 #include "leader/key_room.h"
 #include "members/access_lists.h"
 #include "members/bootstrap.h"
+#include "members/certificates.h"
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/standing.h"
@@ -30,9 +31,6 @@
 
 /* Time limit for the status of another member. */
 #define ASK_MS 1000
-
-#define DAY_MS  UINT64_C(86400000)
-#define SOON_MS (30 * DAY_MS)
 
 static json_t *
 number(uint64_t n)
@@ -282,28 +280,35 @@ add_expiry(json_t *o, const struct node *n)
 	put_text(o, "clock_warning", clocks_warning(n, clock) ? clock : NULL);
 }
 
-/* When the certificate expires, and a warning if that is soon and its renewal
- * is overdue. */
-static void
-add_certificate(json_t *o, const struct node *n)
+static json_t *
+time_text(uint64_t unix_ms)
 {
-	uint64_t now_ms = clock_wall_ms(), until_ms;
-	json_t *warning = json_null();
 	char time[25];
+
+	line_format_time(unix_ms, time);
+	return json_string(time);
+}
+
+static void
+add_certificates(json_t *o, const struct node *n)
+{
+	char warning[CERTIFICATES_TEXT_BYTES];
+	struct ending_clients e;
+	json_t *clients;
+	size_t i;
 
 	if (n->trust == NULL)
 		return;
-	until_ms = trust_until_ms(n->trust);
-	line_format_time(until_ms, time);
-	put_text(o, "certificate_until", time);
-	if (now_ms >= until_ms)
-		warning = json_string("certificate has expired");
-	else if (now_ms >= trust_renew_ms(n->trust) &&
-		 until_ms - now_ms < SOON_MS)
-		warning =
-			json_sprintf("certificate expires in %" PRIu64 " days",
-				     (until_ms - now_ms) / DAY_MS);
-	put(o, "certificate_warning", warning);
+	put(o, "certificate_until", time_text(trust_until_ms(n->trust)));
+	put_text(o, "certificate_warning",
+		 certificates_warning(n, warning) ? warning : NULL);
+	put(o, "can_sign", json_boolean(certificates_can_sign(n)));
+	certificates_ending(n, &e);
+	clients = json_object();
+	for (i = 0; i < e.count; i++)
+		put(clients, e.clients[i].name,
+		    time_text(1000 * (uint64_t)e.clients[i].until_s));
+	put(o, "certificates_ending", clients);
 }
 
 /* What raft-cert needs to know of a member that it does not reach. */
@@ -373,7 +378,7 @@ status_object(struct node *n)
 	put_text(o, "disk", status_disk(n, &s));
 	add_fullness(o, n);
 	add_expiry(o, n);
-	add_certificate(o, n);
+	add_certificates(o, n);
 	add_lists(o, n);
 	add_head(o, n);
 	put(o, "voters", ids(&c->voters));

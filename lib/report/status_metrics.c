@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "leader/key_room.h"
+#include "members/certificates.h"
 #include "node/scrub.h"
 #include "report/status.h"
 #include "services/keep_warning.h"
@@ -425,6 +426,21 @@ print_fullness(struct view *v)
 }
 
 static void
+print_ending_clients(struct view *v, int64_t now_s)
+{
+	struct ending_clients e;
+	size_t i;
+
+	certificates_ending(v->node, &e);
+	family(v, "raftkit_client_certificate_lasts_seconds", GAUGE,
+	       "Time until a client's certificate expires, if that is soon.");
+	for (i = 0; i < e.count; i++) {
+		label(v, "client=\"%s\"", e.clients[i].name);
+		sample(v, (uint64_t)(e.clients[i].until_s - now_s));
+	}
+}
+
+static void
 print_certificate(struct view *v)
 {
 	const struct trust *t = v->node->trust;
@@ -443,6 +459,9 @@ print_certificate(struct view *v)
 	      status_trust_error(v->node) != NULL,
 	      "1 if the files with certificates, revocations and tokens could "
 	      "not be read again, or others refuse the certificate.");
+	gauge(v, "raftkit_can_sign", certificates_can_sign(v->node),
+	      "1 if this member can issue and renew certificates.");
+	print_ending_clients(v, (int64_t)(now_ms / 1000));
 }
 
 static void

@@ -387,12 +387,19 @@ hold(struct node *n, struct tls_files *files)
 }
 
 static enum rk_code
-refuse_own(const struct tls_files *files, const char *fault,
+refuse_own(const struct node *n, const struct tls_files *files,
 	   struct rk_error *err)
 {
-	error_set(err, RK_USAGE, "%s: %s", files->cert, fault);
-	return error_hint(err, "where the authority is, `raft-cert member' "
-			       "makes another one");
+	char from[25];
+
+	error_set(err, RK_USAGE, "%s: %s", files->cert,
+		  trust_own_fault(n->trust));
+	if (!trust_is_early(n->trust))
+		return error_hint(err, "where the authority is, `raft-cert "
+				       "member' makes another one");
+	err->code = RK_FAILED;
+	line_format_time(trust_from_ms(n->trust), from);
+	return error_hint(err, SECURE_EARLY " %s", from);
 }
 
 enum rk_code
@@ -426,7 +433,7 @@ secure_open(struct node *n, const struct rk_member *member,
 	if (rc)
 		return rc;
 	if (trust_own_fault(n->trust) != NULL) {
-		rc = refuse_own(&files, trust_own_fault(n->trust), err);
+		rc = refuse_own(n, &files, err);
 		tls_files_free(&files);
 		return rc;
 	}

@@ -2,6 +2,7 @@
  * to standard error, and it reports to the service manager. */
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,7 +36,8 @@ struct service {
 	uint64_t watchdog_ms; /* When to notify the watchdog next. */
 	/* When to report progress next; 0: there is no terminal. */
 	uint64_t show_ms;
-	bool is_busy; /* The last report was of a long operation. */
+	bool is_busy;      /* The last report was of a long operation. */
+	bool awaits_clock; /* It has said so. */
 };
 
 /* ---- signals ---- */
@@ -260,6 +262,28 @@ serve_once(struct service *s, bool *again, struct rk_error *err)
 	return rc;
 }
 
+/* If the start has failed only because the certificate is not valid yet, wait a
+ * second. Returns whether to try again; a signal to stop clears `*rc`. */
+static bool
+await_clock(struct service *s, enum rk_code *rc, const struct rk_error *err)
+{
+	struct pollfd order = {.fd = s->reactor.order_fd, .events = POLLIN};
+	struct signalfd_siginfo info;
+
+	if (*rc != RK_FAILED ||
+	    strncmp(err->hint, SECURE_EARLY, strlen(SECURE_EARLY)) != 0)
+		return false;
+	if (!s->awaits_clock)
+		trace_line(&s->trace, TRACE_WARNING, "%s; %s. Waiting",
+			   err->text, err->hint);
+	s->awaits_clock = true;
+	if (poll(&order, 1, 1000) > 0 &&
+	    read(order.fd, &info, sizeof info) == (ssize_t)sizeof info &&
+	    info.ssi_signo != SIGHUP && info.ssi_signo != SIGUSR1)
+		*rc = RK_OK;
+	return *rc != RK_OK;
+}
+
 static enum rk_code
 serve(const struct rk_member *member, bool new_cluster,
       const struct rk_machine *machine, struct rk_error *err)
@@ -290,7 +314,7 @@ serve(const struct rk_member *member, bool new_cluster,
 	if (rc) {
 		notify_send("STATUS=%s", own.text);
 	} else {
-		while (again)
+		while (again || await_clock(&s, &rc, &own))
 			rc = serve_once(&s, &again, &own);
 		close(s.reactor.order_fd);
 	}

@@ -16,6 +16,9 @@
 
 #define SERIAL_BYTES 16
 
+/* A certificate with this URI is renewable. */
+#define RENEW_URI "raftkit:renew"
+
 static time_t
 now_s(void)
 {
@@ -274,6 +277,9 @@ set_owner(gnutls_x509_crt_t crt, const struct cert_spec *spec)
 	who_write(&uri, &spec->who);
 	rc = add_name(crt, GNUTLS_SAN_URI, uri.data, uri.len);
 	bytes_close(&uri);
+	if (rc >= 0 && spec->is_renewable)
+		rc = add_name(crt, GNUTLS_SAN_URI, RENEW_URI,
+			      strlen(RENEW_URI));
 	if (rc >= 0 && spec->hosts != NULL)
 		rc = add_hosts(crt, spec->hosts);
 	if (rc >= 0)
@@ -361,6 +367,22 @@ begin_from_request(struct slice request, gnutls_x509_crt_t *crt)
 	return rc;
 }
 
+bool
+request_matches(struct slice request, struct slice cert)
+{
+	struct bytes asked = {.data = NULL}, own = {.data = NULL};
+	gnutls_x509_crt_t crt = NULL;
+	const bool matches = begin_from_request(request, &crt) >= 0 &&
+			     cert_write_pin(crt, &asked) &&
+			     cert_pin(cert, &own) && asked.len == own.len &&
+			     memcmp(asked.data, own.data, own.len) == 0;
+
+	gnutls_x509_crt_deinit(crt);
+	bytes_close(&asked);
+	bytes_close(&own);
+	return matches;
+}
+
 /* A renewed certificate has the lifetime of the old one. */
 static time_t
 expiry(const struct cert_spec *spec, gnutls_x509_crt_t authority)
@@ -417,6 +439,35 @@ authority_sign(const struct bytes *authority, const struct bytes *authority_key,
 		      cert, err);
 }
 
+static bool
+has_renew_uri(gnutls_x509_crt_t crt)
+{
+	char uri[sizeof RENEW_URI];
+	unsigned i = 0;
+	size_t size;
+	int kind;
+
+	do {
+		size = sizeof uri;
+		kind = gnutls_x509_crt_get_subject_alt_name(crt, i++, uri,
+							    &size, NULL);
+		if (kind == GNUTLS_SAN_URI && size == strlen(RENEW_URI) &&
+		    memcmp(uri, RENEW_URI, size) == 0)
+			return true;
+	} while (kind >= 0 || kind == GNUTLS_E_SHORT_MEMORY_BUFFER);
+	return false;
+}
+
+/* The clock was read once for each end of the validity. */
+static bool
+has_default_life(const struct cert_info *facts)
+{
+	const int64_t short_s =
+		CERT_DAYS * DAY_S - cert_life_s(facts->from_s, facts->until_s);
+
+	return short_s >= 0 && short_s < 60;
+}
+
 bool
 cert_read(struct slice cert, struct cert_info *facts)
 {
@@ -428,6 +479,8 @@ cert_read(struct slice cert, struct cert_info *facts)
 	    cert_serial(crt, facts->serial)) {
 		facts->from_s = gnutls_x509_crt_get_activation_time(crt);
 		facts->until_s = gnutls_x509_crt_get_expiration_time(crt);
+		facts->is_renewable =
+			has_default_life(facts) || has_renew_uri(crt);
 		ok = trust_read_owner(crt, &facts->who);
 	}
 	gnutls_x509_crt_deinit(crt);

@@ -29,6 +29,7 @@ struct cert_spec {
 	/* The revocations that precede it; may be NULL. With `like`, it follows
 	 * only those that the older certificate follows. */
 	const struct revocations *after;
+	bool is_renewable; /* For a client; see struct cert_info. */
 };
 
 /* The fields of an existing certificate. */
@@ -37,7 +38,18 @@ struct cert_info {
 	char serial[SERIAL_TEXT]; /* In hex. */
 	int64_t from_s;           /* Unix time. */
 	int64_t until_s;
+	/* A client may exchange it for a new one. A lifetime that was chosen
+	 * for one certificate limits the access, so this holds only for
+	 * CERT_DAYS, and for certificates that say so. */
+	bool is_renewable;
 };
+
+/* The time from the signing of a certificate to its end. */
+static inline int64_t
+cert_life_s(int64_t from_s, int64_t until_s)
+{
+	return until_s - from_s - (until_s - from_s > EARLY_S ? EARLY_S : 0);
+}
 
 /* A new key (ECDSA P-256). The caller clears it with bytes_wipe(). */
 RK_CHECKED enum rk_code key_make(struct bytes *key, struct rk_error *err);
@@ -51,6 +63,9 @@ RK_CHECKED enum rk_code authority_make(const struct bytes *key,
 RK_CHECKED enum rk_code request_make(const struct bytes *key,
 				     struct bytes *request,
 				     struct rk_error *err);
+
+/* Whether the sender of `request` has the key of `cert`. */
+bool request_matches(struct slice request, struct slice cert);
 
 /* Sign a certificate for the key of a request. The rest of the request is
  * ignored. RK_USAGE if the request is not valid. */

@@ -26,6 +26,9 @@
 #include "store/file.h"
 #include "tls/cert_dir_parts.h"
 
+/* The key for which a certificate is being requested. */
+#define NEW_KEY "new-key.pem"
+
 /* ---- the names and addresses of this machine ---- */
 
 #define HOSTS_MAX 32
@@ -180,19 +183,23 @@ authority_close(struct authority *a)
 
 /* Keep a copy, so that the certificate can be listed and revoked. */
 static enum rk_code
-save_issued(const char *dir, const struct bytes *cert, struct rk_error *err)
+save_issued(const char *dir, const struct cert_spec *spec,
+	    const struct bytes *cert, struct rk_error *err)
 {
 	char *issued = file_path(dir, ISSUED);
 	struct cert_info facts;
-	char name[sizeof facts.serial + 8];
+	const bool is_successor = spec->like.len > 0 && spec->who.member == 0;
+	char name[sizeof SUCCESSOR + sizeof facts.serial + 8];
 	enum rk_code rc;
 	bool made;
 
 	rc = file_make_dir(issued, &made, err);
-	if (!rc && !cert_read(slice_of_bytes(cert), &facts))
+	if (!rc && !cert_read(is_successor ? spec->like : slice_of_bytes(cert),
+			      &facts))
 		rc = error_set(err, RK_FAILED, "read the new certificate");
 	if (!rc) {
-		snprintf(name, sizeof name, "%s.pem", facts.serial);
+		snprintf(name, sizeof name, "%s%s.pem",
+			 is_successor ? SUCCESSOR : "", facts.serial);
 		rc = cert_dir_write(issued, name, cert, err);
 	}
 	mem_free(issued);
@@ -222,7 +229,24 @@ cert_dir_sign(const char *dir, struct slice request,
 		rc = error_set(err, RK_DENIED, "the certificate was revoked");
 	revocations_close(&known);
 	authority_close(&a);
-	return !rc ? save_issued(dir, cert, err) : rc;
+	return !rc ? save_issued(dir, spec, cert, err) : rc;
+}
+
+enum rk_code
+cert_dir_check_signer(const char *dir, struct rk_error *err)
+{
+	struct bytes request = {.data = NULL};
+	struct authority a;
+	enum rk_code rc = authority_read(dir, &a, err);
+
+	if (!rc && (request_make(&a.key, &request, err) ||
+		    !request_matches(slice_of_bytes(&request),
+				     slice_of_bytes(&a.cert))))
+		rc = error_set(err, RK_FAILED, "%s/%s is not the key of %s",
+			       dir, TLS_AUTHORITY_KEY, TLS_AUTHORITY);
+	bytes_close(&request);
+	authority_close(&a);
+	return rc;
 }
 
 /* ---- directories for members and clients ---- */
@@ -283,7 +307,9 @@ check_absent(const char *dir, const char *name, struct rk_error *err)
 
 	if (lstat(path, &st) == 0) {
 		error_set(err, RK_REJECTED, "%s exists", path);
-		rc = error_hint(err, "use another directory, or remove it");
+		rc = error_hint(err, "if this step was done before, go on with "
+				     "the next; otherwise use another "
+				     "directory or name");
 	}
 	mem_free(path);
 	return rc;
@@ -409,17 +435,38 @@ rk_cert_client(const char *dir, const char *name, enum rk_scope scope,
 }
 
 enum rk_code
-cert_dir_begin(const char *dir, bool *made, struct rk_error *err)
+cert_dir_begin(const char *dir, struct joining *j, struct rk_error *err)
 {
-	enum rk_code rc = check_absent(dir, TLS_KEY, err);
+	enum rk_code rc = check_absent(dir, TLS_CERT, err);
+	struct rk_error ignored;
 
-	*made = false;
-	if (!rc)
-		rc = check_absent(dir, TLS_CERT, err);
+	*j = (struct joining){.key = {.data = NULL}};
 	/* Its certificate and its lists would be replaced. */
 	if (!rc)
 		rc = check_absent(dir, TLS_AUTHORITY_KEY, err);
-	return !rc ? file_make_dir(dir, made, err) : rc;
+	if (rc ||
+	    cert_dir_read(dir, NEW_KEY, PEM_BYTES, &j->key, &ignored) == RK_OK)
+		return rc;
+	j->key.len = 0;
+	if (check_absent(dir, TLS_KEY, err) ||
+	    file_make_dir(dir, &j->made_dir, err) || key_make(&j->key, err))
+		return err->code;
+	j->made_key = true;
+	return cert_dir_write(dir, NEW_KEY, &j->key, err);
+}
+
+void
+cert_dir_end(const char *dir, struct joining *j, enum rk_code rc)
+{
+	const bool is_unused = rc != RK_UNKNOWN && !j->is_certified;
+	char *path = file_path(dir, NEW_KEY);
+
+	if (!rc || (j->made_key && is_unused))
+		(void)unlink(path);
+	if (rc && j->made_dir)
+		(void)rmdir(dir); /* Only if it is empty. */
+	mem_free(path);
+	bytes_wipe(&j->key);
 }
 
 static enum rk_code
@@ -434,11 +481,12 @@ write_text(const char *dir, const char *name, const char *text,
 }
 
 enum rk_code
-cert_dir_keep(const char *dir, const struct bytes *key,
+cert_dir_keep(const char *dir, struct joining *j,
 	      const struct cert_texts *texts, struct rk_error *err)
 {
-	enum rk_code rc = cert_dir_write(dir, TLS_KEY, key, err);
+	enum rk_code rc = cert_dir_write(dir, TLS_KEY, &j->key, err);
 
+	j->is_certified = true;
 	if (!rc)
 		rc = write_text(dir, TLS_AUTHORITY, texts->authority, err);
 	if (!rc)

@@ -3,6 +3,7 @@
 #ifndef TLS_CERT_DIR_H
 #define TLS_CERT_DIR_H
 
+#include "raftkit_tls.h"
 #include "tls/authority.h"
 #include "tls/trust.h"
 
@@ -17,10 +18,30 @@ RK_CHECKED enum rk_code cert_dir_sign(const char *dir, struct slice request,
 				      const struct cert_spec *spec,
 				      struct bytes *cert, struct rk_error *err);
 
-/* Create a directory for a key and a certificate. RK_REJECTED if it already has
- * either. */
-RK_CHECKED enum rk_code cert_dir_begin(const char *dir, bool *made,
+/* Check the description of a client, and load GnuTLS. */
+RK_CHECKED enum rk_code cert_dir_owner(const char *name, enum rk_scope scope,
+				       const char *const *keys, struct who *who,
 				       struct rk_error *err);
+
+/* Whether `dir` can sign. RK_ABSENT: it has no key of an authority; RK_FAILED:
+ * the key cannot be used. */
+RK_CHECKED enum rk_code cert_dir_check_signer(const char *dir,
+					      struct rk_error *err);
+
+/* A directory that waits for its certificate. An invitation is bound to the
+ * first key that uses it. So the key is on disk before it is used, and the
+ * attempt after an interrupted one has the same. */
+struct joining {
+	struct bytes key;
+	bool made_dir, made_key, is_certified;
+};
+
+/* Create the directory and a key. RK_REJECTED if it has a certificate, or
+ * another key. Call cert_dir_end() also after a failure. */
+RK_CHECKED enum rk_code cert_dir_begin(const char *dir, struct joining *j,
+				       struct rk_error *err);
+/* `rc` is the result of all steps. */
+void cert_dir_end(const char *dir, struct joining *j, enum rk_code rc);
 
 /* The files that come with a new certificate; each may be NULL. */
 struct cert_texts {
@@ -30,7 +51,7 @@ struct cert_texts {
 	const char *tokens;
 };
 /* Write `texts` and the key to a directory. */
-RK_CHECKED enum rk_code cert_dir_keep(const char *dir, const struct bytes *key,
+RK_CHECKED enum rk_code cert_dir_keep(const char *dir, struct joining *j,
 				      const struct cert_texts *texts,
 				      struct rk_error *err);
 
@@ -53,6 +74,24 @@ bool cert_dir_has_signed(const char *dir, const struct bytes *list);
 /* Whether `dir` has issued `member` a certificate that is valid at this Unix
  * time, and has not revoked it. */
 bool cert_dir_has_valid(const char *dir, rk_id member, uint64_t now_ms);
+
+/* The last certificate that an authority has issued to a client. */
+struct newest_cert {
+	char name[65];
+	struct validity validity;
+};
+
+/* List those that are not revoked. The caller frees `*certs`. */
+RK_CHECKED enum rk_code cert_dir_newest(const char *dir,
+					struct newest_cert **certs,
+					size_t *count, struct rk_error *err);
+
+/* When `dir` has last issued a certificate, in nanoseconds; 0: unknown. */
+uint64_t cert_dir_issued_ns(const char *dir);
+
+/* The highest id of a member to which `dir` has issued a certificate. */
+RK_CHECKED enum rk_code cert_dir_last_id(const char *dir, rk_id *id,
+					 struct rk_error *err);
 
 /* Whether `name` was revoked, and `dir` has issued it no certificate since. */
 bool cert_dir_is_revoked(const char *dir, const char *name);

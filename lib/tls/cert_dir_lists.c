@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/error.h"
 #include "base/lazy.h"
@@ -220,13 +221,53 @@ rk_cert_keys(const struct rk_cert *cert)
 	return listed->keys;
 }
 
+static void
+report_cert(const struct issued_cert *from,
+	    void (*each)(void *user, const struct rk_cert *cert), void *user)
+{
+	const struct cert_info *f = &from->facts;
+	struct rk_cert c = {.revoked = from->is_revoked};
+
+	memcpy(c.name, f->who.name, sizeof c.name);
+	snprintf(c.scope, sizeof c.scope, "%s", scope_name(f->who.scope));
+	line_format_time((uint64_t)f->until_s * 1000, c.until);
+	each(user, &(struct listed){c, f->who.keys}.cert);
+}
+
+enum rk_code
+rk_cert_owner(const char *dir,
+	      void (*each)(void *user, const struct rk_cert *cert), void *user,
+	      struct rk_error *err)
+{
+	struct revocations revoked = {.count = 0};
+	struct bytes text = {.data = NULL};
+	struct issued_cert own;
+	enum rk_code rc = RK_OK;
+
+	if (lazy_load(LAZY_GNUTLS, err) ||
+	    cert_dir_read(dir, TLS_CERT, PEM_BYTES, &text, err) ||
+	    cert_dir_revocations(dir, &revoked, err)) {
+		rc = err->code;
+	} else if (!cert_read(slice_of_bytes(&text), &own.facts)) {
+		rc = error_set(err, RK_USAGE,
+			       "%s/%s: no certificate of a member or client",
+			       dir, TLS_CERT);
+	} else {
+		own.is_revoked =
+			revocations_refuse(&revoked, slice_of_bytes(&text));
+		report_cert(&own, each, user);
+	}
+	revocations_close(&revoked);
+	bytes_close(&text);
+	return rc;
+}
+
 enum rk_code
 rk_cert_list(const char *dir,
 	     void (*each)(void *user, const struct rk_cert *cert), void *user,
 	     struct rk_error *err)
 {
 	struct issued all;
-	struct rk_cert c;
 	enum rk_code rc;
 	size_t i;
 
@@ -235,16 +276,8 @@ rk_cert_list(const char *dir,
 	rc = read_issued(dir, &all, err);
 	if (all.count != 0)
 		qsort(all.certs, all.count, sizeof *all.certs, by_name);
-	for (i = 0; i < all.count && !rc; i++) {
-		const struct cert_info *f = &all.certs[i].facts;
-
-		memcpy(c.name, f->who.name, sizeof c.name);
-		snprintf(c.scope, sizeof c.scope, "%s",
-			 scope_name(f->who.scope));
-		line_format_time((uint64_t)f->until_s * 1000, c.until);
-		c.revoked = all.certs[i].is_revoked;
-		each(user, &(struct listed){c, f->who.keys}.cert);
-	}
+	for (i = 0; i < all.count && !rc; i++)
+		report_cert(&all.certs[i], each, user);
 	issued_close(&all);
 	return rc;
 }
@@ -304,6 +337,62 @@ cert_dir_has_valid(const char *dir, rk_id member, uint64_t now_ms)
 	}
 	issued_close(&all);
 	return has;
+}
+
+enum rk_code
+cert_dir_newest(const char *dir, struct newest_cert **certs, size_t *count,
+		struct rk_error *err)
+{
+	struct issued all;
+	const enum rk_code rc = read_issued(dir, &all, err);
+	struct newest_cert *last = NULL;
+	size_t i;
+
+	*certs = mem_alloc(all.count + 1, sizeof **certs);
+	*count = 0;
+	if (all.count != 0)
+		qsort(all.certs, all.count, sizeof *all.certs, by_name);
+	for (i = 0; i < all.count && !rc; i++) {
+		const struct cert_info *f = &all.certs[i].facts;
+
+		if (all.certs[i].is_revoked || f->who.scope == SCOPE_MEMBER)
+			continue;
+		if (last == NULL || strcmp(last->name, f->who.name) != 0)
+			last = &(*certs)[(*count)++];
+		snprintf(last->name, sizeof last->name, "%.64s", f->who.name);
+		last->validity = (struct validity){f->from_s, f->until_s};
+	}
+	issued_close(&all);
+	/* The key may have been moved here without the copies. */
+	return rc == RK_ABSENT ? RK_OK : rc;
+}
+
+uint64_t
+cert_dir_issued_ns(const char *dir)
+{
+	char *issued = file_path(dir, ISSUED);
+	struct stat st = {.st_size = 0};
+
+	(void)stat(issued, &st);
+	mem_free(issued);
+	return (uint64_t)st.st_ctim.tv_sec * 1000000000 +
+	       (uint64_t)st.st_ctim.tv_nsec;
+}
+
+enum rk_code
+cert_dir_last_id(const char *dir, rk_id *id, struct rk_error *err)
+{
+	struct issued all;
+	const enum rk_code rc = read_issued(dir, &all, err);
+	size_t i;
+
+	*id = 0;
+	for (i = 0; i < all.count; i++) {
+		if (all.certs[i].facts.who.member > *id)
+			*id = all.certs[i].facts.who.member;
+	}
+	issued_close(&all);
+	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
 bool

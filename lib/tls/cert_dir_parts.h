@@ -7,6 +7,9 @@
 #include "tls/cert_dir.h"
 
 #define ISSUED "issued"
+/* In ISSUED, before the serial number of a client's certificate: the name of
+ * the one that has renewed it. */
+#define SUCCESSOR "after-"
 
 #define PEM_BYTES (64U << 10)
 
@@ -44,9 +47,5 @@ RK_CHECKED enum rk_code authority_read(const char *dir, struct authority *a,
 				       struct rk_error *err);
 
 void authority_close(struct authority *a);
-
-RK_CHECKED enum rk_code cert_dir_owner(const char *name, enum rk_scope scope,
-				       const char *const *keys, struct who *who,
-				       struct rk_error *err);
 
 #endif /* TLS_CERT_DIR_PARTS_H */

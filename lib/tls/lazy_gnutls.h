@@ -89,6 +89,7 @@
 #define gnutls_x509_crq_set_version LAZY(LAZY_GNUTLS, gnutls_x509_crq_set_version)
 #define gnutls_x509_crq_sign2 LAZY(LAZY_GNUTLS, gnutls_x509_crq_sign2)
 #define gnutls_x509_crq_verify LAZY(LAZY_GNUTLS, gnutls_x509_crq_verify)
+#define gnutls_x509_crt_check_hostname LAZY(LAZY_GNUTLS, gnutls_x509_crt_check_hostname)
 #define gnutls_x509_crt_deinit LAZY(LAZY_GNUTLS, gnutls_x509_crt_deinit)
 #define gnutls_x509_crt_export2 LAZY(LAZY_GNUTLS, gnutls_x509_crt_export2)
 #define gnutls_x509_crt_get_activation_time LAZY(LAZY_GNUTLS, gnutls_x509_crt_get_activation_time)

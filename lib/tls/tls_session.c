@@ -26,6 +26,7 @@ struct tls_session {
 	char *host;   /* The server that a client expects; NULL in a server. */
 	bool is_verified;  /* The client has accepted the server. */
 	const char *fault; /* Why the client has refused it; or NULL. */
+	char fault_text[TLS_WHY_BYTES];
 	/* The caller's, during a call. */
 	struct slice in;
 	struct bytes *out;
@@ -96,7 +97,7 @@ verify_server(gnutls_session_t gnutls)
 {
 	struct tls_session *s = gnutls_transport_get_ptr(gnutls);
 
-	s->fault = trust_server_fault(s->trust, gnutls, s->host);
+	s->fault = trust_server_fault(s->trust, gnutls, s->host, s->fault_text);
 	s->is_verified = s->fault == NULL;
 	return s->is_verified ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
@@ -242,19 +243,20 @@ tls_session_verify(const struct tls_session *s, const struct trust *trust,
 	return ok;
 }
 
-uint64_t
-tls_session_valid_until_s(const struct tls_session *s)
+struct validity
+tls_session_validity(const struct tls_session *s)
 {
 	unsigned count = 0;
 	const gnutls_datum_t *chain =
 		gnutls_certificate_get_peers(s->gnutls, &count);
 	gnutls_x509_crt_t crt = NULL;
-	time_t until = 0;
+	struct validity v = {.until_s = 0};
 
 	if (chain != NULL && count > 0 &&
 	    cert_import((struct slice){chain->data, chain->size},
 			GNUTLS_X509_FMT_DER, &crt) >= 0)
-		until = gnutls_x509_crt_get_expiration_time(crt);
+		v = (struct validity){gnutls_x509_crt_get_activation_time(crt),
+				      gnutls_x509_crt_get_expiration_time(crt)};
 	gnutls_x509_crt_deinit(crt);
-	return until > 0 ? (uint64_t)until : 0;
+	return v;
 }

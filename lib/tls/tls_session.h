@@ -52,8 +52,7 @@ const char *tls_session_server_fault(const struct tls_session *s);
 bool tls_session_verify(const struct tls_session *s, const struct trust *trust,
 			struct who *who, char why[TLS_WHY_BYTES]);
 
-/* The last second in which the client's certificate is valid, as Unix time; 0:
- * it has none. */
-uint64_t tls_session_valid_until_s(const struct tls_session *s);
+/* Of the client's certificate; zeros if it has none. */
+struct validity tls_session_validity(const struct tls_session *s);
 
 #endif /* TLS_TLS_SESSION_H */

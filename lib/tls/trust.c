@@ -191,13 +191,14 @@ reason(unsigned status)
 		return "was revoked";
 	if ((status & GNUTLS_CERT_EXPIRED) != 0)
 		return "has expired";
-	if ((status & GNUTLS_CERT_NOT_ACTIVATED) != 0)
-		return "is not valid yet; compare the clocks";
 	if ((status & (GNUTLS_CERT_SIGNER_NOT_FOUND |
 		       GNUTLS_CERT_SIGNATURE_FAILURE)) != 0)
 		return "is of another authority";
 	if ((status & GNUTLS_CERT_PURPOSE_MISMATCH) != 0)
 		return "is for another purpose";
+	/* Last, as only this passes by itself. */
+	if ((status & GNUTLS_CERT_NOT_ACTIVATED) != 0)
+		return "is not valid yet; compare the clocks";
 	return "is not valid";
 }
 
@@ -670,6 +671,12 @@ const char *
 trust_own_fault(const struct trust *t)
 {
 	return t->fault[0] != '\0' ? t->fault : NULL;
+}
+
+bool
+trust_is_early(const struct trust *t)
+{
+	return strstr(t->fault, reason(GNUTLS_CERT_NOT_ACTIVATED)) != NULL;
 }
 
 bool

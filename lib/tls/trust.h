@@ -22,6 +22,13 @@
 #define TLS_REVOKED   "revoked.pem"
 #define TLS_TOKENS    "tokens"
 
+/* The first and the last second in which a certificate is valid, as Unix time.
+ */
+struct validity {
+	int64_t from_s;
+	int64_t until_s;
+};
+
 /* Paths. */
 struct tls_files {
 	char *dir; /* May be NULL. */
@@ -87,6 +94,10 @@ void trust_hold(const struct trust *t, struct tls_files *files);
 /* Why others will reject this member's certificate, for example because it was
  * revoked; NULL if they will accept it. */
 const char *trust_own_fault(const struct trust *t);
+
+/* Whether the only fault of this member's certificate is that it is not valid
+ * yet. */
+bool trust_is_early(const struct trust *t);
 
 /* Whether `cert` is valid, and has the same owner as the certificate of `t`. */
 bool trust_accepts(const struct trust *t, struct slice cert,

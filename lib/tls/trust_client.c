@@ -41,10 +41,8 @@ trust_new(const struct tls_files *files, const char *cwd)
 	return t;
 }
 
-/* One of the paths of `t`, as it was meant when the client was opened. NULL if
- * there is none. The caller frees it. */
-static char *
-locate(const struct trust *t, const char *path)
+char *
+trust_locate(const struct trust *t, const char *path)
 {
 	if (path == NULL || path[0] == '/')
 		return copy_path(path);
@@ -189,7 +187,7 @@ trust_prepare(struct trust **trust, struct rk_error *err)
 static bool
 reread(const struct trust *t, const char *name, struct bytes *text)
 {
-	char *path = locate(t, name);
+	char *path = trust_locate(t, name);
 	struct bytes now = {.data = NULL};
 	struct rk_error ignored;
 	struct stat st;
@@ -265,7 +263,7 @@ trust_learn(const struct trust *old, const struct bytes *list)
 	    !list_covers(LIST_REVOKED, list, &old->GIVEN) ||
 	    !list_covers(LIST_REVOKED, list, &old->LEARNED))
 		return NULL;
-	dir = locate(old, old->files.dir);
+	dir = trust_locate(old, old->files.dir);
 	/* If this fails, the next client fetches the list again. */
 	if (dir != NULL && cert_dir_has_signed(dir, list))
 		(void)(list_keep(dir, LIST_REVOKED, list, &ignored) == RK_OK);
@@ -277,11 +275,30 @@ trust_learn(const struct trust *old, const struct bytes *list)
 
 /* ---- verifying a server ---- */
 
+static const char *
+name_others(gnutls_session_t session, char text[TLS_WHY_BYTES])
+{
+	unsigned count = 0;
+	const gnutls_datum_t *der =
+		gnutls_certificate_get_peers(session, &count);
+	char names[NAMES_BYTES] = "";
+	gnutls_x509_crt_t crt = NULL;
+
+	if (der != NULL && count > 0 &&
+	    cert_import((struct slice){der->data, der->size},
+			GNUTLS_X509_FMT_DER, &crt) >= 0)
+		cert_write_names(crt, names);
+	gnutls_x509_crt_deinit(crt);
+	snprintf(text, TLS_WHY_BYTES, TRUST_OTHER_NAMES " (%s)", names);
+	return text;
+}
+
 /* GnuTLS checks the chain, the times, the purpose, the revocation list of the
  * file, and the name. A gateway is a server, too, so the certificate need not
  * name a member. */
 static const char *
-chain_fault(gnutls_session_t session, const char *host)
+chain_fault(gnutls_session_t session, const char *host,
+	    char text[TLS_WHY_BYTES])
 {
 	gnutls_typed_vdata_st wanted[] = {
 		{.type = GNUTLS_DT_DNS_HOSTNAME,
@@ -308,7 +325,7 @@ chain_fault(gnutls_session_t session, const char *host)
 	if ((status & GNUTLS_CERT_PURPOSE_MISMATCH) != 0)
 		return "its certificate is for another purpose";
 	if ((status & GNUTLS_CERT_UNEXPECTED_OWNER) != 0)
-		return "its certificate has other names";
+		return name_others(session, text);
 	return "its certificate is not valid";
 }
 
@@ -347,10 +364,11 @@ own_fault(const struct trust *t, gnutls_session_t session)
 
 const char *
 trust_server_fault(const struct trust *t, gnutls_session_t session,
-		   const char *host)
+		   const char *host, char text[TLS_WHY_BYTES])
 {
-	const char *fault =
-		t->files.authority != NULL ? chain_fault(session, host) : NULL;
+	const char *fault = t->files.authority != NULL
+				    ? chain_fault(session, host, text)
+				    : NULL;
 
 	return fault != NULL ? fault : own_fault(t, session);
 }

@@ -15,6 +15,8 @@
 
 /* Why a client refuses a server that its authority has not certified. */
 #define TRUST_FOREIGN "its certificate is of another authority"
+/* How the reason begins if the certificate is for other hosts. */
+#define TRUST_OTHER_NAMES "its certificate has other names"
 
 /* Read the files, without loading GnuTLS. If `cert` is not NULL, it and `key`
  * are used instead of the files of these. RK_USAGE: a file cannot be read. */

@@ -7,6 +7,7 @@
 
 #include "tls/authority.h"
 #include "tls/lazy_gnutls.h"
+#include "tls/names.h"
 #include "tls/revocations.h"
 #include "tls/secret.h"
 #include "tls/trust.h"
@@ -81,10 +82,14 @@ RK_CHECKED enum rk_code trust_read_files(struct trust *t,
 RK_CHECKED enum rk_code trust_load(struct trust *t, const struct tls_files *f,
 				   bool is_client, struct rk_error *err);
 
+/* One of the paths of a client's `t`, as it was meant when the client was
+ * opened. NULL if there is none. The caller frees it. */
+char *trust_locate(const struct trust *t, const char *path);
+
 /* For a client's session, while it receives the server's certificate: why that
- * is not accepted for `host`; NULL if it is. */
+ * is not accepted for `host`; NULL if it is. The result may be in `text`. */
 const char *trust_server_fault(const struct trust *t, gnutls_session_t session,
-			       const char *host);
+			       const char *host, char text[TLS_WHY_BYTES]);
 
 /* Whether an authority has signed this chain for a client, or for a server. If
  * so, `*who` is its owner; otherwise `why` has the reason. */
@@ -118,6 +123,8 @@ int cert_import(struct slice text, gnutls_x509_crt_fmt_t format,
 
 /* As cert_pin(). */
 bool cert_write_pin(gnutls_x509_crt_t crt, struct bytes *pin);
+
+void cert_write_names(gnutls_x509_crt_t crt, char names[NAMES_BYTES]);
 
 /* Find the URI that names the certificate's owner. */
 bool trust_read_owner(gnutls_x509_crt_t crt, struct who *who);

@@ -174,6 +174,19 @@ url_is_valid(const char *url)
 	       number > 0;
 }
 
+void
+url_copy_host(const char *url, char host[LIMIT_URL_BYTES])
+{
+	const char *start = url + strlen("http://");
+	const char *end = strrchr(start, ':');
+
+	if (start[0] == '[') {
+		start++;
+		end--;
+	}
+	snprintf(host, LIMIT_URL_BYTES, "%.*s", (int)(end - start), start);
+}
+
 bool
 url_complete(const char *text, size_t len, char url[LIMIT_URL_BYTES])
 {

@@ -117,6 +117,11 @@ url_is_path(const char *url)
  * has been relayed by one. */
 #define HEADER_WITNESS "Raft-Witness"
 
+/* A request with the first header asks for the second: the URLs of the members.
+ */
+#define HEADER_WANT_MEMBERS    "Raft-Want-Members"
+#define HEADER_CURRENT_MEMBERS "Raft-Current-Members"
+
 /* A request with this header asks for a last line after a stream of entries, as
  * a proxy may hide a cut. A reply with it is whole only with that line. */
 #define HEADER_END "Raft-End"
@@ -128,6 +133,9 @@ url_is_path(const char *url)
 /* Whether `url` is `http://HOST:PORT` with nothing after the port, and shorter
  * than LIMIT_URL_BYTES. */
 bool url_is_valid(const char *url);
+
+/* The host of a valid URL, without brackets. */
+void url_copy_host(const char *url, char host[LIMIT_URL_BYTES]);
 
 /* Make a URL of an address that a person typed. http:// and port 7400 are added
  * if they are missing; a number alone is a port of this machine. False if the

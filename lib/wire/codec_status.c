@@ -116,27 +116,36 @@ status_decode(const json_t *root, struct rk_member_status *m,
 	return RK_OK;
 }
 
+/* A field of a member's status, or NULL. The caller releases it. */
+static json_t *
+field_of(const struct rk_member_status *m, const char *name)
+{
+	const char *json = m->json != NULL ? m->json : "";
+	struct rk_error ignored;
+	json_t *root, *found;
+
+	if (status_read((struct slice){(const uint8_t *)json, strlen(json)},
+			&root, &ignored))
+		return NULL;
+	found = json_incref(json_object_get(root, name));
+	json_decref(root);
+	return found;
+}
+
 bool
 rk_member_value(const struct rk_member_status *member, const char *name,
 		char *value, size_t size)
 {
-	const char *json = member->json != NULL ? member->json : "";
-	struct slice text = {(const uint8_t *)json, strlen(json)};
-	struct rk_error ignored;
-	const json_t *found;
-	json_t *root;
+	json_t *found = field_of(member, name);
 	bool is_there;
 
-	if (status_read(text, &root, &ignored))
-		return false;
-	found = json_object_get(root, name);
 	is_there = json_is_string(found) || json_is_integer(found);
 	if (json_is_string(found))
 		snprintf(value, size, "%s", json_string_value(found));
 	else if (is_there)
 		snprintf(value, size, "%lld",
 			 (long long)json_integer_value(found));
-	json_decref(root);
+	json_decref(found);
 	return is_there;
 }
 
@@ -362,7 +371,7 @@ status_judge(struct rk_cluster_status *s)
 
 /* ---- the state of a cluster in one sentence ---- */
 
-#define WARNING_BYTES 128
+#define WARNING_BYTES 256
 
 /* Text that is cut to the size of its buffer. */
 struct sentence {
@@ -385,6 +394,84 @@ add(struct sentence *s, const char *format, ...)
 		s->len = s->size - 1;
 }
 
+json_t *
+status_ending_clients(const struct rk_cluster_status *s)
+{
+	json_t *all = json_object(), *some, *until;
+	const char *name, *known;
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		some = field_of(&s->members[i], "certificates_ending");
+		json_object_foreach(some, name, until)
+		{
+			known = json_string_value(json_object_get(all, name));
+			if (json_is_string(until) &&
+			    (known == NULL ||
+			     strcmp(json_string_value(until), known) < 0))
+				json_object_set(all, name, until);
+		}
+		json_decref(some);
+	}
+	return all;
+}
+
+/* Who can issue certificates. Older members do not say. */
+struct signers {
+	rk_id ids[LIMIT_MEMBERS];
+	size_t count;
+	size_t told, untold; /* Members that have said whether they can. */
+};
+
+static struct signers
+find_signers(const struct rk_cluster_status *s)
+{
+	struct signers found = {.count = 0};
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		json_t *can = field_of(&s->members[i], "can_sign");
+
+		found.told += can != NULL;
+		found.untold += can == NULL && s->members[i].reachable;
+		if (json_is_true(can) && found.count < LIMIT_MEMBERS)
+			found.ids[found.count++] = s->members[i].id;
+		json_decref(can);
+	}
+	return found;
+}
+
+bool
+status_lacks_signer(const struct rk_cluster_status *s)
+{
+	const struct signers found = find_signers(s);
+
+	return found.count == 0 && found.told > 0 && found.untold == 0;
+}
+
+#define NO_SIGNER "no member that is up can sign certificates"
+
+void
+rk_cluster_signer_text(const struct rk_cluster_status *status, char *text,
+		       size_t size)
+{
+	const struct signers found = find_signers(status);
+	struct sentence to = {text, size, 0};
+	size_t i;
+
+	if (size == 0)
+		return;
+	add(&to, "%s", status_lacks_signer(status) ? NO_SIGNER : "");
+	for (i = 0; i < found.count; i++)
+		add(&to, "%s%" PRIu64,
+		    i > 0             ? ", "
+		    : found.count > 1 ? "members "
+				      : "member ",
+		    found.ids[i]);
+	if (found.count > 0)
+		add(&to, " can sign certificates");
+}
+
 /* Name the members that need attention soon. */
 static void
 add_warnings(struct sentence *to, const struct rk_cluster_status *s)
@@ -393,16 +480,20 @@ add_warnings(struct sentence *to, const struct rk_cluster_status *s)
 					    "clock_warning", "keys_warning",
 					    "certificate_warning"};
 	const struct rk_member_status *m;
+	bool needs_signer = false;
 	char text[WARNING_BYTES];
 	size_t i;
 
 	for (m = s->members; m < s->members + s->count; m++) {
 		for (i = 0; i < LEN(names); i++) {
-			if (rk_member_value(m, names[i], text, sizeof text))
-				add(to, "member %" PRIu64 ": %s; ", m->id,
-				    text);
+			if (!rk_member_value(m, names[i], text, sizeof text))
+				continue;
+			add(to, "member %" PRIu64 ": %s; ", m->id, text);
+			needs_signer |= i == LEN(names) - 1;
 		}
 	}
+	if (needs_signer && status_lacks_signer(s))
+		add(to, NO_SIGNER "; ");
 }
 
 /* During an upgrade, name the members that still run an older version. */

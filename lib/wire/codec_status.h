@@ -31,4 +31,11 @@ const char *status_cluster(const json_t *root);
 /* Set leader, term, verdict and reason from the status of all members. */
 void status_judge(struct rk_cluster_status *s);
 
+/* The clients whose certificates end soon at any member: an object of names
+ * and times. The caller releases it. */
+json_t *status_ending_clients(const struct rk_cluster_status *s);
+
+/* Whether all members that are up say that they cannot sign. */
+bool status_lacks_signer(const struct rk_cluster_status *s);
+
 #endif /* WIRE_CODEC_STATUS_H */

@@ -367,6 +367,39 @@ groups:
             key is lost, see "Back up the certificate authority" in
             raftkit-operations(7).
 
+      # Members report only those that should have been renewed.
+      - alert: RaftkitClientCertificateEnding
+        expr: |
+          min by (cluster, client) (
+            raftkit_client_certificate_lasts_seconds
+            * on (job, instance) group_left (cluster) raftkit_info
+          )
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The certificate of the client {{ $labels.client }} of cluster
+            {{ $labels.cluster }} ends in {{ humanizeDuration $value }}.
+          description: >-
+            On each host with a copy, run raft-dump --tls=DIR -n 1 as the owner of
+            its directory. If nobody needs it, revoke it. See "Renewal" in raft-cert(1).
+
+      # Renewals are due four months before the end, so a day is early enough.
+      - alert: RaftkitNoSigner
+        expr: |
+          max by (cluster) (
+            raftkit_can_sign * on (job, instance) group_left (cluster) raftkit_info
+          ) == 0
+        for: 1d
+        labels:
+          severity: warning
+        annotations:
+          summary: No member of cluster {{ $labels.cluster }} can sign certificates.
+          description: >-
+            No certificate is renewed, and no host can join. Start the member that has
+            the authority's key, or give another one your copy: raft-setup authority load.
+
       # Files that are replaced one by one do not match for a moment.
       - alert: RaftkitCertificateRefused
         expr: |

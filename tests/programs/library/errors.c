@@ -26,6 +26,7 @@
 #include "raftkit_queue.h"
 #include "raftkit_recent.h"
 #include "raftkit_work.h"
+#include "raftkit_worker.h"
 
 #define READY_FD 100
 
@@ -171,6 +172,29 @@ use_threads(struct rk_client *c)
 }
 
 static void
+work(struct rk_client *c)
+{
+	const struct rk_worker_options options = {.key = NULL};
+	const struct rk_failed_jobs every = {.count = 0};
+	const struct rk_job *job;
+	struct rk_worker *w;
+	uint64_t count;
+
+	KEPT(rk_worker_open(c, "group", &options, &w, e));
+	KEPT(rk_worker_next(c, w, RK_WORKER_FOREVER, &job, e));
+	KEPT(rk_worker_done(c, w, e));
+	KEPT(rk_worker_next(c, w, RK_WORKER_FOREVER, &job, e));
+	KEPT(rk_worker_failed(c, w, RK_JOB_STATUS, 1, "no", e));
+	KEPT(rk_worker_close(c, w, e));
+	KEPT(rk_group_failed(c, "group", &every, e));
+	KEPT(rk_group_retry(c, "group", &every, &count, e));
+	KEPT(rk_group_drop(c, "group", &every, &count, e));
+	KEPT(rk_group_pause(c, "group", e));
+	KEPT(rk_group_resume(c, "group", e));
+	KEPT(rk_group_remove(c, "group", e));
+}
+
+static void
 put_file(const char *path, const char *text)
 {
 	FILE *file = fopen(path, "w");
@@ -222,6 +246,10 @@ administer(struct rk_client *c)
 	KEPT(rk_invitation_read(fd, invitation, e));
 	close(fd);
 	KEPT(rk_cert_join("invited", invitation, e));
+	KEPT(rk_client_invite_any(c, invitation, e));
+	KEPT(rk_cert_join_at("any", invitation, "127.0.0.1:2", e));
+	KEPT(rk_client_invite_client(c, "eve", RK_SCOPE_READ, NULL, invitation,
+				     e));
 	RETRIED(rk_cert_send(getenv("RAFT_TLS"),
 			     &(struct rk_client_options){
 				     .endpoints = getenv("RAFT_ENDPOINTS")},
@@ -250,6 +278,7 @@ try_client(void)
 	KEPT(rk_client_open_env(&c, e));
 	use_log(c);
 	use_threads(c);
+	work(c);
 	administer(c);
 	rk_client_close(c);
 }
@@ -267,6 +296,7 @@ make_certificates(void)
 	KEPT(rk_cert_member("tls", 2, hosts, 0, e));
 	KEPT(rk_cert_client("tls", "alice", RK_SCOPE_READ, 0, e));
 	KEPT(rk_cert_list("tls", ignore_cert, NULL, e));
+	KEPT(rk_cert_owner("tls", ignore_cert, NULL, e));
 	KEPT(rk_cert_revoke("tls", "alice", &count, e));
 	KEPT(rk_cert_client_keys("tls", "carl", RK_SCOPE_READ,
 				 (const char *[]){"web/*", NULL}, 0, e));

@@ -1,0 +1,112 @@
+/* invitations.c - the invitations that this member has issued. */
+
+#include "members/invitations.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/mem.h"
+#include "tls/cert_dir.h"
+
+#define INVITATIONS_MOST 1000
+#define INVITATION_MS    3600000 /* An hour. */
+
+/* Oldest first. */
+struct invitations {
+	struct invitation *all;
+	size_t count, cap;
+};
+
+void
+invitations_open(struct node *n)
+{
+	n->invitations = mem_alloc(1, sizeof *n->invitations);
+}
+
+static void
+drop_oldest(struct invitations *v)
+{
+	bytes_close(&v->all[0].cert);
+	memmove(v->all, v->all + 1, --v->count * sizeof *v->all);
+}
+
+void
+invitations_close(struct node *n)
+{
+	while (n->invitations->count > 0)
+		drop_oldest(n->invitations);
+	mem_free(n->invitations->all);
+	mem_free(n->invitations);
+}
+
+static size_t
+count_revocations(const struct node *n, rk_id member)
+{
+	return revocations_of(trust_revocations(n->trust),
+			      who_member(member).name, NULL);
+}
+
+void
+invitations_add(struct node *n, const struct invitation *i, rk_id asker,
+		const char *secret)
+{
+	struct invitations *v = n->invitations;
+	struct invitation *added;
+
+	while (v->count == INVITATIONS_MOST ||
+	       (v->count > 0 && n->now_ms >= v->all[0].until_ms))
+		drop_oldest(v);
+	v->all = mem_grow(v->all, &v->cap, v->count + 1, sizeof *v->all);
+	added = &v->all[v->count++];
+	*added = *i;
+	secret_hash(secret, added->hash);
+	added->until_ms = n->now_ms + INVITATION_MS;
+	added->asker = asker;
+	added->asker_revocations = count_revocations(n, asker);
+}
+
+struct invitation *
+invitations_find(struct node *n, const char *secret)
+{
+	const struct invitations *v = n->invitations;
+	uint8_t hash[SECRET_HASH];
+	size_t at;
+
+	secret_hash(secret, hash);
+	for (at = 0; at < v->count; at++) {
+		struct invitation *i = &v->all[at];
+
+		if (secret_equal(i->hash, hash) && n->now_ms < i->until_ms &&
+		    count_revocations(n, i->asker) == i->asker_revocations)
+			return i;
+	}
+	return NULL;
+}
+
+static rk_id
+higher(rk_id a, rk_id b)
+{
+	return a > b ? a : b;
+}
+
+enum rk_code
+invitations_free_id(const struct node *n, rk_id *id, struct rk_error *err)
+{
+	size_t i;
+
+	if (cert_dir_last_id(n->settings.tls, id, err))
+		return err->code;
+	for (i = 0; i < n->addresses.count; i++)
+		*id = higher(*id, n->addresses.members[i].id);
+	for (i = 0; i < n->invitations->count; i++)
+		*id = higher(*id, n->invitations->all[i].guest.member);
+	/* An old copy of the authority lacks the later certificates. */
+	do
+		++*id;
+	while (count_revocations(n, *id) > 0);
+	return *id <= LIMIT_NUMBER
+		       ? RK_OK
+		       : error_set(
+				 err, RK_USAGE,
+				 "no higher id is left; invite a certain one");
+}

@@ -1,0 +1,41 @@
+/* invitations.h - the invitations that this member has issued.
+ *
+ * They are lost when the process ends. One that was used stays for the rest of
+ * its hour, with its certificate, in case the reply was lost. */
+
+#ifndef MEMBERS_INVITATIONS_H
+#define MEMBERS_INVITATIONS_H
+
+#include "node/node.h"
+#include "tls/secret.h"
+
+struct invitation {
+	/* Whom it is for. A member with id 0 gets the next one that is free. */
+	struct who guest;
+	/* By which others reach a member; "": the member names it. */
+	char host[LIMIT_URL_BYTES];
+	uint8_t hash[SECRET_HASH]; /* Of the secret. */
+	uint64_t until_ms;
+	/* The member that has asked for it, and how often that was revoked. */
+	rk_id asker;
+	size_t asker_revocations;
+	struct bytes cert; /* Empty until it is used. */
+};
+
+void invitations_open(struct node *n);
+void invitations_close(struct node *n);
+
+/* Add an invitation with the guest and the host of `i`. */
+void invitations_add(struct node *n, const struct invitation *i, rk_id asker,
+		     const char *secret);
+
+/* NULL if none is valid. A revoked member must not come back with one that it
+ * has asked for before. */
+struct invitation *invitations_find(struct node *n, const char *secret);
+
+/* An id that was never used, as far as this member knows: a revocation goes by
+ * the name `member ID`. */
+RK_CHECKED enum rk_code invitations_free_id(const struct node *n, rk_id *id,
+					    struct rk_error *err);
+
+#endif /* MEMBERS_INVITATIONS_H */

@@ -1,0 +1,172 @@
+/* renew_clients.c - renew the certificate of a client, or have it renewed. */
+
+#include "members/renew_clients.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/json.h"
+#include "base/mem.h"
+#include "members/certificates.h"
+#include "node/parser.h"
+#include "node/reply.h"
+#include "tls/renewal.h"
+
+/* Less than a client waits. */
+#define ASK_MS 1500
+
+struct renewing {
+	struct job job;
+	struct node *node;
+	struct inbound_request *request; /* NULL: it is answered. */
+	json_t *body;                    /* It owns `old` and `wish`. */
+	struct slice old, wish;          /* A certificate, and a request. */
+	struct cert_info facts;          /* Of `old`. */
+	struct trust *trust;
+	struct bytes cert;
+	struct rk_error error;
+	size_t waiting; /* Calls to other members. */
+};
+
+static void
+succeed(struct renewing *w, const char *cert, size_t len)
+{
+	certificates_note_renewed(w->node, w->facts.who.name, w->facts.until_s);
+	reply_json(w->node, w->request, json_pack("{s:s%}", "cert", cert, len));
+	w->request = NULL;
+}
+
+static void
+finish(struct renewing *w)
+{
+	if (w->request != NULL)
+		reply_error(w->node, w->request,
+			    w->error.code == RK_USAGE ? PROBLEM_BAD_REQUEST
+						      : PROBLEM_FORBIDDEN,
+			    &w->error);
+	trust_unref(w->trust);
+	bytes_close(&w->cert);
+	json_decref(w->body);
+	mem_free(w);
+}
+
+/* ---- with the authority's key ---- */
+
+static void
+sign(struct job *job)
+{
+	struct renewing *w = (struct renewing *)job;
+	struct rk_error err;
+
+	if (renewal_sign(w->node->settings.tls, w->trust, w->old, w->wish,
+			 &w->cert, &err))
+		w->error = err;
+}
+
+static void
+send_signed(struct job *job)
+{
+	struct renewing *w = (struct renewing *)job;
+
+	if (w->error.code) {
+		trace_line(w->node->trace, TRACE_WARNING,
+			   "renew the certificate of %s: %s", w->facts.who.name,
+			   w->error.text);
+	} else {
+		trace_line(w->node->trace, TRACE_INFO,
+			   "renewed the certificate of %s", w->facts.who.name);
+		certificates_look_soon(w->node);
+		succeed(w, (const char *)w->cert.data, w->cert.len);
+	}
+	finish(w);
+}
+
+/* ---- without it ---- */
+
+static void
+on_answer(void *user, struct outbound_call *call,
+	  const struct outbound_reply *reply)
+{
+	struct renewing *w = user;
+	struct rk_error ignored;
+	json_t *body = NULL;
+	const char *cert;
+
+	(void)call;
+	if (w->request != NULL && reply->outcome == OUTBOUND_OK &&
+	    reply->status == 200 &&
+	    json_read(reply->body, LIMIT_JSON_BYTES, &body, &ignored) ==
+		    RK_OK &&
+	    json_get_text(body, "cert", &cert, &ignored) == RK_OK)
+		succeed(w, cert, strlen(cert));
+	json_decref(body);
+	if (--w->waiting == 0)
+		finish(w);
+}
+
+static void
+ask_others(struct renewing *w)
+{
+	const struct node *n = w->node;
+	size_t i;
+
+	for (i = 0; i < n->addresses.count; i++) {
+		if (n->addresses.members[i].id == n->self.id)
+			continue;
+		w->waiting++;
+		node_ask(n, (struct outbound_request){
+				    .method = "POST",
+				    .url = n->addresses.members[i].url,
+				    .path = "/v1/renewal",
+				    .lane = LANE_STATUS,
+				    .head = inbound_body(w->request),
+				    .deadline_ms = ASK_MS,
+				    .user = w,
+				    .done = on_answer});
+	}
+}
+
+/* ---- the request ---- */
+
+static enum rk_code
+read_request(struct renewing *w, struct rk_error *err)
+{
+	const char *old, *wish;
+
+	if (w->trust == NULL)
+		return error_set(err, RK_DENIED,
+				 "this member has no certificates");
+	if (json_read(inbound_body(w->request), LIMIT_ADMIN_BODY_BYTES,
+		      &w->body, err) ||
+	    json_get_text(w->body, "cert", &old, err) ||
+	    json_get_text(w->body, "request", &wish, err))
+		return err->code = RK_USAGE;
+	w->old = (struct slice){(const uint8_t *)old, strlen(old)};
+	w->wish = (struct slice){(const uint8_t *)wish, strlen(wish)};
+	return renewal_check(w->trust, w->old, w->wish, &w->facts, err);
+}
+
+void
+renew_clients_handle(struct node *n, struct inbound_request *r)
+{
+	struct renewing *w = mem_alloc(1, sizeof *w);
+	struct rk_error err;
+
+	*w = (struct renewing){.job = {.run = sign, .done = send_signed},
+			       .node = n,
+			       .request = r,
+			       .trust = n->trust != NULL ? trust_ref(n->trust)
+							 : NULL};
+	if (read_request(w, &err)) {
+		w->error = err;
+	} else if (certificates_can_sign(n) && parser_submit(n, &w->job)) {
+		return;
+	} else {
+		error_set(&w->error, RK_DENIED,
+			  "no member that can sign has answered");
+		if (!inbound_is_from_member(r))
+			ask_others(w);
+	}
+	if (w->waiting == 0)
+		finish(w);
+}

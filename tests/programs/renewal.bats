@@ -1,0 +1,175 @@
+#!/usr/bin/env bats
+#
+# Certificates look after themselves: clients renew theirs, and members say which end soon.
+
+load helpers
+
+# The authority is older than all that it signs here. Only member 1 has its key.
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	skewed -400 raft-cert -q new --for=1000d tls 127.0.0.1
+	raft-cert member tls 2 127.0.0.1 >/dev/null
+	one=127.0.0.1:$(free_port)
+	serve 1 tls "$one" --new-cluster
+	two=127.0.0.1:$(free_port)
+	serve 2 tls/member-2 "$two" --join="$one"
+	export RAFT_ENDPOINTS=$two RAFT_TLS=$PWD/tls
+	raft-status --wait=voter=2
+	wait_for eval "status | grep -q can_sign.:true"
+}
+
+teardown() {
+	xargs kill -9 <pids 2>/dev/null || true
+	[ -n "$BATS_TEST_COMPLETED" ] || tail ./*.trace
+}
+
+serve() { # ID TLS ADDRESS OPTION...
+	raft-node serve -D "$1" --id="$1" --tls="$2" -l "$3" --require-tls "${@:4}" \
+		2>>"$1.trace" 3>&- 4>&- &
+	echo $! | tee -a pids >"$1.pid"
+	RAFT_TLS=tls wait_for raft-status -e "$3" --wait=leader -t 2s
+}
+
+status() {
+	raft-status -J -t 60s || :
+}
+
+says() { # PATTERN
+	raft-status -t 60s | tail -n 1 | grep -q "$1"
+}
+
+is_quiet() {
+	raft-status -t 60s --plugin
+}
+
+get() { # ADDRESS PATH [CURL-OPTION...]
+	curl -sS --cacert tls/ca.pem --cert tls/cert.pem --key tls/key.pem "https://$1$2" "${@:3}"
+}
+
+# A certificate that was issued and last touched DAYS ago.
+issue() { # DAYS NAME [OPTION...]
+	skewed "-$1" raft-cert client "${@:3}" tls "$2" >/dev/null
+	touch -d "$1 days ago" "tls/$2/cert.pem"
+	kill -HUP "$(<1.pid)"
+}
+
+until_of() { # DIR
+	raft-cert owner -J "$1" | jq -r .until
+}
+
+# Send the certificate of DIR, with a request for the key of KEY-DIR.
+ask() { # DIR KEY-DIR
+	openssl req -new -key "$2/key.pem" -subj /CN=x -out request
+	jq -n --rawfile cert "$1/cert.pem" --rawfile request request '{$cert, $request}' |
+		get "$two" /v1/renewal --data-binary @-
+}
+
+@test "renewal: a client renews through any member, and keeps its key, rights and mode" {
+	issue 300 web --keys='web/*'
+	issue 200 young
+	chmod 640 tls/web/cert.pem
+	cp -a tls/web old
+	cp -a tls/young was-young
+	raft-append --tls=tls/web -k web/a one
+	[[ $(until_of tls/web) > "$(date -u -d '364 days' +%F)" ]]
+	[ "$(raft-cert owner tls/web | awk '{ print $1, $2, $4 }')" = 'web append keys=web/*' ]
+	[ "$(stat -c %a tls/web/cert.pem)" = 640 ]
+	[ "$(ls tls/web)" = "$(ls old)" ]
+	cmp old/key.pem tls/web/key.pem
+	raft-append --tls=tls/web -k web/a two
+	run -8 raft-append --tls=tls/web -k db/a no
+	raft-append --tls=tls/young three
+	cmp was-young/cert.pem tls/young/cert.pem
+
+	# A copy on another host gets the same successor; the status is enough of a call.
+	raft-dump --tls=old -n 1
+	cmp old/cert.pem tls/web/cert.pem
+	[ "$(raft-cert list tls | grep -c '^web ')" -eq 2 ]
+	issue 300 monitor --scope=read
+	raft-status --tls=tls/monitor
+	[[ $(until_of tls/monitor) > "$(date -u -d '364 days' +%F)" ]]
+	raft-cert revoke tls web
+	run -8 raft-dump --tls=old -n 1
+}
+
+@test "renewal: members refuse a chosen lifetime, a revoked, young or stolen certificate" {
+	issue 28 guest --for=30d
+	cp -a tls/guest before
+	raft-append --tls=tls/guest x
+	cmp before/cert.pem tls/guest/cert.pem
+	ask tls/guest tls/guest | grep 'made with --for'
+	issue 100 young
+	ask tls/young tls/young | grep 'more than half'
+	issue 366 late
+	ask tls/late tls/late | grep 'has expired'
+	issue 300 due
+	ask tls/due tls/young | grep 'not signed with the key'
+	ask tls/member-2 tls/member-2 | grep 'only member 2'
+	raft-cert revoke tls due
+	ask tls/due tls/due | grep 'was revoked'
+	[ "$(find tls/issued -name 'after-*' | wc -l)" -eq 0 ]
+}
+
+@test "renewal: a link, a single file and another user's file stay as they are" {
+	issue 300 linked
+	mv tls/linked/cert.pem real.pem
+	ln -s ../../real.pem tls/linked/cert.pem
+	issue 300 single
+	raft-append --tls=tls/linked x
+	raft-append --tls= --cacert=tls/ca.pem --cert=tls/single/cert.pem --key=tls/single/key.pem x
+	if [ "$(id -u)" -eq 0 ]; then
+		chown 1 tls/single/cert.pem
+		raft-append --tls=tls/single x
+	fi
+	[ -L tls/linked/cert.pem ]
+	[ "$(find tls/issued -name 'after-*' | wc -l)" -eq 0 ]
+}
+
+@test "renewal: the status, the page and a metric name each certificate that ends soon" {
+	is_quiet
+	issue 350 patroni
+	issue 355 laptop
+	issue 300 fine
+	wait_for says 'member 1: certificate of laptop expires in 9 days, of patroni in 14;'
+	run -1 raft-status --plugin
+	status | jq -se '.[0].status.certificates_ending | keys == ["laptop", "patroni"]'
+	get "$one" /metrics >metrics
+	[ "$(grep -c '^raftkit_client_certificate_lasts_seconds{client=' metrics)" -eq 2 ]
+	grep -x 'raftkit_can_sign 1' metrics
+	get "$two" /metrics | grep -x 'raftkit_can_sign 0'
+	get "$two" / -H 'Accept: text/html' >page
+	grep 'Client laptop</b>.*Client patroni</b>' page
+	grep 'Member 1 can sign certificates' page
+	raft-status -v 2>&1 >/dev/null | grep -x 'raft-status: member 1 can sign certificates'
+
+	cp -a tls/patroni copy
+	raft-dump --tls=tls/patroni -n 1
+	raft-cert revoke tls laptop
+	wait_for is_quiet
+	# The authority knows nothing of a copy that curl uses.
+	curl -fsS --cacert copy/ca.pem --cert copy/cert.pem --key copy/key.pem "https://$two/livez"
+	says 'member 2: certificate of patroni expires in 14 days'
+	raft-dump --tls=copy -n 1
+	wait_for is_quiet
+}
+
+@test "renewal: without a signer a client works, asks seldom, and the status says why" {
+	issue 350 web
+	mv tls/ca-key.pem key
+	kill -HUP "$(<1.pid)"
+	wait_for eval 'get "$one" /metrics | grep -x "raftkit_can_sign 0"'
+	is_quiet
+	for _ in 1 2 3; do raft-append --tls=tls/web x; done
+	get "$two" /metrics | grep 'path="/v1/renewal",status="403"} 1$'
+	says 'certificate of web expires in 14 days; no member that is up can sign certificates'
+	get "$two" / -H 'Accept: text/html' | grep 'No member that is up can sign'
+
+	cp tls/key.pem tls/ca-key.pem
+	kill -HUP "$(<1.pid)"
+	wait_for says 'member 1: cannot sign: ca-key.pem is not the key of ca.pem'
+	rm tls/ca-key.pem
+	mkdir tls/ca-key.pem
+	kill -HUP "$(<1.pid)"
+	wait_for says 'member 1: cannot sign: ca-key.pem: Is a directory'
+	grep 'cannot sign: tls/ca-key.pem: Is a directory' 1.trace
+}
