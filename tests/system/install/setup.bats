@@ -1,0 +1,173 @@
+#!/usr/bin/env bats
+#
+# raft-setup with the real packages under real systemd. The hosts do not know one
+# another's names, and get every secret through a pipe or an argument.
+
+load ../../programs/helpers
+load installed
+
+setup() {
+	needs_installed
+	[ "$SYSTEM" = systemd ] || skip "$(cat "$MADE/system")"
+}
+
+@test "setup: three commands make a healthy cluster, and each can be repeated" {
+	on_unrelated alpha beta nas laptop <<-'end'
+		twice alpha 'raft-setup new'
+		line=$(next_line)
+		twice beta "$line"
+		twice nas "$(next_line) --witness"
+		! next_line || exit
+		on nas 'raft-status --wait=healthy && raft-status | grep "member 3 is a witness"'
+		on beta 'raft-append one && raft-dump -n 1 -J | grep root@beta'
+		fails 8 laptop "$line"
+		on laptop '[ -z "$(ls /etc/raftkit)" ]'
+		fails 7 beta 'raft-setup new'
+		fails 7 beta "$line --witness"
+
+		# As from a mail, to an ordinary user.
+		on alpha 'raft-setup invite --keys=notes ann' | fold -w 50 | sed 's/^/> /; s/$/\r/' >mail
+		on laptop 'useradd -m ann'
+		as_ann() { on laptop "setpriv --reuid=ann --regid=ann --clear-groups env HOME=~ann $1"; }
+		as_ann 'raft-setup client -' <mail | grep '^changed: '
+		[ "$(as_ann 'raft-setup client -' <mail)" = 'nothing to do' ]
+		as_ann 'raft-append -k notes two'
+		[ "$(on laptop 'wc -l <~ann/.config/raftkit/members')" -eq 3 ]
+
+		# README's nightly job is silent, and a user's unit can wait for the member.
+		sed -n '/^    PATH=\/usr/,/^$/s/^    //p' "$SOURCES/README.md" >mnt/job
+		[ -z "$(cron_runs beta /mnt/job 2>&1)" ]
+		on beta 'raft-snapshot inspect --verify /mnt/raft-*.snap'
+		on beta 'systemctl show -P After raftkit.target | grep -w raftkit@2.service'
+		on beta 'systemctl stop raftkit@2'
+		on alpha 'until journalctl -q -p warning -u raftkit@1 | grep "member 2"; do sleep 1; done'
+		twice beta "$line"
+		on alpha 'raft-status --wait=healthy'
+	end
+}
+
+@test "setup: a command that was killed at any moment finishes when it is repeated" {
+	on_unrelated alpha beta <<-'end'
+		persist() { # HOST COMMAND
+			local limit=1
+			until on "$1" "timeout -s KILL $((limit * 15))e-3 $2" >said; do
+				[ $? -eq 137 ] && [ $((limit += 1 + limit / 12)) -lt 4000 ] || return
+			done
+			[ "$limit" -gt 3 ]
+		}
+		persist alpha 'raft-setup new'
+		line=$(next_line)
+		persist beta "$line"
+		on beta 'raft-status --wait=healthy && raft-status --wait=voter=2'
+		[ "$(on alpha 'raft-member list -J | wc -l')" -eq 2 ]
+	end
+}
+
+@test "setup: hosts are lost and replaced, until a client knows none of the first" {
+	on_unrelated ash birch cedar dogwood elm fir laptop <<-'end'
+		three ash birch cedar
+		on ash 'raft-setup authority save' >authority
+		on birch 'raft-setup invite app' | on laptop 'raft-setup client -'
+		on laptop 'raft-append 1'
+
+		on cedar 'tar -c -C /var/lib/raftkit tls' | on laptop 'tar -x -C /root'
+		destroy cedar
+		fails 3 birch 'raft-setup remove 3'
+		twice ash 'raft-setup remove 3'
+		twice dogwood "$(next_line)"
+		fails 8 laptop "raft-dump --tls=/root/tls -e $(address_of ash)"
+		on laptop 'raft-append 2'
+
+		# The copy is older than member 4.
+		destroy ash
+		on birch 'raft-status --wait=leader && raft-status -v 2>&1 | grep "no member that is up can sign"'
+		twice birch 'raft-setup authority load' authority
+		twice birch 'raft-setup remove 1'
+		twice elm "$(next_line)"
+		on laptop 'raft-append 3'
+
+		fails 7 birch 'raft-setup authority drop' <authority
+		on birch 'raft-setup authority save' | on elm 'raft-setup authority load'
+		twice birch 'raft-setup authority drop' authority
+		twice birch 'raft-setup reset'
+		twice elm 'raft-setup remove 2'
+		twice fir "$(next_line)"
+		destroy birch
+		on fir 'raft-status --wait=healthy'
+		[ "$(on fir 'raft-member list' | awk '/voter/ { print $1 }' | xargs)" = '4 5 6' ]
+		[ "$(on laptop 'raft-dump --raw' | xargs)" = '1 2 3' ]
+	end
+}
+
+@test "setup: all hosts are lost, and a backup is restored on new ones" {
+	on_unrelated ash birch cedar dogwood elm fir laptop <<-'end'
+		three ash birch cedar
+		on birch 'raft-setup invite app' | on laptop 'raft-setup client -'
+		on laptop 'seq 1000 | raft-append --print=none && raft-snapshot save -o /root/x.snap'
+		old=$(cluster_of ash)
+		for name in ash birch cedar; do destroy "$name"; done
+		on laptop 'cat /root/x.snap' | on dogwood 'umask 077; cat >/root/x.snap'
+		on dogwood 'head -c 999 /root/x.snap >/root/cut.snap'
+		fails 9 dogwood 'raft-setup restore /root/cut.snap'
+		twice dogwood 'raft-setup restore /root/x.snap'
+		twice elm "$(next_line)"
+		twice fir "$(next_line)"
+		on fir 'raft-status --wait=healthy && raft-status --plugin'
+		[ "$(cluster_of dogwood)" != "$old" ]
+		on elm 'raft-setup invite app' | on laptop 'raft-setup client -'
+		on laptop 'raft-append 1001 && raft-dump --raw | cmp - <(seq 1001)'
+
+		# Only one host is left.
+		on elm 'raft-dump -n 1 --level=linearizable'
+		destroy dogwood
+		destroy fir
+		twice elm 'raft-setup reset'
+		twice elm 'raft-setup restore /var/lib/raftkit/2.old-*'
+		on elm 'raft-dump --raw | cmp - <(seq 1001)'
+	end
+}
+
+@test "setup: a name that the others do not know is corrected; a lost disk begins no cluster" {
+	on_unrelated ash birch cedar <<-'end'
+		on ash 'ip address add 10.8.0.1/24 dev eth0'
+		fails 2 ash 'raft-setup new'
+		on ash "raft-setup new --address=$(address_of ash):7500" >said
+		line=$(next_line)
+		on birch 'echo "10.9.0.2 only-here" >>/etc/hosts'
+		fails 5 birch "RAFT_TIMEOUT=5s $line --address=only-here"
+		twice birch "$line --address=$(address_of birch)"
+		on cedar "$(next_line)"
+		on ash 'raft-status --wait=healthy'
+		old=$(cluster_of ash)
+		on ash 'systemctl stop raftkit@1 && rm -r /var/lib/raftkit/1'
+		fails 1 ash 'raft-setup new'
+		on ash '[ ! -e /var/lib/raftkit/1/log ]'
+		[ "$(cluster_of birch)" = "$old" ]
+	end
+}
+
+@test "setup: certificates of a minute renew for five" {
+	on_unrelated ash birch cedar laptop <<-'end'
+		three ash birch cedar --for=1m
+		on cedar 'raft-setup invite app' | on laptop 'raft-setup client -'
+		on cedar 'raft-setup invite idle' | on laptop 'tr , " " | raft-cert join /root/idle'
+		on laptop 'raft-dump -f --raw >/root/followed 2>&1 &'
+		on laptop 'raft-lock held -- sleep 300' &
+		holder=$!
+		count=0 end=$((SECONDS + 300))
+		while [ $SECONDS -lt $end ]; do
+			on laptop "raft-append --print=none $((++count))"
+			on birch 'raft-status -t 10s' | tail -n 1 >>verdicts
+			sleep 2
+		done
+		wait $holder
+		grep 'certificate of idle expires' verdicts >/dev/null
+		! grep 'certificate of app\|has expired' verdicts || exit
+		on ash 'raft-status --wait=healthy'
+		on laptop "until [ \$(wc -l </root/followed) -ge $count ]; do sleep 1; done
+			seq $count | cmp - /root/followed"
+		for name in app 'member 1' 'member 2' 'member 3'; do
+			[ "$(on ash 'raft-cert list /var/lib/raftkit/tls' | grep -c "^$name ")" -ge 6 ]
+		done
+	end
+}
