@@ -28,6 +28,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/thread.h"
 #include "bench/bench.h"
 
 /* A queue of bytes. A zeroed structure is valid and empty. */
@@ -189,13 +190,14 @@ write_all(void *user)
 static bool
 floor_disk_start(struct floor_disk *d, const char *dir, uint64_t *syncs)
 {
+	struct rk_error ignored;
 	pthread_t thread;
 
 	pthread_mutex_init(&d->lock, NULL);
 	pthread_cond_init(&d->work, NULL);
 	d->done = eventfd(0, EFD_NONBLOCK);
 	return d->done >= 0 && floor_log_open(&d->log, dir, syncs) &&
-	       pthread_create(&thread, NULL, write_all, d) == 0;
+	       thread_start(&thread, write_all, d, &ignored) == RK_OK;
 }
 
 /* Queue records for the disk; `last` is the number of the last one. */

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/thread.h"
 #include "node/harness.h"
 #include "node/program.h"
 
@@ -516,6 +517,7 @@ take_signals(struct harness *h)
 void
 harness_open(struct harness *h, const struct cmd *c)
 {
+	struct rk_error ignored;
 	char messages[192];
 	size_t i;
 
@@ -532,7 +534,7 @@ harness_open(struct harness *h, const struct cmd *c)
 	/* Orphans of a program become children of this process. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	pthread_mutex_init(&h->lock, NULL);
-	if (pthread_create(&h->watcher, NULL, watch, h) != 0)
+	if (thread_start(&h->watcher, watch, h, &ignored))
 		abort();
 }
 

@@ -4,8 +4,9 @@
 
 #include <fcntl.h>
 #include <limits.h>
-#include <signal.h>
 #include <unistd.h>
+
+#include "base/thread.h"
 
 static void *
 relay(void *arg)
@@ -26,19 +27,15 @@ relay(void *arg)
 int
 ready_begin(struct ready *r, int fd)
 {
-	sigset_t all, old;
-	int ends[2], rc;
+	struct rk_error ignored;
+	int ends[2];
 
 	*r = (struct ready){.from = -1, .to = fd};
 	/* The library reports a descriptor that is not open. */
 	if (fcntl(fd, F_GETFD) < 0 || pipe2(ends, O_CLOEXEC) < 0)
 		return fd;
 	r->from = ends[0];
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	rc = pthread_create(&r->thread, NULL, relay, r);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	if (rc == 0)
+	if (thread_start(&r->thread, relay, r, &ignored) == RK_OK)
 		return ends[1];
 	close(ends[0]);
 	close(ends[1]);

@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/thread.h"
 #include "shared/cmd.h"
 #include "shared/progress.h"
 
@@ -505,7 +506,7 @@ run(void *arg)
 static void
 start(const struct cmd *c)
 {
-	sigset_t all, before;
+	struct rk_error ignored;
 	pthread_t thread;
 
 	p.name = c->spec->name;
@@ -519,11 +520,7 @@ start(const struct cmd *c)
 	atexit(cmd_progress_end);
 	intercept(SIGINT);
 	intercept(SIGTERM);
-	/* Signals are for the program's own thread, which may block them. */
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	p.is_on = pthread_create(&thread, NULL, run, NULL) == 0;
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	p.is_on = thread_start(&thread, run, NULL, &ignored) == RK_OK;
 }
 
 /* ---- for the program ---- */

@@ -1,4 +1,6 @@
-/* thread.h - start a thread of the library. */
+/* thread.h - start a thread of the library or of a program.
+ *
+ * The programs link this file, too, so it needs only libc. */
 
 #ifndef BASE_THREAD_H
 #define BASE_THREAD_H
@@ -8,7 +10,8 @@
 #include "raftkit.h"
 
 /* Start `run` with all signals blocked but those of a crash, so that they reach
- * only the threads of the application. The caller joins the thread. */
+ * only the threads of the application. Its stack has at least 1 MiB. The caller
+ * joins the thread. */
 RK_CHECKED enum rk_code thread_start(pthread_t *thread, void *(*run)(void *),
 				     void *arg, struct rk_error *err);
 

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/mem.h"
+#include "base/thread.h"
 #include "node/janitor.h"
 
 /* First in, first out. */
@@ -81,18 +82,15 @@ enum rk_code
 janitor_open(int event_fd, struct janitor **janitor, struct rk_error *err)
 {
 	struct janitor *j = mem_alloc(1, sizeof *j);
-	int rc;
 
 	j->event_fd = event_fd;
 	j->todo.tail = &j->todo.head;
 	j->ran.tail = &j->ran.head;
 	pthread_mutex_init(&j->lock, NULL);
 	pthread_cond_init(&j->wake, NULL);
-	rc = pthread_create(&j->thread, NULL, work, j);
-	if (rc != 0) {
+	if (thread_start(&j->thread, work, j, err)) {
 		mem_free(j);
-		return error_set(err, RK_FAILED, "start the janitor: %s",
-				 strerror(rc));
+		return error_wrap(err, "the janitor");
 	}
 	*janitor = j;
 	return RK_OK;

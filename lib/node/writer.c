@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "base/thread.h"
 #include "node/writer.h"
 
 /* Pause before a full disk is tried again. */
@@ -186,7 +187,6 @@ writer_open(struct log *log, int event_fd, struct writer **writer,
 {
 	struct writer *w = mem_alloc(1, sizeof *w);
 	pthread_condattr_t attr;
-	int rc;
 
 	w->log = log;
 	w->event_fd = event_fd;
@@ -195,11 +195,9 @@ writer_open(struct log *log, int event_fd, struct writer **writer,
 	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
 	pthread_cond_init(&w->wake, &attr);
 	pthread_condattr_destroy(&attr);
-	rc = pthread_create(&w->thread, NULL, work, w);
-	if (rc != 0) {
+	if (thread_start(&w->thread, work, w, err)) {
 		mem_free(w);
-		return error_set(err, RK_FAILED, "start the writer: %s",
-				 strerror(rc));
+		return error_wrap(err, "the writer");
 	}
 	*writer = w;
 	return RK_OK;

@@ -18,6 +18,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/thread.h"
 #include "server/notify.h"
 
 #define MESSAGE_BYTES 512
@@ -208,6 +209,7 @@ more_time_begin(const char *dir, uint64_t every_ms)
 {
 	struct more_time *m;
 	pthread_condattr_t monotonic;
+	struct rk_error ignored;
 	uint64_t out = 0;
 
 	if (getenv("NOTIFY_SOCKET") == NULL)
@@ -227,7 +229,7 @@ more_time_begin(const char *dir, uint64_t every_ms)
 	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
 	pthread_cond_init(&m->wake, &monotonic);
 	pthread_condattr_destroy(&monotonic);
-	if (pthread_create(&m->thread, NULL, work, m) == 0)
+	if (thread_start(&m->thread, work, m, &ignored) == RK_OK)
 		return m;
 	mem_free(m); /* Continue without asking for more time. */
 	return NULL;

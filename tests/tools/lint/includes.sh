@@ -45,13 +45,13 @@ bad() {
 	git ls-files 'lib/*/*.c' | cut -d / -f 2 | uniq | while read -r layer; do
 		printf '%s\n' "$rules" | grep -qE "^$layer( |\$)" || echo "lib/$layer has no rule"
 	done
-	# A program sees the public headers, lib/records, cmd/shared, and its own folder.
+	# A program sees the public headers, cmd/shared, its own folder, and what of lib it links.
 	git ls-files 'cmd/*.c' 'cmd/*.h' | while read -r file; do
 		own=${file#cmd/}
 		own=${own#raft-}
 		own=${own%%[/.]*}
 		bad '^#include "' "$file" \
-			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z]+|records/[a-z_]+)\.h\""
+			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z]+|records/[a-z_]+|base/thread)\.h\""
 	done
 	files=$(git ls-files 'lib/*.c' 'lib/*.h' 'cmd/*.c' 'cmd/*.h')
 	[ -z "$files" ] || {

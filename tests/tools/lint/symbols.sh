@@ -29,6 +29,9 @@ b=${B:-build/plain}
 	nm -uA "$b"/lib/*/*.o "$b"/cmd/*.o "$b"/cmd/*/*.o 2>/dev/null |
 		grep -E ' U (epoll_pwait2|strerror_r)(@.*)?$' |
 		sed 's/$/: musl has no such function, or another one/'
+	nm -uA "$b"/lib/*/*.o "$b"/cmd/*.o "$b"/cmd/*/*.o 2>/dev/null |
+		grep -vE '/base/thread\.o' | grep -E ' U pthread_create(@.*)?$' |
+		sed 's/$/: use thread_start, which sets the size of the stack/'
 	nm -uA "$b"/lib/*/*.o | grep -vE '/base/mem\.o' |
 		grep -E ' U (malloc|calloc|realloc|free|strdup)$' |
 		grep -vE '/(wire|base/json)' |
