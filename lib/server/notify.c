@@ -1,6 +1,7 @@
 /* notify.c - report the member's state to the service manager. */
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -23,7 +24,7 @@
 
 #define MESSAGE_BYTES 512
 
-void
+bool
 notify_send(const char *format, ...)
 {
 	const char *path = getenv("NOTIFY_SOCKET");
@@ -31,12 +32,13 @@ notify_send(const char *format, ...)
 	char text[MESSAGE_BYTES];
 	socklen_t len;
 	va_list args;
+	bool is_done;
 	int fd;
 
 	/* A path, or, with an @, a name in the abstract namespace. */
 	if (path == NULL || (path[0] != '/' && path[0] != '@') ||
 	    strlen(path) >= sizeof to.sun_path)
-		return;
+		return true;
 	memcpy(to.sun_path, path, strlen(path));
 	if (path[0] == '@')
 		to.sun_path[0] = '\0';
@@ -47,11 +49,13 @@ notify_send(const char *format, ...)
 	va_end(args);
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)
-		return;
-	/* Ignore errors: the member can run without a service manager. */
-	(void)sendto(fd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT,
-		     (const struct sockaddr *)&to, len);
+		return false;
+	/* Ignore other errors: the member can run without a service manager. */
+	is_done = sendto(fd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT,
+			 (const struct sockaddr *)&to, len) >= 0 ||
+		  (errno != EAGAIN && errno != ENOBUFS && errno != ENOMEM);
 	close(fd);
+	return is_done;
 }
 
 static uint64_t

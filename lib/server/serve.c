@@ -24,6 +24,9 @@
 /* Time between two requests to the service manager for more time. */
 #define MORE_TIME_MS 5000
 
+/* Time until a message that the service manager must get is sent again. */
+#define AGAIN_MS 100
+
 /* Time between two reports to a program that shows the status on a terminal. */
 #define SHOW_MS 1000
 
@@ -34,6 +37,7 @@ struct service {
 	/* For the service manager's watchdog; 0: none. */
 	uint64_t watchdog_every_ms;
 	uint64_t watchdog_ms; /* When to notify the watchdog next. */
+	uint64_t ready_ms;    /* When to send READY=1 again; 0: never. */
 	/* When to report progress next; 0: there is no terminal. */
 	uint64_t show_ms;
 	bool is_busy;      /* The last report was of a long operation. */
@@ -173,12 +177,23 @@ describe_progress(const struct node *n, char *text, size_t size)
 
 /* ---- the service manager ---- */
 
-static void
+static bool
 notify_serving(const struct node *n, const char *before)
 {
-	notify_send("%sSTATUS=Serving at %s%s", before,
-		    n->trust != NULL ? "https" : "http",
-		    n->url + strlen("http"));
+	return notify_send("%sSTATUS=Serving at %s%s", before,
+			   n->trust != NULL ? "https" : "http",
+			   n->url + strlen("http"));
+}
+
+/* Without this message, the service manager ends the member after a while. */
+static void
+notify_ready(struct service *s)
+{
+	const struct reactor *r = &s->reactor;
+
+	s->ready_ms = 0;
+	if (r->stop_ms == 0 && !notify_serving(r->node, "READY=1\n"))
+		s->ready_ms = r->node->now_ms + AGAIN_MS;
 }
 
 /* Notify the watchdog: if the loop hangs, the service manager restarts the
@@ -191,7 +206,8 @@ ping_watchdog(struct service *s)
 	if (s->watchdog_every_ms == 0 || now < s->watchdog_ms)
 		return;
 	s->watchdog_ms = now + s->watchdog_every_ms;
-	notify_send("WATCHDOG=1");
+	if (!notify_send("WATCHDOG=1"))
+		s->watchdog_ms = deadline_min(s->watchdog_ms, now + AGAIN_MS);
 }
 
 static void
@@ -211,15 +227,21 @@ show_progress(struct service *s)
 		notify_serving(n, "");
 }
 
-/* Milliseconds until the watchdog is due; -1: never. */
+/* Milliseconds until a message is due; -1: never. */
 static int
-watchdog_timeout_ms(const struct service *s)
+notify_timeout_ms(const struct service *s)
 {
 	uint64_t now = s->reactor.node->now_ms;
+	uint64_t due_ms = s->ready_ms;
 
-	if (s->watchdog_every_ms == 0)
+	if (s->watchdog_every_ms != 0) {
+		if (s->watchdog_ms <= now)
+			return 0;
+		due_ms = deadline_min(due_ms, s->watchdog_ms);
+	}
+	if (due_ms == 0)
 		return -1;
-	return s->watchdog_ms <= now ? 0 : (int)(s->watchdog_ms - now);
+	return due_ms <= now ? 0 : (int)(due_ms - now);
 }
 
 /* ---- running ---- */
@@ -237,12 +259,14 @@ serve_once(struct service *s, bool *again, struct rk_error *err)
 	more = NULL;
 	*again = false;
 	if (!rc) {
-		notify_serving(r->node, "READY=1\n");
+		notify_ready(s);
 		reactor_announce(r);
 		s->show_ms = s->trace.erases && r->node->repair == NULL
 				     ? clock_now_ms()
 				     : 0;
-		while (reactor_pass(r, watchdog_timeout_ms(s))) {
+		while (reactor_pass(r, notify_timeout_ms(s))) {
+			if (s->ready_ms != 0 && r->node->now_ms >= s->ready_ms)
+				notify_ready(s);
 			ping_watchdog(s);
 			show_progress(s);
 		}

@@ -48,3 +48,32 @@ STATUS=Stopped' ]
 	[[ "$(sed -n 1p told)" == EXTEND_TIMEOUT_USEC=[1-9]* ]]
 	[[ "$(sed -n 2p told)" == "STATUS=Starting: read "*" MB"* ]]
 }
+
+@test "raft-node: messages that find the service manager's socket full are repeated" {
+	cd "$BATS_TEST_TMPDIR"
+	WATCHDOG_USEC=3600000000 python3 - <<-'end'
+		import contextlib, os, socket, subprocess
+		manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+		manager.bind(f"\0raftkit-{os.getpid()}")
+		with contextlib.suppress(BlockingIOError):
+		    while True:
+		        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as other:
+		            other.sendto(b"X=1", socket.MSG_DONTWAIT, manager.getsockname())
+		os.environ["NOTIFY_SOCKET"] = f"@raftkit-{os.getpid()}"
+		ready, tell = os.pipe()
+		member = subprocess.Popen(
+		    f"raft-node serve -D d --id=1 -l 0 --new-cluster --ready-fd={tell}".split(),
+		    pass_fds=[tell])
+		os.close(tell)
+		try:
+		    url = os.read(ready, 999).split()[1]
+		    # After this, the member has tried to send both.
+		    subprocess.run(["raft-append", "-e", url, "x"], check=True)
+		    manager.settimeout(60)
+		    missing = {b"READY=1", b"WATCHDOG=1"}
+		    while missing:
+		        missing -= set(manager.recv(999).splitlines())
+		finally:
+		    member.kill()
+	end
+}
