@@ -114,7 +114,8 @@ LIB_OBJ := $(LIB_SRC:%.c=$B/%.o)
 CMD_SRC := $(wildcard cmd/raft-*.c)
 CMD_BIN := $(CMD_SRC:cmd/%.c=$B/bin/%)
 CMD_OBJ := $(patsubst %.c,$B/%.o,$(filter-out $(CMD_SRC),\
-	$(wildcard cmd/*.c cmd/*/*.c lib/records/*.c)) lib/base/thread.c)
+	$(wildcard cmd/*.c cmd/*/*.c lib/records/*.c)) \
+	lib/base/journal.c lib/base/thread.c)
 CMD_SH := $(patsubst cmd/%.sh,$B/bin/%,$(wildcard cmd/raft-*.sh))
 MAN := $(wildcard man/*.[1-9])
 SO = $B/lib/libraftkit.so.0

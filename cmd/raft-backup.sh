@@ -15,12 +15,27 @@ examples:
   raft-backup /mnt/backup
   raft-backup --keep-count=3 /mnt/backup"
 
+# The journal takes a priority, and names the program that the unit runs.
+say() { # PRIORITY MESSAGE
+	lead='raft-backup: '
+	if [ "${JOURNAL_STREAM-}" ] &&
+		[ "$JOURNAL_STREAM" = "$(stat -L -c %d:%i /proc/self/fd/2)" ]; then
+		[ "${SYSTEMD_EXEC_PID-}" != $$ ] || lead=''
+		lead="<$1>$lead"
+	fi
+	printf '%s%s\n' "$lead" "$2" >&2
+}
+
+error() { # MESSAGE
+	say 3 "$1"
+}
+
 warn() { # MESSAGE
-	printf 'raft-backup: %s\n' "$1" >&2
+	say 4 "$1"
 }
 
 usage_error() { # MESSAGE
-	warn "$1"
+	error "$1"
 	printf '%s\n' "Try 'raft-backup --help'." >&2
 	exit 2
 }
@@ -168,7 +183,7 @@ case $1 in
 esac
 if [ ! -d "$dir" ]; then
 	# Its disk may not be mounted, so do not create it.
-	warn "$dir: no such directory"
+	error "$dir: no such directory"
 	exit 3
 fi
 
@@ -177,6 +192,6 @@ printf '%s\n' "$file"
 remove_leftovers
 remove_oldest
 if [ "$metrics" ] && ! write_metric; then
-	warn "$file is saved, but its metric could not be written"
+	error "$file is saved, but its metric could not be written"
 	exit 1
 fi

@@ -1,6 +1,7 @@
 /* raft-lock.c - run a command while this host holds a lock. */
 
 #include <string.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "lock/reboot.h"
@@ -199,7 +200,8 @@ print_holder(struct cmd_hold *h)
 		return;
 	}
 	cmd_progress_end();
-	fprintf(stderr, "%s: the lock is taken by ", spec.name);
+	cmd_print_lead(h->cmd, LOG_WARNING);
+	fputs("the lock is taken by ", stderr);
 	cmd_print_escaped(stderr, value.data, value.len);
 	fputc('\n', stderr);
 }

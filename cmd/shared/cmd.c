@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/journal.h"
 #include "shared/cmd.h"
 #include "shared/progress.h"
 
@@ -234,11 +235,12 @@ cmd_usage(const struct cmd *c, const char *format, ...)
 	va_list args;
 
 	fflush(stdout);
-	fprintf(stderr, "%s: ", c->spec->name);
+	cmd_print_lead(c, LOG_ERR);
 	va_start(args, format);
 	vfprintf(stderr, format, args);
 	va_end(args);
-	fprintf(stderr, "\nTry '%s --help'.\n", c->spec->name);
+	fprintf(stderr, "\n%sTry '%s --help'.\n",
+		journal_prefix(STDERR_FILENO, LOG_ERR), c->spec->name);
 	exit(c->spec->failure != 0 ? c->spec->failure : RK_USAGE);
 }
 

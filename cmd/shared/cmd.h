@@ -87,6 +87,10 @@ void cmd_add_sources(struct rk_error *err);
  * for a shell, each after a blank; or "". */
 const char *cmd_given_options(void);
 
+/* Begin a message on standard error, usually with the program's name.
+ * `priority` is one of <syslog.h>, for the journal. */
+void cmd_print_lead(const struct cmd *c, int priority);
+
 /* Report an error in the command line, and exit with status 2. */
 _Noreturn void cmd_usage(const struct cmd *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));

@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <wchar.h>
 
+#include "base/journal.h"
 #include "shared/progress.h"
 
 /* errno of the first failed write to stdout; 0: none. */
@@ -183,25 +184,36 @@ cmd_print_escaped(FILE *to, const void *data, size_t len)
 	return width;
 }
 
+void
+cmd_print_lead(const struct cmd *c, int priority)
+{
+	fputs(journal_prefix(STDERR_FILENO, priority), stderr);
+	if (!journal_adds_name(STDERR_FILENO))
+		fprintf(stderr, "%s: ", c->spec->name);
+}
+
 /* A message may quote a key or a value, which must not control the terminal. */
 static void
-print_message(const char *name, const char *separator, const char *text)
+print_message(int priority, const char *text)
 {
 	const unsigned char *p = (const unsigned char *)text;
 	size_t len = strlen(text), at = 0, size;
 	uint32_t code;
 
-	fprintf(stderr, "%s%s", name, separator);
 	while (at < len) {
 		size = utf8_decode(p + at, len - at, &code);
 		size += size == 0;
 		if (!is_terminal_control(code) &&
-		    (!is_control(p[at]) || p[at] == '\n' || p[at] == '\t')) {
+		    (!is_control(p[at]) || p[at] == '\t')) {
 			at += size;
 			continue;
 		}
 		fwrite(p, 1, at, stderr);
-		cmd_print_escaped(stderr, p + at, size);
+		if (p[at] == '\n')
+			fprintf(stderr, "\n%s",
+				journal_prefix(STDERR_FILENO, priority));
+		else
+			cmd_print_escaped(stderr, p + at, size);
 		p += at + size;
 		len -= at + size;
 		at = 0;
@@ -209,8 +221,8 @@ print_message(const char *name, const char *separator, const char *text)
 	fprintf(stderr, "%s\n", (const char *)p);
 }
 
-static void __attribute__((format(printf, 2, 0)))
-print_line(const struct cmd *c, const char *format, va_list args)
+static void __attribute__((format(printf, 3, 0)))
+print_line(const struct cmd *c, int priority, const char *format, va_list args)
 {
 	char *text;
 
@@ -218,7 +230,8 @@ print_line(const struct cmd *c, const char *format, va_list args)
 		abort();
 	/* Keeps output and messages in order on a terminal. */
 	(void)cmd_flush();
-	print_message(c->spec->name, ": ", text);
+	cmd_print_lead(c, priority);
+	print_message(priority, text);
 	free(text);
 }
 
@@ -228,7 +241,7 @@ cmd_warn(const struct cmd *c, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	print_line(c, format, args);
+	print_line(c, LOG_WARNING, format, args);
 	va_end(args);
 }
 
@@ -239,7 +252,7 @@ cmd_note(const struct cmd *c, const char *format, ...)
 
 	va_start(args, format);
 	if (!c->quiet)
-		print_line(c, format, args);
+		print_line(c, LOG_INFO, format, args);
 	va_end(args);
 }
 
@@ -327,17 +340,25 @@ static void
 print_error(const struct cmd *c, const struct rk_error *err,
 	    const char *outcome)
 {
+	const char *prefix = journal_prefix(STDERR_FILENO, LOG_ERR);
+
 	if (c->json) {
+		fputs(prefix, stderr);
 		print_problem(err, outcome);
 		return;
 	}
-	print_message(c->spec->name, ": ", err->text);
-	if (err->hint[0] != '\0')
-		print_message("", "  ", err->hint);
+	cmd_print_lead(c, LOG_ERR);
+	print_message(LOG_ERR, err->text);
+	if (err->hint[0] != '\0') {
+		fprintf(stderr, "%s  ", prefix);
+		print_message(LOG_ERR, err->hint);
+	}
 	/* Without them it would go to another cluster, or in clear text. */
-	if (suggests_client(err->hint) && cmd_given_options()[0] != '\0')
-		print_message("", "  give that command the same options:",
-			      cmd_given_options());
+	if (suggests_client(err->hint) && cmd_given_options()[0] != '\0') {
+		fprintf(stderr,
+			"%s  give that command the same options:", prefix);
+		print_message(LOG_ERR, cmd_given_options());
+	}
 }
 
 int

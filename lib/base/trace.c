@@ -8,6 +8,14 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/journal.h"
+
+static const int priority[] = {
+	[TRACE_ERROR] = LOG_ERR,
+	[TRACE_WARNING] = LOG_WARNING,
+	[TRACE_INFO] = LOG_INFO,
+	[TRACE_DEBUG] = LOG_DEBUG,
+};
 
 /* Whether the byte at `i` could control a terminal or start a line: a C0 or C1
  * control character, or a byte that is not text. */
@@ -40,15 +48,17 @@ append_escaped(struct bytes *out, const struct bytes *text)
 }
 
 static void
-write_line(const struct trace *t, const struct bytes *text)
+write_line(const struct trace *t, enum trace_level level,
+	   const struct bytes *text)
 {
 	struct bytes line = {.data = NULL};
 	ssize_t ignored;
 
 	if (t->erases)
 		bytes_append_text(&line, "\033[J");
-	bytes_append_text(&line, t->name);
-	bytes_append_text(&line, ": ");
+	bytes_append_text(&line, journal_prefix(t->fd, priority[level]));
+	if (!journal_adds_name(t->fd))
+		bytes_printf(&line, "%s: ", t->name);
 	append_escaped(&line, text);
 	bytes_append_char(&line, '\n');
 	/* There is no other place to report a failure. */
@@ -85,7 +95,7 @@ trace_line(const struct trace *t, enum trace_level level, const char *format,
 	if (t->receive != NULL)
 		pass_line(t, level, &text);
 	else
-		write_line(t, &text);
+		write_line(t, level, &text);
 	bytes_close(&text);
 	errno = saved_errno;
 }

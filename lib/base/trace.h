@@ -29,8 +29,8 @@ struct trace {
 	void *user;
 };
 
-/* Write `name: message\n` with one write(2). Nothing is written if `t` is
- * NULL. */
+/* Write `name: message\n` with one write(2), but see journal.h. Nothing is
+ * written if `t` is NULL. */
 void trace_line(const struct trace *t, enum trace_level level,
 		const char *format, ...) __attribute__((format(printf, 3, 4)));
 

@@ -51,7 +51,7 @@ bad() {
 		own=${own#raft-}
 		own=${own%%[/.]*}
 		bad '^#include "' "$file" \
-			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z]+|records/[a-z_]+|base/thread)\.h\""
+			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z]+|records/[a-z_]+|base/(journal|thread))\.h\""
 	done
 	files=$(git ls-files 'lib/*.c' 'lib/*.h' 'cmd/*.c' 'cmd/*.h')
 	[ -z "$files" ] || {

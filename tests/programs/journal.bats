@@ -1,0 +1,54 @@
+#!/usr/bin/env bats
+# Messages in systemd's journal. The file `journal` stands for it.
+
+# shellcheck disable=SC2016 # The unit's own shell expands them.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	: >journal
+	JOURNAL_STREAM=$(stat -c %d:%i journal)
+	export JOURNAL_STREAM
+}
+
+teardown() {
+	jobs -p | xargs -r kill -KILL 2>/dev/null || true
+}
+
+# Replace this shell by COMMAND, with the environment that a unit has.
+as_unit() { # COMMAND [ARG...]
+	exec sh -c 'export SYSTEMD_EXEC_PID=$$; exec "$@"' sh "$@" 2>journal
+}
+
+@test "journal: a member's messages have their priority, and no name" {
+	as_unit raft-node serve -D d --id=1 -l 0 --new-cluster --witness-space=1G 3>&- &
+	wait_for grep -q '^<6>listening on ' journal
+	kill $!
+	wait $!
+	grep '^<4>option: .* has no effect' journal
+	run -1 grep -v '^<[3-7]>' journal
+}
+
+@test "journal: each line of a fatal message is an error" {
+	echo 'no-such = 1' >conf
+	run -2 as_unit raft-node serve --config=conf
+	[[ $(<journal) == '<3>conf: line 1: no setting'*$'\n<3>  names are'* ]]
+	run -2 as_unit raft-node serve --id
+	run -1 grep -v '^<3>' journal
+	run -3 as_unit raft-backup absent
+	[ "$(<journal)" = '<3>absent: no such directory' ]
+}
+
+@test "journal: a program that a script runs keeps its name" {
+	run -2 as_unit sh -c 'raft-backup absent; raft-node serve; exit $?'
+	grep '^<3>raft-backup: absent' journal
+	grep '^<3>raft-node: -D DIR is missing' journal
+}
+
+@test "journal: messages that are redirected have their usual form" {
+	run -2 as_unit sh -c 'exec raft-node serve 2>&1'
+	[[ $output == 'raft-node: -D DIR is missing'* ]]
+	run -3 as_unit sh -c 'exec raft-backup absent 2>&1'
+	[ "$output" = 'raft-backup: absent: no such directory' ]
+}
