@@ -97,7 +97,8 @@ get(struct node *n, const char *path, uint64_t timeout_ms, struct lookup *q,
 		outbound_wait(n->out, FIND_PAUSE_MS);
 	} while (clock_now_ms() < until_ms);
 	*err = q->err;
-	error_wrap(err, "--join: ask %s for its cluster", url);
+	error_wrap(err, "--join: ask %s for its cluster",
+		   node_show_url(n, url).text);
 	return error_hint(err, "is a member of the cluster running there?");
 }
 
@@ -144,8 +145,8 @@ fetch_members(struct node *n, const char *path, uint64_t timeout_ms,
 /* If the cluster has a member with this id and another directory, this new
  * directory cannot have the id. */
 static enum rk_code
-check_id_is_free(const struct membership *m, const struct rk_member *member,
-		 struct rk_error *err)
+check_id_is_free(const struct node *n, const struct membership *m,
+		 const struct rk_member *member, struct rk_error *err)
 {
 	const struct member_address *a =
 		addresses_member(&m->addresses, member->id);
@@ -155,7 +156,7 @@ check_id_is_free(const struct membership *m, const struct rk_member *member,
 	error_set(err, RK_REJECTED,
 		  "member %" PRIu64 " is in the cluster, at %s, with another "
 		  "data directory than %s",
-		  member->id, a->url, member->dir);
+		  member->id, node_show_url(n, a->url).text, member->dir);
 	return error_hint(err,
 			  "choose another id; or, if its directory is lost: "
 			  "raft-member remove %" PRIu64 ", then start this "
@@ -185,21 +186,21 @@ check_with_leader(struct node *n, const struct rk_member *member,
 {
 	struct rk_error why;
 
-	if (check_id_is_free(m, member, err) == RK_OK &&
+	if (check_id_is_free(n, m, member, err) == RK_OK &&
 	    check_role_is_free(n, &m->addresses, member->id, err) == RK_OK)
 		return RK_OK;
 	if (fetch_members(n, "/v1/members?level=leader", FIND_MS, m, cluster,
 			  &why) == RK_OK)
-		return check_id_is_free(m, member, err)
+		return check_id_is_free(n, m, member, err)
 			       ? err->code
 			       : check_role_is_free(n, &m->addresses,
 						    member->id, err);
-	if (check_id_is_free(m, member, err) == RK_OK)
+	if (check_id_is_free(n, m, member, err) == RK_OK)
 		return check_role_is_free(n, &m->addresses, member->id, err);
 	error_set(err, why.code,
 		  "--join: %s has member %" PRIu64 " in its cluster already, "
 		  "and no leader confirms that it was removed",
-		  n->join->url, member->id);
+		  node_show_url(n, n->join->url).text, member->id);
 	return error_hint(err, "try again when the cluster has a leader, or "
 			       "choose another id");
 }
@@ -236,7 +237,8 @@ learn_again(struct node *n, const struct rk_member *member,
 		error_set(err, RK_USAGE,
 			  "--join: %s belongs to cluster %s, and %s to cluster "
 			  "%s, which began there",
-			  url, cluster, member->dir, own->cluster);
+			  node_show_url(n, url).text, cluster, member->dir,
+			  own->cluster);
 		return error_hint(
 			err, "if the one there lost its disk, name another "
 			     "member; only to join the other cluster, and "
@@ -245,8 +247,8 @@ learn_again(struct node *n, const struct rk_member *member,
 	/* The member at `url` has lost its directory and has begun a new
 	 * cluster. */
 	trace_line(n->trace, TRACE_WARNING,
-		   "--join: %s belongs to cluster %s, not to this one", url,
-		   cluster);
+		   "--join: %s belongs to cluster %s, not to this one",
+		   node_show_url(n, url).text, cluster);
 	use_placeholder(m, member->id, url);
 	return RK_OK;
 }

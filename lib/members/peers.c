@@ -190,7 +190,7 @@ contact_lost(struct node *n, rk_id id, const char *why)
 		return;
 	trace_line(n->trace, TRACE_WARNING,
 		   "member %" PRIu64 " (%s) cannot be reached: %s", id,
-		   url != NULL ? url : "-", why);
+		   node_show_url(n, url != NULL ? url : "-").text, why);
 }
 
 void

@@ -169,3 +169,16 @@ node_step(struct node *n, struct event *ev, struct step_extra *extra)
 	n->duties->finish(n);
 	return CORE_OK;
 }
+
+struct shown_url
+node_show_url(const struct node *n, const char *url)
+{
+	struct shown_url shown;
+
+	if (n->trust != NULL && strncmp(url, "http:", strlen("http:")) == 0)
+		snprintf(shown.text, sizeof shown.text, "https%s",
+			 url + strlen("http"));
+	else
+		snprintf(shown.text, sizeof shown.text, "%s", url);
+	return shown;
+}

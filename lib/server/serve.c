@@ -180,9 +180,8 @@ describe_progress(const struct node *n, char *text, size_t size)
 static bool
 notify_serving(const struct node *n, const char *before)
 {
-	return notify_send("%sSTATUS=Serving at %s%s", before,
-			   n->trust != NULL ? "https" : "http",
-			   n->url + strlen("http"));
+	return notify_send("%sSTATUS=Serving at %s", before,
+			   node_show_url(n, n->url).text);
 }
 
 /* Without this message, the service manager ends the member after a while. */

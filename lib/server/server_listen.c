@@ -548,9 +548,8 @@ listen_open(struct node *n, const struct server_start *how,
 	if (member->cluster == NULL || advertised[0] != '\0' ||
 	    bootstrap_own_url(n) != NULL)
 		bootstrap_announce(n);
-	trace_line(n->trace, TRACE_INFO, "listening on %s%s",
-		   n->trust != NULL ? "https" : "http",
-		   n->url + strlen("http"));
+	trace_line(n->trace, TRACE_INFO, "listening on %s",
+		   node_show_url(n, n->url).text);
 	trace_others(n, endpoints, count);
 	local_open(n, how);
 	return RK_OK;

@@ -565,7 +565,7 @@ meet_need(struct node *n, const struct repair_need *need)
 	trace_line(n->trace, TRACE_WARNING,
 		   "%s does not give entry %" PRIu64
 		   " as a line; asking it for a snapshot",
-		   need->url, need->index);
+		   node_show_url(n, need->url).text, need->index);
 	if (refill_once(n, need->url, need->index, &err) == RK_OK)
 		return true;
 	trace_line(n->trace, TRACE_WARNING, "%s", err.text);

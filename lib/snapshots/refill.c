@@ -262,7 +262,7 @@ refill_bare(struct node *n, const char *url, rk_index base,
 		rc = snapshot_take(n->dir, NULL, &h, err);
 	snapshot_header_close(&h);
 	bytes_close(&head);
-	return rc ? error_wrap(err, "%s", url) : RK_OK;
+	return rc ? error_wrap(err, "%s", node_show_url(n, url).text) : RK_OK;
 }
 
 /* Get a snapshot from the member at `url`. `path` is a temporary file. */
@@ -278,7 +278,8 @@ refill_from(struct node *n, const char *url, const char *path, rk_index base,
 	 * enough. */
 	rc = ask(n, &d, "POST", url, "/v1/snapshots", TAKE_MS);
 	if (rc == RK_UNREACHABLE)
-		return error_set(err, rc, "%s: %s", url, d.err.text);
+		return error_set(err, rc, "%s: %s", node_show_url(n, url).text,
+				 d.err.text);
 	if (n->settings.witness != 0)
 		return refill_bare(n, url, base, err);
 	if (file_open_empty(path, &d.fd, err))
@@ -288,7 +289,7 @@ refill_from(struct node *n, const char *url, const char *path, rk_index base,
 	if (!rc)
 		rc = store_snapshot(n, path, d.fd, base, err);
 	file_close(d.fd);
-	return rc ? error_wrap(err, "%s", url) : RK_OK;
+	return rc ? error_wrap(err, "%s", node_show_url(n, url).text) : RK_OK;
 }
 
 enum rk_code

@@ -77,3 +77,12 @@ STATUS=Stopped' ]
 		    member.kill()
 	end
 }
+
+@test "raft-node: the trace names the peers of an encrypted cluster with https" {
+	SAFE=1 cluster_start 3
+	id=$(follower_id)
+	url=$(url_of "$id")
+	raft-cluster kill "$id"
+	wait_for grep -F "member $id (https://${url#*://}) cannot be reached" \
+		"$RAFT_CLUSTER_DIR"/*.trace
+}
