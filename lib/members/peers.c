@@ -35,6 +35,12 @@ struct early_append {
 	uint64_t until_ms;
 };
 
+/* When a member that could not be reached has last come back. */
+struct comeback {
+	rk_id id;
+	uint64_t at_ms;
+};
+
 struct peers {
 	struct held_list held;
 	struct effect_send *gated; /* Ascending by gate. */
@@ -47,6 +53,9 @@ struct peers {
 	struct event_peer_unreachable *failed;
 	size_t failed_count;
 	size_t failed_cap;
+	struct comeback *comebacks;
+	size_t comeback_count;
+	size_t comeback_cap;
 	/* The last body. The next stream probably needs the same. */
 	struct payload *body;
 	rk_index body_from;
@@ -85,6 +94,7 @@ peers_free(struct peers *p)
 	held_close(&p->held);
 	payload_unref(p->body);
 	mem_free(p->failed);
+	mem_free(p->comebacks);
 	mem_free(p->gated);
 	mem_free(p->early);
 	mem_free(p);
@@ -193,11 +203,45 @@ contact_lost(struct node *n, rk_id id, const char *why)
 		   node_show_url(n, url != NULL ? url : "-").text, why);
 }
 
+/* The position of a member's comeback; `comeback_count` if it has none. */
+static size_t
+find_comeback(const struct peers *p, rk_id id)
+{
+	size_t i = 0;
+
+	while (i < p->comeback_count && p->comebacks[i].id != id)
+		i++;
+	return i;
+}
+
+void
+contact_failed(struct node *n, rk_id id, uint64_t sent_ms, const char *why)
+{
+	const struct peers *p = n->peers;
+	const size_t i = find_comeback(p, id);
+
+	if (i == p->comeback_count || sent_ms > p->comebacks[i].at_ms)
+		contact_lost(n, id, why);
+}
+
+static void
+note_comeback(struct peers *p, rk_id id, uint64_t now_ms)
+{
+	const size_t i = find_comeback(p, id);
+
+	if (i == p->comeback_count)
+		p->comebacks =
+			mem_grow(p->comebacks, &p->comeback_cap,
+				 ++p->comeback_count, sizeof *p->comebacks);
+	p->comebacks[i] = (struct comeback){id, now_ms};
+}
+
 void
 contact_found(struct node *n, rk_id id)
 {
 	if (!id_set_contains(&n->down, id))
 		return;
+	note_comeback(n->peers, id, n->now_ms);
 	id_set_remove(&n->down, id);
 	trace_line(n->trace, TRACE_INFO, "member %" PRIu64 " is back", id);
 }
@@ -337,6 +381,7 @@ struct peer_call {
 	struct exchange sent;
 	uint64_t stream;
 	uint64_t number;
+	uint64_t sent_ms;
 };
 
 /* A request has failed. peer_calls_tick() notifies the core, as this may be
@@ -415,7 +460,7 @@ on_reply(void *user, struct outbound_call *call,
 		if (reply->outcome == OUTBOUND_OK && reply->status != 200)
 			members_note_refusal(n, c->sent.to, reply->body,
 					     err.text);
-		contact_lost(n, c->sent.to, err.text);
+		contact_failed(n, c->sent.to, c->sent_ms, err.text);
 		peer_call_failed(n, c->sent.to, c->stream, c->number);
 	}
 	peer_calls_tick(n);
@@ -488,8 +533,10 @@ peer_call(struct node *n, const struct effect_send *send)
 		}
 	}
 	call = mem_alloc(1, sizeof *call);
-	*call = (struct peer_call){
-		.node = n, .stream = m->stream, .number = m->request};
+	*call = (struct peer_call){.node = n,
+				   .stream = m->stream,
+				   .number = m->request,
+				   .sent_ms = n->now_ms};
 	request.user = call;
 	exchange_begin(n, &call->sent, &request);
 	payload_unref(request.payload);

@@ -5,6 +5,7 @@
 
 #include "unit.h"
 
+#include "core/configuration.h"
 #include "members/bootstrap.h"
 #include "members/members_parts.h"
 #include "members/peers.h"
@@ -41,6 +42,7 @@ start(uint64_t entries)
 	n->settings.core.id = n->self.id = 1;
 	n->core = core_new(&n->settings.core, &from);
 	n->members = members_new();
+	n->peers = peers_new();
 	n->now_ms = 1000;
 	stood = 0;
 	prng_init(&n->members->prng, 1);
@@ -51,6 +53,7 @@ start(uint64_t entries)
 static void
 end(struct node *n)
 {
+	peers_free(n->peers);
 	members_free(n->members);
 	core_free(n->core);
 	mem_free(n);
@@ -143,6 +146,27 @@ voters_that_are_gone_are_known(void **state)
 	end(n);
 }
 
+static void
+request_from_before_a_comeback_does_not_count(void **state)
+{
+	struct node *n = start(0);
+
+	(void)state;
+	contact_failed(n, 2, 900, "timed out");
+	assert_true(id_set_contains(&n->down, 2));
+	contact_found(n, 2);
+	n->now_ms += 500;
+	contact_failed(n, 2, 950, "timed out");
+	assert_false(id_set_contains(&n->down, 2));
+	contact_failed(n, 3, 950, "timed out");
+	assert_true(id_set_contains(&n->down, 3));
+	/* An answer of a member that was not down is no comeback. */
+	contact_found(n, 2);
+	contact_failed(n, 2, 1100, "refused");
+	assert_true(id_set_contains(&n->down, 2));
+	end(n);
+}
+
 int
 main(void)
 {
@@ -152,6 +176,7 @@ main(void)
 		cmocka_unit_test(
 			first_member_whose_vote_is_refused_stands_again),
 		cmocka_unit_test(voters_that_are_gone_are_known),
+		cmocka_unit_test(request_from_before_a_comeback_does_not_count),
 	};
 
 	return unit_run("bootstrap_campaign", tests, LEN(tests));
