@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
@@ -176,6 +177,7 @@ struct settings {
 	struct value values[LEN(rows) + LIMIT_KEEP_RULES];
 	struct keep_rules rules;
 	struct unused_values unused;
+	char path[PATH_MAX];
 };
 
 /* A number without a unit is refused. In other options it means seconds, but
@@ -355,6 +357,20 @@ rk_settings_new(void)
 	for (i = 0; i < LEN(rows); i++)
 		store(&s->values[i], rows[i].initial, "default");
 	return (struct rk_settings *)s;
+}
+
+const char *
+settings_path(const struct rk_settings *handle)
+{
+	return settings_of(handle)->path;
+}
+
+void
+settings_set_path(struct rk_settings *handle, const char *path)
+{
+	struct settings *s = settings_of(handle);
+
+	snprintf(s->path, sizeof s->path, "%s", path);
 }
 
 struct rk_settings *

@@ -55,6 +55,10 @@ struct node_settings {
 bool settings_is_given(const struct rk_settings *s, const char *name,
 		       const char *text, struct rk_setting *given);
 
+/* The file that was loaded last; "": none. The path is copied. */
+const char *settings_path(const struct rk_settings *s);
+void settings_set_path(struct rk_settings *s, const char *path);
+
 /* A copy, for rk_settings_free(). */
 struct rk_settings *settings_copy(const struct rk_settings *s);
 

@@ -100,5 +100,7 @@ rk_settings_load(struct rk_settings *settings, const char *path,
 		mem_free(l.firsts[i].value);
 	}
 	mem_free(l.firsts);
+	if (!rc)
+		settings_set_path(settings, path);
 	return rc;
 }

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "members/standing.h"
+#include "node/settings_changed.h"
 #include "server/notify.h"
 #include "server/reactor.h"
 #include "server/secure.h"
@@ -31,7 +32,8 @@
 #define SHOW_MS 1000
 
 struct service {
-	struct reactor reactor; /* Its orders are signals. */
+	struct reactor reactor; /* Must be first. Its orders are signals. */
+	struct settings_lines *file; /* As it was at the start; or NULL. */
 	struct trace trace;
 	sigset_t old_mask;
 	/* For the service manager's watchdog; 0: none. */
@@ -96,6 +98,7 @@ signals_restore(const sigset_t *old_mask)
 static void
 take_signals(struct reactor *r)
 {
+	const struct service *s = (const struct service *)r;
 	struct signalfd_siginfo info;
 	struct node *n = r->node;
 	struct rk_error traced;
@@ -107,6 +110,7 @@ take_signals(struct reactor *r)
 		} else if (info.ssi_signo == SIGHUP) {
 			secure_reload(n, &traced);
 			renew_check_soon(n); /* It may expire sooner. */
+			settings_lines_warn(s->file, &s->trace);
 		} else {
 			if (r->stop_ms == 0)
 				notify_send("STOPPING=1\nSTATUS=Stopping");
@@ -324,6 +328,7 @@ serve(const struct rk_member *member, bool new_cluster,
 			  .name = member->program != NULL ? member->program
 							  : "raft-node",
 			  .erases = has_terminal()},
+		.file = settings_lines_new(member->settings),
 		.watchdog_every_ms = notify_watchdog_ms(),
 	};
 	struct rk_error own; /* A new member lacks most files. */
@@ -343,6 +348,7 @@ serve(const struct rk_member *member, bool new_cluster,
 	}
 	reactor_announce(&s.reactor);
 	signals_restore(&s.old_mask);
+	settings_lines_free(s.file);
 	if (rc)
 		*err = own;
 	return rc;

@@ -5,6 +5,11 @@ load helpers
 
 PATH=$PATH:${RAFTKIT_TESTS:-$BATS_TEST_DIRNAME/../../build/plain/tests}
 
+teardown() {
+	jobs -p | xargs -r kill -KILL 2>/dev/null || true
+	cluster_stop
+}
+
 # Run a member below a service manager whose socket is SOCKET, until it has said
 # LINE; and end it. What it says is in the file told.
 serve_until() { # SOCKET LINE [COMMAND...]
@@ -85,4 +90,23 @@ STATUS=Stopped' ]
 	raft-cluster kill "$id"
 	wait_for grep -F "member $id (https://${url#*://}) cannot be reached" \
 		"$RAFT_CLUSTER_DIR"/*.trace
+}
+
+@test "raft-node: a reload names the changed settings, which need a restart" {
+	cd "$BATS_TEST_TMPDIR"
+	printf '%s\n' 'id = 1' 'scrub = 1d' 'keep = 1G' >conf
+	raft-node serve -D d -l 0 --new-cluster --config=conf 2>trace 3>&- &
+	wait_for grep -q listening trace
+	printf '%s\n' '# Edited.' 'scrub = 2d' 'id=1' 'local-users = read' >conf
+	kill -HUP $!
+	wait_for grep -q 'need a restart' trace
+	echo nonsense >conf
+	kill -HUP $!
+	wait_for grep -q 'a restart would fail: conf: line 1' trace
+	printf '%s\n' 'keep = 1G' 'scrub = 1d' 'id = 1' >conf
+	kill -HUP $!
+	kill $!
+	wait $!
+	[ "$(grep 'need a restart' trace)" = \
+		'raft-node: conf: these changed settings need a restart: scrub local-users keep' ]
 }
