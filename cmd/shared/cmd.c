@@ -367,12 +367,25 @@ cmd_status(const struct cmd *c, struct rk_client *client,
 		       : rk_client_status(client, status, err);
 }
 
+/* A socket goes by the user who connects. If the file has given nothing, it has
+ * no part in the refusal. */
+static bool
+is_refused_user(const struct rk_error *err)
+{
+	const char *endpoints = config->options.endpoints;
+
+	return err->code == RK_DENIED && endpoints != NULL &&
+	       strncmp(endpoints, "unix:", strlen("unix:")) == 0 &&
+	       strstr(config->sources, " nothing from ") != NULL;
+}
+
 void
 cmd_add_sources(struct rk_error *err)
 {
 	size_t len = strlen(err->hint);
 
-	if (config != NULL && config->sources[0] != '\0')
+	if (config != NULL && config->sources[0] != '\0' &&
+	    !is_refused_user(err))
 		snprintf(err->hint + len, sizeof err->hint - len, "%s%s",
 			 len > 0 ? ". " : "", config->sources);
 }

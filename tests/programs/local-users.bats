@@ -106,6 +106,9 @@ end() { # SIGNAL PID
 	printf 'endpoints = %s\ntls = a.tls\n' "$url" >client.conf
 	chmod 644 client.conf
 	RAFT_CONFIG=$HERE/client.conf as "$BOB" raft-append file
+	RAFT_CONFIG=$HERE/client.conf run -8 as "$BOB" raft-forget --yes --before=2
+	[[ $output == *"this needs admin"* ]]
+	[[ $output != *Settings* ]]
 	run -2 as "$BOB" raft-append --tls=a.tls no
 	# This file is meant for another cluster, unless it has the id of this one.
 	printf 'endpoints = 127.0.0.1:%s\ntls = a.tls\n' "$(free_port)" >client.conf
