@@ -14,13 +14,19 @@ worker_take_lease(struct worker *w, struct rk_error *err)
 	char value[HOLDER_BYTES];
 	const struct rk_lock_options options = {
 		.ttl_ms = w->options.ttl_ms, .data = value, .is_key = true};
+	rk_index entry = l->entry, holder;
 	struct rk_lock *lock;
 
 	holder_format_worker(value, w->host, (int)w->process,
 			     worker_is_failing(w), w->team);
-	if (rk_lock_retake(w->client, l->key, l->entry, &options, NULL, &lock,
-			   err))
-		return err->code;
+	/* No other worker has this key. So if it has an unknown entry, that is
+	 * from an earlier request of this one, which got no answer. */
+	while (rk_lock_retake(w->client, l->key, entry, &options, &holder,
+			      &lock, err)) {
+		if (holder == 0 || holder == entry)
+			return err->code;
+		entry = holder;
+	}
 	rk_lock_close(l->lock);
 	l->lock = lock;
 	l->entry = rk_lock_entry(lock);

@@ -321,3 +321,15 @@ requests() { # COMMAND [ARG...]
 	curl -fsS -X DELETE "$keys?if=a=$a&if=a=$a&if=b=$b&if=c=0"
 	[ "$(raft-dump -y delete --format='%k\n' | xargs)" = 'a b' ]
 }
+
+@test "raft-each: a worker replaces a lease of its own whose answer was lost" {
+	raft-each -g g -k jobs --ttl=3s -- sh -c 'cat >>out' 2>trace 3>&- &
+	raft-append -k jobs one
+	wait_for grep -q one out
+	key=$(raft-dump --latest -k '@each/@workers/*' --format='%k\n')
+	# As if an old request of the worker had arrived only now.
+	curl -fsS -d late "$(url_of 1)/v1/keys/$key?reserved=1"
+	raft-append -k jobs two
+	wait_for grep -q two out
+	run -1 grep 'another process' trace
+}
