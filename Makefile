@@ -10,7 +10,7 @@
 #   make check-sim, check-bugs, check-crash, check-net, check-work, check-damage,
 #        check-spec, check-fuzz, check-page, check-alerts, check-install,
 #        check-distro, check-arm, check-sanitize, check-memory, check-threads,
-#        check-library, coverage, soak: see tests/README.md
+#        check-library, check-musl, coverage, soak: see tests/README.md
 #   make rows            situations, and the tests that hold them
 #   make bench           measure it; see tests/bench/suite.mk
 #   make SANITIZE=address,undefined check    a tree of its own
@@ -197,6 +197,9 @@ $B/bin/%: cmd/%.sh
 # tree can be moved. Requires.private would make every user install the headers of DEPS.
 path = $$(realpath -m --relative-to='$(DESTDIR)$1/' '$(DESTDIR)$2/')
 $B/raftkit.pc:
+	@[ "$(call path,,)" = . ] || { \
+		echo 'realpath lacks --relative-to: install GNU coreutils' >&2; \
+		exit 1; }
 	@mkdir -p $(@D) && printf '%s\n' \
 		'prefix=$${pcfiledir}/'"$(call path,$(LIBDIR)/pkgconfig,$(PREFIX))" \
 		'libdir=$${prefix}/'"$(call path,$(PREFIX),$(LIBDIR))" \

@@ -81,7 +81,8 @@ fork_slots(struct parent *p, size_t count)
 		}
 		if (pid < 0) {
 			cmd_warn(p->cmd, "-j: %s", strerror(errno));
-			fail(p, W_EXITCODE(CMD_STATUS_FAILED, 0));
+			/* As waitpid() reports that exit status. */
+			fail(p, CMD_STATUS_FAILED << 8);
 			break;
 		}
 		p->pids[p->started++] = pid;

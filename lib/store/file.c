@@ -191,6 +191,13 @@ file_set_aside(int fd, uint64_t from, uint64_t to, bool *done,
 	return allocate(fd, FALLOC_FL_KEEP_SIZE, from, to, done, err);
 }
 
+/* musl takes the request of ioctl() as an int, and this one is too large. */
+#ifdef __GLIBC__
+#define GET_FLAGS FS_IOC_GETFLAGS
+#else
+#define GET_FLAGS ((int)FS_IOC_GETFLAGS)
+#endif
+
 /* Get the flags that chattr(1) sets. False if the file system needs none to
  * overwrite in place. */
 static bool
@@ -200,7 +207,7 @@ get_flags(int fd, int *flags)
 
 	return fstatfs(fd, &s) == 0 &&
 	       (uint32_t)s.f_type == BTRFS_SUPER_MAGIC &&
-	       ioctl(fd, FS_IOC_GETFLAGS, flags) == 0;
+	       ioctl(fd, GET_FLAGS, flags) == 0;
 }
 
 void

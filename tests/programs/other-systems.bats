@@ -16,3 +16,16 @@ bats_require_minimum_version 1.5.0
 	[[ $output != *-dev* ]]
 	[[ $output != *apt-get* ]]
 }
+
+@test "other systems: make writes no raftkit.pc with a realpath like BusyBox's" {
+	local pc=$BATS_TEST_TMPDIR/build/raftkit.pc
+	cd "$BATS_TEST_DIRNAME/../.."
+	# It takes options for names of files.
+	install /dev/stdin "$BATS_TEST_TMPDIR/realpath" <<-end
+		#!/bin/sh
+		exec $(command -v realpath) -e -- "\$@"
+	end
+	PATH=$BATS_TEST_TMPDIR:$PATH run -2 make -s B="${pc%/*}" "$pc"
+	[[ $output == *'install GNU coreutils'* ]]
+	[ ! -e "$pc" ]
+}

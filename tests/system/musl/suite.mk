@@ -1,0 +1,28 @@
+# suite.mk - compile and link the library and the programs with musl
+#
+# Nothing is run: Debian has libcurl, GnuTLS and jansson only for glibc.
+MUSL = build/musl
+MUSL_HEADERS = linux asm asm-generic curl gnutls jansson.h jansson_config.h
+
+check-musl:
+	@sh tests/tools/deps.sh build musl
+	@$(MAKE) --no-print-directory $(MUSL)/root
+	@$(MAKE) --no-print-directory B=$(MUSL) CC=musl-gcc WERROR=1 CFLAGS='-O0 -g0' \
+		DEPS_CFLAGS='-isystem $(MUSL)/root' \
+		LDFLAGS='-L$(MUSL)/root -Wl,--allow-shlib-undefined' \
+		DEPS_LIBS='-lcurl -lgnutls' LINKED_LIBS=-ljansson GNUTLS_LIBS=-lgnutls all
+
+# The headers of the kernel and of these libraries, and the libraries; nothing of glibc.
+$(MUSL)/root:
+	@rm -rf $@.new && mkdir -p $@.new
+	@for name in $(MUSL_HEADERS); do \
+		path=/usr/include/$(MACHINE)/$$name; \
+		[ -e $$path ] || path=/usr/include/$$name; \
+		ln -s $$path $@.new || exit; \
+	done
+	@for name in curl gnutls jansson; do \
+		ln -s "$$($(CC) -print-file-name=lib$$name.so)" $@.new || exit; \
+	done
+	@mv $@.new $@
+
+.PHONY: check-musl
