@@ -28,7 +28,7 @@ setup() {
 @test "install: systemd finds nothing wrong with the units, nor too open" {
 	cd "$MADE/installed/usr/lib/systemd/system"
 	units=(raftkit*)
-	[ "${#units[@]}" -eq 3 ]
+	[ "${#units[@]}" -eq 4 ]
 	run -0 chroot "$MADE/installed" systemd-analyze verify --man=no \
 		raftkit@1.service raftkit-backup@1.timer
 	[ -z "$output" ]
