@@ -345,6 +345,11 @@ run_command(struct once *o, struct run_record *r, uint64_t now_ms, bool *again)
 		cmd_note(&o->cmd, "the command was interrupted; %s",
 			 *again ? "trying again"
 				: "a waiting host will run it again");
+	/* The command could not say why it failed, and cron mails only text. */
+	else if (WIFSIGNALED(h->result.status) &&
+		 WTERMSIG(h->result.status) != SIGPIPE)
+		cmd_note(&o->cmd, "the command was killed by signal %d",
+			 WTERMSIG(h->result.status));
 	return r->status == 0 && h->run_signal != 0 ? 128 + h->run_signal
 						    : r->status;
 }

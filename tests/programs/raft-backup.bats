@@ -142,3 +142,26 @@ load helpers
 	[ ! -e "$dir/raft-new-host1-12.snap" ]
 	[ -e "$dir/raft-new-host2-12.snap" ]
 }
+
+@test "raft-backup: the manual's job for cron is silent if it succeeds, and only then" {
+	cluster_start 1
+	cd "$BATS_TEST_TMPDIR"
+	job=$(sed -n 's|^0 3 \* \* \* root \(.*\)/mnt|\1b|p' \
+		"$BATS_TEST_DIRNAME/../../man/raft-once.1")
+	run -3 sh -c "${job/ backup / first }"
+	[[ $output == *'b: no such directory' ]]
+	mkdir b
+	run -3 sh -c "${job/ backup / first }"
+	[[ $output == *'not due: '*'status 3'* ]]
+
+	# On the host that runs it, and on another.
+	for _ in 1 2; do
+		run -0 sh -c "$job"
+		[ -z "$output" ]
+	done
+	raft-snapshot inspect --verify b/raft-*.snap
+
+	printf '%s\n' '#!/bin/sh' 'kill -KILL $$' | install /dev/stdin raft-backup
+	PATH=$PWD:$PATH run -137 sh -c "exec ${job/ backup / last }"
+	[[ $output == *'the command was killed by signal 9'* ]]
+}
