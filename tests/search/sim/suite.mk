@@ -12,7 +12,7 @@ SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/node/record lib/node/writer \
 	lib/server/server_local lib/base/socket_dir \
 	lib/base/conf_file lib/node/settings_file lib/node/settings_changed \
 	lib/offline/reader% lib/offline/check lib/offline/diff lib/offline/audit \
-	lib/client/% lib/http/% lib/wire/outbound%
+	lib/client/% lib/worker/% lib/http/% lib/wire/outbound%
 SIM_LIB_OBJ := $(filter-out $(addprefix $B/,$(addsuffix .o,$(SIM_OWN))),$(LIB_OBJ))
 SIM_CALLS = open close pread pwrite pwritev fsync fdatasync posix_fadvise \
 	fstat ftruncate fallocate sync_file_range rename link unlink unlinkat \
