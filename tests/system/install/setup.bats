@@ -34,13 +34,19 @@ setup() {
 		as_ann 'raft-append -k notes two'
 		[ "$(on laptop 'wc -l <~ann/.config/raftkit/members')" -eq 3 ]
 
-		# README's nightly job is silent, and a user's unit can wait for the member.
+		# README's nightly job is silent, and a user's unit stops before the member.
 		sed -n '/^    PATH=\/usr/,/^$/s/^    //p' "$SOURCES/README.md" >mnt/job
 		[ -z "$(cron_runs beta /mnt/job 2>&1)" ]
 		on beta 'raft-snapshot inspect --verify /mnt/raft-*.snap'
-		on beta 'systemctl show -P After raftkit.target | grep -w raftkit@2.service'
-		on beta 'systemctl stop raftkit@2'
+		on beta 'systemctl show -P After raftkit@2 | grep -w time-sync.target'
+		on beta 'systemd-run -u holder -p User=nobody -p Group=raftkit -p Wants=raftkit.target \
+			-p After=raftkit.target raft-lock --ttl=1h held -- sleep infinity'
+		on alpha 'until raft-status --work | grep held; do sleep 0.2; done'
+		# As at shutdown: in one transaction.
+		on beta 'systemctl stop raftkit@2 raftkit.target holder'
+		on alpha 'raft-lock -n held true'
 		on alpha 'until journalctl -q -p warning -u raftkit@1 | grep "member 2"; do sleep 1; done'
+		on alpha '! journalctl -q -u raftkit@1 | grep "raft-node.*: raft-node:"'
 		twice beta "$line"
 		on alpha 'raft-status --wait=healthy'
 	end

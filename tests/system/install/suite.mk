@@ -1,6 +1,8 @@
 # suite.mk - what users install: packages, a tarball, a clone; and the service
 #
-# SOME= takes that many tests, which SEED= chooses.
+# SOME= takes that many tests, which SEED= chooses, and always README's three commands.
+INSTALL_BATS = tests/system/install/install.bats tests/system/install/setup.bats
+
 check-install:
 	@sh tests/tools/deps.sh build test system install
 	@sh tests/system/install/prepare.sh
@@ -9,10 +11,10 @@ check-install:
 # With what prepare.sh has made.
 check-install-now:
 	@echo '# SEED=$(SEED)'
-	@only=$$(sed -n 's/^@test "\(.*\)" {$$/\1/p' tests/system/install/install.bats | \
+	@only=$$(sed -n 's/^@test "\(.*\)" {$$/\1/p' $(INSTALL_BATS) | grep -v minute | \
 		xargs -d '\n' sh tests/tools/sample.sh '$(SEED)' '$(SOME)' | paste -sd '|') && \
-		ONLY_TESTS=$(if $(SOME),$$only) \
-		prove --exec 'sh tests/tools/run-test.sh' tests/system/install/install.bats
+		ONLY_TESTS=$(if $(SOME),"$$only|three commands") \
+		prove --exec 'sh tests/tools/run-test.sh' $(INSTALL_BATS)
 	@cat build/install/system
 
 .PHONY: check-install check-install-now
