@@ -68,7 +68,7 @@ add() { # ID
 
 @test "invitations: a client makes its own key, and gets the rights that were named" {
 	begin
-	raft-cert -q token tls other >token
+	raft-cert -q token tls other >other.secret
 	raft-member welcome --scope=append --keys='web/*' web >web.invitation
 	raft-member welcome >member.invitation
 	# A mistake does not use up an invitation.
@@ -176,8 +176,9 @@ add() { # ID
 	wait "$(<2.pid)"
 	[ ! -e 2 ]
 
+	rm 2.trace
 	serve 2 early "$one" --new-cluster
-	wait_for eval '[ "$(grep -c Waiting 2.trace)" -eq 2 ]'
+	wait_for grep Waiting 2.trace
 	raft-cert member tls 2 127.0.0.1
 	cp tls/member-2/*.pem early/ # For the member, that is as if its clock were set.
 	wait_for raft-status --wait=voter=2

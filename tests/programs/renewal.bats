@@ -15,7 +15,7 @@ setup() {
 	serve 2 tls/member-2 "$two" --join="$one"
 	export RAFT_ENDPOINTS=$two RAFT_TLS=$PWD/tls
 	raft-status --wait=voter=2
-	wait_for eval "status | grep -q can_sign.:true"
+	wait_for can_sign 1
 }
 
 teardown() {
@@ -30,8 +30,8 @@ serve() { # ID TLS ADDRESS OPTION...
 	RAFT_TLS=tls wait_for raft-status -e "$3" --wait=leader -t 2s
 }
 
-status() {
-	raft-status -J -t 60s || :
+can_sign() { # 0 | 1
+	get "$one" /metrics | grep -x "raftkit_can_sign $1"
 }
 
 says() { # PATTERN
@@ -132,10 +132,9 @@ ask() { # DIR KEY-DIR
 	issue 300 fine
 	wait_for says 'member 1: certificate of laptop expires in 9 days, of patroni in 14;'
 	run -1 raft-status --plugin
-	status | jq -se '.[0].status.certificates_ending | keys == ["laptop", "patroni"]'
+	get "$one" /v1/status | holds '.certificates_ending | keys == ["laptop", "patroni"]'
 	get "$one" /metrics >metrics
 	[ "$(grep -c '^raftkit_client_certificate_lasts_seconds{client=' metrics)" -eq 2 ]
-	grep -x 'raftkit_can_sign 1' metrics
 	get "$two" /metrics | grep -x 'raftkit_can_sign 0'
 	get "$two" / -H 'Accept: text/html' >page
 	grep 'Client laptop</b>.*Client patroni</b>' page
@@ -157,7 +156,7 @@ ask() { # DIR KEY-DIR
 	issue 350 web
 	mv tls/ca-key.pem key
 	kill -HUP "$(<1.pid)"
-	wait_for eval 'get "$one" /metrics | grep -x "raftkit_can_sign 0"'
+	wait_for can_sign 0
 	is_quiet
 	for _ in 1 2 3; do raft-append --tls=tls/web x; done
 	get "$two" /metrics | grep 'path="/v1/renewal",status="403"} 1$'
