@@ -158,6 +158,17 @@ write_metric() (
 	mv -T "$name.new" "$name.prom"
 )
 
+# Process 1 gets only the signals that it traps, and only `wait` lets a trap run at once.
+# When it exits, the kernel ends the other processes.
+if [ $$ -eq 1 ]; then
+	trap 'exit 129' HUP
+	trap 'exit 130' INT
+	trap 'exit 143' TERM
+	sh "$0" "$@" &
+	wait $!
+	exit
+fi
+
 # The other programs are in the same directory as this script.
 bin=$(dirname "$(readlink -f "$0")")
 case :$PATH: in

@@ -341,9 +341,13 @@ end_run() {
 	fi
 }
 
-# The terminal has sent SIGINT to the command, too.
+# The terminal has sent SIGINT to the command, too. In a container without a terminal,
+# only process 1 gets it.
 on_interrupt() {
 	if [ "$command" ]; then
+		if [ $$ -eq 1 ] && ! (: </dev/tty) 2>/dev/null; then
+			kill -INT "$command" || true
+		fi
 		wait "$command" || true
 	fi
 	exit 130

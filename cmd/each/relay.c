@@ -9,7 +9,6 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -92,7 +91,6 @@ serve(int pipe, int socket, atomic_bool *has_read)
 	struct last_line l = {.len = 0};
 	bool is_asked;
 	sigset_t all;
-	int fd;
 
 	prctl(PR_SET_NAME, "raft-relay");
 	snprintf(program_invocation_name, strlen(program_invocation_name) + 1,
@@ -102,10 +100,7 @@ serve(int pipe, int socket, atomic_bool *has_read)
 	sigprocmask(SIG_SETMASK, &all, NULL);
 	dup2(pipe, STDIN_FILENO);
 	dup2(socket, STDOUT_FILENO);
-	/* close_range() needs Linux 5.9. */
-	if (syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0) < 0)
-		for (fd = getdtablesize() - 1; fd > STDERR_FILENO; fd--)
-			close(fd);
+	cmd_close_other_descriptors();
 	fcntl(STDIN_FILENO, F_SETFL, O_NONBLOCK);
 	for (;;) {
 		poll(polls, 2, -1);

@@ -13,11 +13,13 @@
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/journal.h"
 #include "shared/cmd.h"
+#include "shared/init.h"
 #include "shared/progress.h"
 
 /* ---- signals: report what was done, then exit ---- */
@@ -276,6 +278,7 @@ cmd_begin(struct cmd *c, const struct cmd_spec *spec)
 	/* Without these two, a program would not get the exit status of a
 	 * command, and could not be stopped by a signal. */
 	signal(SIGCHLD, SIG_DFL);
+	cmd_init_fork(c);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 }
@@ -480,6 +483,17 @@ cmd_write_all(int fd, const void *data, size_t len)
 		done += n > 0 ? (size_t)n : 0;
 	}
 	return done;
+}
+
+void
+cmd_close_other_descriptors(void)
+{
+	int fd;
+
+	/* close_range() needs Linux 5.9. */
+	if (syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0) < 0)
+		for (fd = getdtablesize() - 1; fd > STDERR_FILENO; fd--)
+			close(fd);
 }
 
 bool

@@ -70,7 +70,7 @@ struct cmd {
 };
 
 /* Set the defaults, and reset the inherited signal mask and the actions of
- * SIGPIPE and SIGCHLD. */
+ * SIGPIPE and SIGCHLD. In process 1 it returns in a child; see init.h. */
 void cmd_begin(struct cmd *c, const struct cmd_spec *spec);
 
 /* Add the settings of the environment and of client.conf to the options; exits
@@ -265,6 +265,9 @@ uint64_t cmd_member_number(const struct rk_member_status *m, const char *name,
 /* Write all bytes; if that fails, returns how many were written, with errno
  * set. */
 size_t cmd_write_all(int fd, const void *data, size_t len);
+
+/* Close all descriptors but standard input, output and error. */
+void cmd_close_other_descriptors(void);
 
 /* Sync the directory of `path`, so that the file keeps its name after a power
  * cut. */
