@@ -378,6 +378,26 @@ remove_orphans(const char *file)
 	closedir(dir);
 }
 
+/* Create a file that is named after `file` and this process. Containers repeat
+ * their process ids, so a killed or running save may have that name. */
+static int
+create_temporary(const char *file, char name[PATH_MAX])
+{
+	int number = (int)getpid();
+	int fd;
+
+	do {
+		if (snprintf(name, PATH_MAX, "%s%sraft-snapshot.%d.part", file,
+			     file[0] != '\0' ? "." : "",
+			     number++) >= PATH_MAX) {
+			errno = ENAMETOOLONG;
+			return -1;
+		}
+		fd = open(name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	} while (fd < 0 && errno == EEXIST);
+	return fd;
+}
+
 /* Write to a file with a temporary name until the snapshot is complete. */
 static enum rk_code
 save_to_temporary(struct target *t, const char *file, struct rk_error *err)
@@ -386,12 +406,10 @@ save_to_temporary(struct target *t, const char *file, struct rk_error *err)
 	char id[48] = "";
 	enum rk_code rc;
 
-	snprintf(temporary, sizeof temporary, "%s%sraft-snapshot.%d.part", file,
-		 file[0] != '\0' ? "." : "", (int)getpid());
-	remove_orphans(temporary);
+	remove_orphans(file);
 	cmd_signals_catch(&t->signals, t->cmd, t->client);
 	t->signals.is_final = true;
-	t->fd = open(temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	t->fd = create_temporary(file, temporary);
 	if (t->fd < 0)
 		return cmd_error(err, RK_FAILED, NULL, "%s: %s", temporary,
 				 strerror(errno));

@@ -12,7 +12,10 @@ setup() {
 }
 
 teardown() {
-	kill -KILL ${outer:+"$outer"} ${terminal:+"$terminal"} 2>/dev/null || true
+	local pid
+	for pid in ${outer-} ${terminal-}; do
+		{ kill -KILL "$pid" && wait "$pid"; } 2>/dev/null || true
+	done
 	cluster_stop
 }
 
@@ -49,6 +52,7 @@ ends_with() { # STATUS
 	local rc=0
 	wait_for test ! -e "/proc/$first" || return
 	wait "$outer" || rc=$?
+	outer=
 	echo "exit status $rc"
 	[ "$rc" -eq "$1" ]
 }
@@ -86,7 +90,7 @@ has_connection() {
 	cluster_start 1
 	raft-cert new tls
 	raft-cluster pause 1
-	for line in 'raft-append x' 'raft-backup .' raft-bench 'raft-cert send tls' raft-dump \
+	for line in 'raft-append x' raft-bench 'raft-cert send tls' raft-dump \
 		'raft-each -g a true' 'raft-forget --yes --erase 9' 'raft-lock a true' \
 		'raft-member remove 2' 'raft-node skip 9' 'raft-once a --every=1h true' \
 		'raft-snapshot save' 'raft-status --wait=healthy'; do
@@ -204,16 +208,41 @@ has_connection() {
 	wait_for grep hello out
 }
 
-@test "process 1: raft-cluster run reaps orphans, and passes on SIGTERM and SIGINT" {
+@test "process 1: a signal ends raft-backup while it waits for the cluster" {
+	local signal
+	cluster_start 1
+	raft-cluster pause 1
+	for signal in TERM=143 INT=130 HUP=129; do
+		wait_for fails has_connection
+		start env RAFT_TIMEOUT=1h raft-backup .
+		wait_for has_connection
+		kill -"${signal%=*}" "$first"
+		ends_with "${signal#*=}"
+	done
+}
+
+@test "process 1: a killed raft-snapshot save does not block one with the same process id" {
+	cluster_start 1
+	raft-cluster pause 1
+	start raft-snapshot save -o x.snap
+	wait_for test -e x.snap.raft-snapshot.2.part
+	kill -KILL "$program"
+	ends_with 137
+	raft-cluster resume 1
+	"${UNSHARE[@]}" raft-snapshot save -o x.snap
+	raft-snapshot inspect x.snap
+}
+
+@test "process 1: raft-cluster run reaps orphans, and a signal ends it" {
 	local signal
 	mkfifo go
-	for signal in TERM INT; do
+	for signal in TERM=143 INT=130 HUP=143; do
 		start setsid raft-cluster run -n 1 -d "$signal" -- sh -c '(cat go &); exec sleep 1000'
 		wait_for pgrep -x cat -P "$first"
 		wait_for pgrep -x sleep -P "$first"
 		echo >go
 		wait_for fails pgrep -x cat -P "$first"
-		kill -"$signal" "$first"
-		ends_with $((128 + $(kill -l "$signal")))
+		kill -"${signal%=*}" "$first"
+		ends_with "${signal#*=}"
 	done
 }
