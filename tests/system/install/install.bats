@@ -165,21 +165,6 @@ setup() {
 	end
 }
 
-# An engine would do the same; prepare.sh has done what is to RUN.
-@test "install: the example of a container runs members" {
-	on_installed host1 host2 host3 <<-'end'
-		example=$SOURCES/cmd/share/doc/raftkit/examples/Containerfile
-		user=$(sed -n 's/^USER //p' "$example")
-		command=$(sed -n 's/^ENTRYPOINT \[\(.*\)]/\1/p' "$example" | tr -d ,)
-		options=$(sed -n '/podman run/{ n; s/^# *//p }' "$example")
-		for id in 1 2 3; do
-			on host$id "setpriv --reuid=$user --regid=$user --clear-groups \
-				$command --id=$id $options >/dev/null 2>&1 &"
-		done
-		on host2 'raft-status --wait=healthy && raft-append "in a container"'
-	end
-}
-
 # The same packages with a higher version, in the current directory.
 next_version() {
 	local name

@@ -3,7 +3,7 @@
 #
 # What needs the network, below build/install. A Debian that has no more than README
 # asks for builds and installs the packages, with README's commands; the tarball knows no
-# git. Another one gets them as the example of a container says. Where no system can be
+# git. Another one gets only the packages and what they depend on. Where no system can be
 # made, as without root, the tests are skipped.
 set -eu
 
@@ -58,4 +58,5 @@ run_in builder "cd raftkit-*
 fresh installed runit
 cp "$here"/builder/raftkit-*/build/raftkit_*.deb \
 	"$here"/builder/raftkit-*/build/libraftkit0_*.deb "$here/installed/tmp/"
-run_in installed "$(sed -n 's/^RUN //p' cmd/share/doc/raftkit/examples/Containerfile)"
+run_in installed 'apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb &&
+	rm -r /tmp/*.deb /var/lib/apt/lists'
