@@ -10,7 +10,8 @@
 #   make check-sim, check-bugs, check-crash, check-net, check-work, check-damage,
 #        check-spec, check-fuzz, check-page, check-alerts, check-install,
 #        check-distro, check-arm, check-sanitize, check-memory, check-threads,
-#        check-library, check-musl, coverage, soak: see tests/README.md
+#        check-library, check-musl, check-containers, coverage, soak:
+#        see tests/README.md
 #   make rows            situations, and the tests that hold them
 #   make bench           measure it; see tests/bench/suite.mk
 #   make SANITIZE=address,undefined check    a tree of its own

@@ -40,11 +40,12 @@ services:
     <<: *member
     volumes: ["raft3:/var/lib/raftkit"]
 
-  # Your application needs only this volume, and the user 7400 to read it.
+  # Your application needs only this volume, and the user 7400. It renews the
+  # certificate there.
   client:
     <<: *hardened
     profiles: [tools]
-    volumes: ["client:/etc/raftkit:ro"]
+    volumes: ["client:/etc/raftkit"]
 
   # It has no command of its own, so `up' never creates a cluster.
   setup:
