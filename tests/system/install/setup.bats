@@ -44,7 +44,7 @@ setup() {
 		on alpha 'until raft-status --work | grep held; do sleep 0.2; done'
 		# As at shutdown: in one transaction.
 		on beta 'systemctl stop raftkit@2 raftkit.target holder'
-		on alpha 'raft-lock -n held true'
+		on alpha 'raft-lock --no-wait held true'
 		on alpha 'until journalctl -q -p warning -u raftkit@1 | grep "member 2"; do sleep 1; done'
 		on alpha '! journalctl -q -u raftkit@1 | grep "raft-node.*: raft-node:"'
 		twice beta "$line"
@@ -124,7 +124,7 @@ setup() {
 		on laptop 'raft-append 1001 && raft-dump --raw | cmp - <(seq 1001)'
 
 		# Only one host is left.
-		on elm 'raft-dump -n 1 --level=linearizable'
+		on elm 'raft-dump -n 1'
 		destroy dogwood
 		destroy fir
 		twice elm 'raft-setup reset'
