@@ -49,7 +49,7 @@ struct rk_error {
 
 /* The version of these headers, for #if: X.Y.Z is X * 1000000 + Y * 1000 + Z.
  * The function returns that of the library in use. */
-#define RK_VERSION_NUMBER 2000
+#define RK_VERSION_NUMBER 3000
 RK_API int rk_version_number(void);
 
 /* "0.1.0 (commit), data format 1, wire protocol 1". Static. */
@@ -128,8 +128,8 @@ RK_CALL rk_client_open(const struct rk_client_options *options,
 		       struct rk_client **c, struct rk_error *err);
 /* Open a client as the raftkit programs do: with the settings of
  * /etc/raftkit/client.conf and the environment; see raftkit_config.h. Without
- * any, it uses the sockets of this host's members; see raftkit(7). RK_USAGE:
- * the file cannot be read, or a setting is wrong. */
+ * any, it uses the sockets of this host's members; see raft-client.conf(5).
+ * RK_USAGE: the file cannot be read, or a setting is wrong. */
 RK_CALL rk_client_open_env(struct rk_client **c, struct rk_error *err);
 RK_API void rk_client_close(struct rk_client *c); /* Accepts NULL. */
 
