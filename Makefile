@@ -17,6 +17,7 @@
 #   make SANITIZE=address,undefined check    a tree of its own
 #   make install DESTDIR=... PREFIX=...
 #   make dist, make deb  a tarball of the last commit; Debian packages
+#   make html            the manual in build/html
 #   make V=1             ... and show each command whole
 
 VERSION := $(shell awk '$$2 == "RK_VERSION_NUMBER" { printf "%d.%d.%d", \
@@ -279,6 +280,11 @@ uninstall:
 	rmdir $(addprefix $(DESTDIR)$(PYTHONDIR)/raftkit,/__pycache__ /) 2>/dev/null || true
 	$(UPDATE_CACHE)
 
+html:
+	@sh tests/tools/deps.sh html
+	@sh tests/tools/html.sh build/html
+	@echo build/html/index.html
+
 DIST = raftkit-$(VERSION)
 dist:
 	@mkdir -p build
@@ -300,7 +306,7 @@ deb:
 clean:
 	rm -rf build
 
-.PHONY: all libraries check demo demo-now format install uninstall dist deb \
+.PHONY: all html libraries check demo demo-now format install uninstall dist deb \
 	clean always $B/raftkit.pc
 .SECONDARY:
 
