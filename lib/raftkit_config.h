@@ -4,8 +4,8 @@
  * ~/.config/raftkit/client.conf, or else from /etc/raftkit/client.conf.
  * RAFT_ENDPOINTS, RAFT_TIMEOUT, RAFT_CLUSTER, RAFT_TLS and RAFT_TOKEN_FILE
  * override the file. Without usable settings, the endpoints are the sockets in
- * /run/raftkit; raftkit(7) has the rules. A set-user-ID or set-group-ID
- * program ignores the environment. */
+ * /run/raftkit; raft-client.conf(5) has the rules. A set-user-ID or
+ * set-group-ID program ignores the environment. */
 
 #ifndef RAFTKIT_CONFIG_H
 #define RAFTKIT_CONFIG_H

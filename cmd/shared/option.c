@@ -200,7 +200,7 @@ print_help(const struct cmd_spec *spec, const struct option_set *o)
 	print_brief(o);
 	if ((spec->groups & CMD_CLIENT) != 0)
 		puts("Defaults come from /etc/raftkit/client.conf "
-		     "($RAFT_CONFIG); see raftkit(7).");
+		     "($RAFT_CONFIG); see raft-client.conf(5).");
 	printf("\nExamples:\n%s", spec->examples);
 }
 

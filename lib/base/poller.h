@@ -3,6 +3,8 @@
  * A poller is a descriptor itself. It is readable while it has events, so one
  * poller can watch another. Release it with close().
  *
+ * io_uring would save system calls, but no time: that goes into TCP.
+ *
  * Most other calls that only Linux has are in base/clock.c, store/file.c,
  * node/{writer,janitor}.c, history/history_sync.c, machine/program*.c,
  * server/{serve,reactor,embedded,notify}.c, tls/trust.c and

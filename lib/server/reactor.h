@@ -1,5 +1,8 @@
 /* reactor.h - the loop that runs a member.
  *
+ * One thread is enough for HTTP, too: a member mostly waits for its disk, and
+ * followers take load off the leader if clients spread over all members.
+ *
  * It uses nothing that belongs to the whole process, such as signals. That is
  * left to its owner, serve.c or embedded.c, which calls on one thread:
  *

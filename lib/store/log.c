@@ -392,7 +392,8 @@ write_buffer(struct log *log, size_t from, bool is_direct, struct rk_error *err)
 }
 
 /* Whether a batch that ends with `op` should bypass the page cache. A client
- * that waits for each large entry is served faster through the cache. */
+ * that waits for each large entry is served faster through the cache. Small
+ * batches would gain nothing: flash memory writes whole pages anyway. */
 static bool
 wants_direct(const struct log *log, const struct log_op *op)
 {

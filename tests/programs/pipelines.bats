@@ -18,7 +18,7 @@ readme() { # N
 }
 
 @test "pipelines: the first commands of README work as printed" {
-	[ "$(readme 1)" = $'make demo\nmake check' ] # Which CI runs.
+	[ "$(readme 1 | sed 's/ *#.*//')" = $'make demo\nmake check' ] # Which CI runs.
 	unset RAFT_CLUSTER_DIR
 	readme 2 >tour
 	grep -q kill tour
@@ -32,14 +32,12 @@ readme() { # N
 }
 
 @test "pipelines: README begins a cluster of three hosts as the manual does" {
-	page=$BATS_TEST_DIRNAME/../../man/raftkit-operations.7
-	readme 6 >commands
-	grep -q systemctl commands
-	sed -n '/^.Ss Run members as services/,/^.Ed/p' "$page" |
-		sed '1,/^.Bd/d; /^.Ed/d; s/\\e$/\\/' | cmp - commands
-	readme 7 | grep -F raft-backup
-	sed -n '/raft-backup <<end/,/^end/p' "$page" |
-		sed '1d; $d' | cmp - <(readme 7)
+	local man=$BATS_TEST_DIRNAME/../../man
+	readme 4 >commands
+	grep -q 'raft-setup new' commands
+	sed -n '/^host1# raft-setup new/,/^.Ed/{ /^.Ed/!p }' "$man/raft-setup.1" | cmp - commands
+	readme 5 | grep -F raft-backup
+	grep -B 2 '^0 3 .*raft-backup' "$man/raft-once.1" | cmp - <(readme 5)
 }
 
 @test "pipelines: a hundred thousand lines through a throwaway cluster" {

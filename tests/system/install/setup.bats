@@ -43,7 +43,8 @@ setup() {
 			-p After=raftkit.target raft-lock --ttl=1h held -- sleep infinity'
 		on alpha 'until raft-status --work | grep held; do sleep 0.2; done'
 		# As at shutdown: in one transaction.
-		on beta 'systemctl stop raftkit@2 raftkit.target holder'
+		on beta 'systemd-run -p Conflicts="raftkit@2.service raftkit.target holder.service" \
+			-p After=raftkit@2.service true && ! systemctl is-active raftkit@2'
 		on alpha 'raft-lock --no-wait held true'
 		on alpha 'until journalctl -q -p warning -u raftkit@1 | grep "member 2"; do sleep 1; done'
 		on alpha '! journalctl -q -u raftkit@1 | grep "raft-node.*: raft-node:"'

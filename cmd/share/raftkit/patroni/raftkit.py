@@ -167,7 +167,7 @@ def read_client_conf(path: str) -> dict[str, str]:
 
 
 def read_settings(section: dict[str, Any]) -> dict[str, str]:
-    """Follow the rules of raftkit(7); the section has the role of options."""
+    """Follow the rules of raft-client.conf(5); the section acts as options."""
     given = {name: os.environ[variable] for name, variable in VARIABLES.items()
              if variable in os.environ}
     for name, value in section.items():
