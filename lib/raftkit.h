@@ -103,6 +103,15 @@ struct rk_entry {
  * that is safe. The client remembers the cluster id, the leader and the
  * members' addresses, so elections are transparent to the caller.
  *
+ * If an endpoint replies to neither the request nor a probe for half a second,
+ * the client tries another, or another address of its name. With TLS a probe
+ * costs a handshake, so for a few seconds after a slow call the client waits
+ * longer, except to renew a lease. A short-lived thread looks a name up, and
+ * does so again if its address fails or another cluster answers there.
+ *
+ * A call from a callback has its own connections and results. A forked child
+ * neither uses nor closes the inherited connections; exit or exec closes them.
+ *
  * Any call may return RK_UNREACHABLE (no endpoint replied), RK_NO_LEADER (no
  * leader was found in time), RK_DENIED (wrong cluster), RK_REJECTED (a limit or
  * a precondition), RK_USAGE (an unknown request, or the client is in use) or
@@ -149,7 +158,8 @@ enum rk_watch {
  * for example to read input ahead or to handle a signalfd. A second call for
  * the same descriptor replaces the first, and removes it if `ready` is NULL. A
  * cancelled call returns RK_FAILED, or RK_UNKNOWN if it may have been
- * committed. */
+ * committed. End a watch before you close its descriptor, whose number may be
+ * reused. This has no effect while another thread uses the client. */
 RK_API void rk_client_watch(struct rk_client *c, int fd,
 			    enum rk_watch (*ready)(void *user), void *user);
 
@@ -210,7 +220,8 @@ RK_API void rk_session_new(char id[17]);
 /* Get the highest sequence number that was applied in a session; 0: it was
  * never used. This sees every append that was acknowledged before the call.
  * RK_REJECTED: the session has expired, or the members are too old to tell.
- * RK_ABSENT: the session is either new or expired long ago. */
+ * RK_ABSENT: the session is either new or expired long ago. RK_USAGE: the name
+ * is invalid. `*seq` is set only with RK_OK. */
 RK_CALL rk_client_last_seq(struct rk_client *c, const char *session,
 			   uint64_t *seq, struct rk_error *err);
 
@@ -545,7 +556,10 @@ struct rk_member {
  * threads must block the four signals; if they cannot, see raftkit_member.h.
  * The trace is written to standard error. `ready_fd` is closed, also if the
  * start fails. RK_OK: a clean shutdown. RK_REJECTED: another member uses the
- * directory. RK_USAGE, RK_DENIED, RK_CORRUPT, RK_FAILED: a fatal error. */
+ * directory. RK_USAGE, RK_DENIED, RK_CORRUPT, RK_FAILED: a fatal error.
+ *
+ * A set-user-ID or set-group-ID program gets RK_FAILED while SSLKEYLOGFILE is
+ * set, because libcurl would write to that file. */
 RK_CALL rk_serve(const struct rk_member *member, struct rk_error *err);
 
 /* Like rk_serve(), but bootstrap a new single-member cluster that others can

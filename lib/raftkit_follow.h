@@ -2,7 +2,8 @@
  *
  * A follower reads on a thread of its own. It passes events to a callback, or
  * buffers them behind a descriptor for poll, epoll or libuv. Each entry arrives
- * once and in order, also if members fail. See rk_follower_open(3).
+ * once and in order, also if members fail. See rk_follower_open(3). The thread
+ * blocks all signals, except those of a crash.
  *
  * A child of fork(2) must open its own follower: there, an inherited one has no
  * events, and closing it does nothing. */
@@ -43,7 +44,9 @@ struct rk_follow_event {
 /* A zeroed structure means all data entries, behind a descriptor. */
 struct rk_follower_options {
 	/* As for rk_client_read_keys(); `what.follow` is implied, and the key
-	 * is copied. With `keys.latest`, as for rk_client_follow_table(). */
+	 * is copied. With `keys.latest`, as for rk_client_follow_table(). A
+	 * start from the end counts from when the thread reaches the
+	 * cluster. */
 	struct rk_read what;
 	struct rk_key_read keys;
 	/* If not NULL, this receives each event, on the follower's thread. The
@@ -52,7 +55,7 @@ struct rk_follower_options {
 	void (*event)(void *user, const struct rk_follow_event *event);
 	void *user;
 	/* Without a callback: pause while events of this size wait to be taken.
-	 * 0: 1 MiB. */
+	 * 0: 1 MiB. One event may exceed this. */
 	size_t max_bytes;
 	/* Wait for a cluster that is down, instead of ending after the client's
 	 * timeout. */

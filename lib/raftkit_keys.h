@@ -193,7 +193,8 @@ enum rk_table_state {
  * the table is complete, and load it again instead of failing with RK_ABSENT.
  * The table that is loaded has all changes up to `index`. Both callbacks return
  * false to stop, which counts as RK_OK. `key` is a key, or a prefix followed by
- * `*`; NULL: all keys. */
+ * `*`; NULL: all keys. Only types and level of `what` are used. Erased entries
+ * are left out, unless types has RK_ENTRY_GONE. */
 RK_CALL rk_client_follow_table(
 	struct rk_client *c, const struct rk_read *what, const char *key,
 	bool (*entry)(void *user, const struct rk_entry *entry),

@@ -7,7 +7,8 @@
  *
  * Any number of threads may use a lock at once, until one of them releases or
  * closes it. A forked child does not hold its parent's locks; it can only use
- * their conditions, and close them. */
+ * their conditions, and close them. The renewing thread blocks all signals,
+ * except those of a crash. */
 
 #ifndef RAFTKIT_LOCK_H
 #define RAFTKIT_LOCK_H
@@ -28,7 +29,7 @@ struct rk_lock_options {
 	 * all. The client's timeout applies to each request. */
 	uint64_t wait_ms;
 	/* When the lock of a failed holder expires, from 3 s to 1 h; 0: 10 s;
-	 * RK_LOCK_FOREVER: never. */
+	 * RK_LOCK_FOREVER: never, and the holder acts as if it were 1 h. */
 	uint64_t ttl_ms;
 	/* The time between renewals, if less than a quarter of `ttl_ms`. */
 	uint64_t renew_ms;
@@ -48,7 +49,9 @@ struct rk_lock_options {
  * and `holder` may be NULL. On failure `*lock` is NULL.
  *
  * RK_REJECTED with `*holder` other than 0: the entry at that index holds the
- * lock. RK_UNKNOWN: the lock may stay taken until its lease expires. */
+ * lock. RK_UNKNOWN: the lock may stay taken until its lease expires. If a
+ * request is unanswered when the call fails, the call spends up to one more
+ * second to undo it. */
 RK_CALL rk_lock_take(struct rk_client *c, const char *name,
 		     const struct rk_lock_options *options, rk_index *holder,
 		     struct rk_lock **lock, struct rk_error *err);
@@ -98,13 +101,15 @@ RK_API const char *rk_lock_condition(const struct rk_lock *lock);
 RK_API rk_index rk_lock_entry(const struct rk_lock *lock);
 
 /* Renew the lease now with a call of `c`, to have all of it for the next step.
- * RK_REJECTED: the lock is lost. */
+ * `c` is any client of the same cluster. RK_REJECTED: the lock is lost. */
 RK_CALL rk_lock_renew(struct rk_client *c, struct rk_lock *lock,
 		      struct rk_error *err);
 
 /* Release the lock with a call of `c`, and close it in any case. Accepts NULL
- * for `lock`. RK_REJECTED: another may have held it meanwhile. After any other
- * failure it expires with its lease. This also works if `c` was cancelled. */
+ * for `lock`. RK_REJECTED: another may have held it meanwhile, as its entry is
+ * gone, or it was lost and the cluster does not answer. After any other failure
+ * it expires with its lease. `c` is any client of the same cluster. If `c` was
+ * cancelled, this still tries, for at most the length of the lease. */
 RK_CALL rk_lock_release(struct rk_client *c, struct rk_lock *lock,
 			struct rk_error *err);
 

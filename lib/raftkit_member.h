@@ -8,7 +8,9 @@
  * Any thread may call these functions, also several at once, but no call may
  * overlap or follow rk_member_stop(). The child of a fork() has no members: it
  * must not use the handles. The parent can stop and start members while such
- * children run; see rk_member_start(3). */
+ * children run: rk_member_stop() releases the ports, sockets and directory, and
+ * disconnects the clients. A child does not disturb them if it exits, closes
+ * descriptors, or calls rk_member_stop(). See rk_member_start(3). */
 
 #ifndef RAFTKIT_MEMBER_H
 #define RAFTKIT_MEMBER_H
@@ -55,7 +57,8 @@ RK_CALL rk_member_start(const struct rk_member *member,
 			struct rk_server **s, struct rk_error *err);
 
 /* The member's address, for `endpoints` and `join`: `http://HOST:PORT`, or
- * `https://...` with TLS. Valid until rk_member_stop(). */
+ * `https://...` with TLS. It has the actual port if `listen` has port 0. Valid
+ * until rk_member_stop(). */
 RK_API const char *rk_member_url(const struct rk_server *s);
 
 /* Whether the member considers itself the leader. This may be out of date at

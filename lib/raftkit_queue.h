@@ -3,7 +3,9 @@
  * A queue has a thread and connections of its own, and sends the waiting
  * entries in batches. It repeats a request until the client's timeout, so each
  * entry is applied once and in the order of submission, also across elections.
- * An entry that is refused does not affect the others.
+ * An entry that is refused does not affect the others. Consecutive entries
+ * share a request if they have the same conditions and lease duration; one
+ * whose condition names its own key ends the request.
  *
  * Any number of threads may use a queue at the same time; only rk_queue_close()
  * must be the last call. A child of fork(2) must open its own queue: there,
@@ -60,7 +62,7 @@ struct rk_queue_options {
 
 /* Open a queue with the endpoints, timeout and credentials of `c`, which it
  * does not use afterwards. This does not wait for the cluster. `options` may be
- * NULL. */
+ * NULL. RK_FAILED: no thread or descriptor is available. */
 RK_CALL rk_queue_open(struct rk_client *c,
 		      const struct rk_queue_options *options,
 		      struct rk_queue **q, struct rk_error *err);

@@ -29,7 +29,13 @@ struct rk_tls {
 
 /* Like rk_client_open(), for a client that uses only TLS. Without a certificate
  * it needs `cacert` (or `dir`) and `token_file`. RK_USAGE: a file is
- * missing. */
+ * missing.
+ *
+ * The files are read at once, so the program may then change its directory or
+ * drop privileges. Later connections use files that have changed, if these are
+ * readable and fit together. A revocation is never forgotten while the
+ * authority stays the same. GnuTLS is loaded now; if the first endpoint is a
+ * socket, only when another one is used. */
 RK_CALL rk_client_open_tls(const struct rk_client_options *options,
 			   const struct rk_tls *tls, struct rk_client **c,
 			   struct rk_error *err);

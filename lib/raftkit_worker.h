@@ -119,7 +119,8 @@ RK_CALL rk_worker_failed(struct rk_client *c, struct rk_worker *worker,
 
 /* Record what is done, return the other jobs, and free the worker in any case.
  * A job that has not ended counts as stopped. After a failure, others take the
- * jobs over when the lease has expired. Accepts NULL for `worker`. */
+ * jobs over when the lease has expired. Accepts NULL for `worker`. This also
+ * works if `c` was cancelled. */
 RK_CALL rk_worker_close(struct rk_client *c, struct rk_worker *worker,
 			struct rk_error *err);
 

@@ -9,9 +9,9 @@ unescape() {
 	sed 's/\\(aq/'\''/g; s/\\-/-/g; s/\\&//g; s/\\e/\\/g'
 }
 
-# Build the first program in the EXAMPLES of a page.
+# Build the first program in the DESCRIPTION of a page.
 build() { # PAGE
-	sed -n '/^\.Sh EXAMPLES/,$p' "$ROOT/man/$1.3" |
+	sed -n '/^\.Sh DESCRIPTION/,$p' "$ROOT/man/$1.3" |
 		awk '/^#(include|define)/ { on = 1 } on && /^\.Ed/ { exit } on' |
 		unescape >"$1.c"
 	# shellcheck disable=SC2046 # Several options.
