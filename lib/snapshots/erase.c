@@ -282,6 +282,9 @@ may_be_in_log(const struct node *n, const struct snapshot_header *h,
 		h->begin.index > history_first(machine_history(n->machine));
 	size_t i;
 
+	/* Entries that a rule has let expire must go from the files, too. */
+	if (found && keep_rules_have_age(&n->settings.keep_rules))
+		return true;
 	for (i = 0; i < list->count && !found; i++)
 		found = erased_find(&n->erasures.done, list->items[i].index) ==
 			NULL;

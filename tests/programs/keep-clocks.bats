@@ -79,6 +79,29 @@ is_outvoted() { # ID WRONG
 	raft-dump --raw | cmp - <(seq 100)
 }
 
+@test "clocks: raft-forget with a clock that is ahead cannot name a time to come" {
+	cluster_start 3
+	seq 100 | raft-append --print=none
+	run -7 skewed 365 raft-forget --yes --before=yesterday
+	[[ $output == *'in the future by the clocks of the members'* ]]
+	[ "$(raft-dump --raw | wc -l)" -eq 100 ]
+}
+
+@test "keep: a member that was away removes expired data from its files, too" {
+	is_gone() { ! grep -rq SECRET "$RAFT_CLUSTER_DIR/$1"; }
+	cluster_start 3 '--keep=audit/a=3s'
+	lead_by 1
+	last=$(raft-append -k audit/a SECRET newest | tail -n 1)
+	wait_for applied_by 3 "$last"
+	raft-cluster kill 3
+	fails is_gone 3
+	seq 10 | raft-append --print=none
+	wait_for is_gone 1
+	wait_for is_gone 2
+	raft-cluster restart 3
+	wait_for is_gone 3
+}
+
 @test "clocks: the entries of a leader whose clock is behind do not look old" {
 	cluster_start 3 "$RULES"
 	skewed -400 raft-cluster restart 1
