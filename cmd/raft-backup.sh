@@ -88,10 +88,12 @@ name_file() {
 # Sets $cluster and $file.
 save() {
 	# raft-snapshot creates this file only when it is complete and verified.
-	# Other backups may be saving to the same directory.
-	new=$dir/raft-new-$(uname -n)-$$.snap
+	# Other backups may be saving to the same directory, and containers repeat
+	# host names and process ids.
+	new=$dir/raft-new-$(uname -n)-$(od -An -N4 -tu4 /dev/urandom | tr -d ' ').snap
 	raft-snapshot save $quiet -o "$new" >/dev/null
-	cluster=$(raft-snapshot inspect "$new" | sed -n 's/^cluster *//p')
+	facts=$(raft-snapshot inspect "$new")
+	cluster=$(echo "$facts" | sed -n 's/^cluster *//p')
 	name_file
 	while [ -e "$file" ] && ! continues "$new" "$file" 2>/dev/null; do
 		sleep 1
@@ -115,6 +117,13 @@ remove_surplus() {
 	fi
 }
 
+# Files are named when they are complete, so a slow backup gets a later name than one
+# that began after it.
+has_overtaken() {
+	[ "$newer" ] && continues "$snapshot" "$successor" 2>/dev/null &&
+		continues "$newer" "$snapshot" 2>/dev/null
+}
+
 # Go back in time, and count only the snapshots that the next newer one continues.
 # The cluster's id is no proof of that: a cluster that is set up again has the same.
 remove_oldest() {
@@ -128,12 +137,13 @@ remove_oldest() {
 		[ $# -gt 0 ] || return 0 # Another backup has removed the new file.
 	done
 	shift
-	successor=$file count=1 is_evidence=''
+	successor=$file newer='' count=1 is_evidence=''
 	for snapshot; do
 		status=0
 		why=$(continues "$successor" "$snapshot" 2>&1) || status=$?
-		if [ "$status" -eq 0 ]; then
+		if [ "$status" -eq 0 ] || { [ "$status" -eq 7 ] && has_overtaken; }; then
 			remove_surplus
+			[ ! -e "$successor" ] || newer=$successor
 			successor=$snapshot count=$((count + 1)) is_evidence=''
 			continue
 		fi

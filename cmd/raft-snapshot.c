@@ -721,6 +721,16 @@ open_best(const struct cmd *c, char *const *files, int *fd, struct rk_saved **s,
 			close_saved(*fd, *s);
 			return err->code;
 		}
+		if (strcmp(rk_saved_info(next)->cluster,
+			   rk_saved_info(*s)->cluster) != 0) {
+			close_saved(next_fd, next);
+			close_saved(*fd, *s);
+			return cmd_error(
+				err, RK_DENIED,
+				"name only those of the one to restore",
+				"%s and %s are of different clusters", best,
+				files[i]);
+		}
 		if (is_newer(&rk_saved_info(next)->snapshot,
 			     &rk_saved_info(*s)->snapshot)) {
 			close_saved(*fd, *s);

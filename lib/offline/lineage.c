@@ -183,6 +183,13 @@ rk_saved_continues(const struct rk_saved *newer_handle,
 	if (strcmp(newer->header.cluster, older->header.cluster) != 0)
 		return error_set(err, RK_DENIED, "%s is of another cluster, %s",
 				 older->name, older->header.cluster);
+	/* Without the first entries, a program cannot rebuild its state. */
+	if (older->header.state_bytes > 0 && newer->header.state_bytes == 0 &&
+	    newer->header.begin.index > 1)
+		return error_set(
+			err, RK_DENIED,
+			"%s has the state of a program, which %s lacks",
+			older->name, newer->name);
 	if (find_last(newer, older, &is_found, err))
 		return err->code;
 	if (is_found)

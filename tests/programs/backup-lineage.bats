@@ -183,3 +183,57 @@ restore_and_start() { # FILE
 	[ -e "$file" ]
 	[ "$(grep -lx mine b/* | wc -l)" -eq 2 ]
 }
+
+@test "lineage: a backup that another has overtaken is rotated like the others" {
+	cluster_start 1
+	raft-append a
+	back_up 9
+	slow=$file
+	raft-append b
+	back_up 9
+	mv "$slow" "${slow%-*}-20200113T020000Z.snap"
+	NIGHT=13
+	raft-append c
+	back_up 3
+	[ "$(nights)" = '12 13 14' ]
+	run -1 grep 'not counted' notes
+	raft-append d
+	back_up 2
+	[ "$(nights)" = '14 15' ]
+}
+
+# shellcheck disable=SC2016 # For the scripts.
+@test "lineage: containers with one host name back up two clusters into one directory" {
+	needs_namespaces
+	cluster_start 1
+	raft-append a
+	# Both have saved before either names its file.
+	mkdir bin
+	printf '%s\n' '#!/bin/sh' "$(command -v raft-snapshot) \"\$@\" || exit" \
+		'[ "$1" != save ] || { mktemp ./saved.XXX; until [ "$(ls saved.* | wc -l)" = 2 ]; do sleep 0.1; done; }' |
+		install /dev/stdin bin/raft-snapshot
+	cp "$(command -v raft-backup)" bin/
+	contained='unshare --map-root-user --pid --fork bin/raft-backup b'
+	PATH=$PWD/bin:$PATH $contained >first 3>&- &
+	PATH=$PWD/bin:$PATH raft-cluster run -n 1 -d other -- sh -c "raft-append -q b >&2 && $contained" >second
+	wait $!
+	[ "$(raft-dump --raw "$(<first)")$(raft-dump --raw "$(<second)")" = ab ]
+}
+
+# shellcheck disable=SC2016 # For the script.
+@test "lineage: a backup fails if its file cannot be inspected" {
+	cluster_start 1
+	mkdir bin
+	printf '%s\n' '#!/bin/sh' '[ "$1" != inspect ] || exit 9' \
+		"exec $(command -v raft-snapshot) \"\$@\"" | install /dev/stdin bin/raft-snapshot
+	cp "$(command -v raft-backup)" bin/
+	PATH=$PWD/bin:$PATH run -9 bin/raft-backup b
+}
+
+@test "lineage: a restore refuses the directories of different clusters" {
+	raft-cluster run -n 1 -d one -- raft-append a
+	raft-cluster run -n 1 -d two -- raft-append b c
+	run -8 raft-snapshot restore one/1 two/1 -D new --id=1 --members=1=127.0.0.1:1
+	[[ $output == *'of different clusters'* ]]
+	[ ! -e new ]
+}

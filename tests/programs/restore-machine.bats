@@ -43,6 +43,9 @@ teardown() {
 	# Other members, and older programs, do not ask for it.
 	curl -sSf -o plain "$(url_of 1)/v1/snapshots/latest"
 	head -n 1 plain | holds '.format == 2'
+	# So that one must not replace the backup.
+	run -8 raft-snapshot inspect --continues=backup plain
+	raft-snapshot inspect --continues=early plain
 	# A download can be resumed within the state.
 	head -c -100 backup >part
 	curl -sSf -C - -o part "$(url_of 1)/v1/snapshots/latest?state=1"
