@@ -117,8 +117,9 @@ struct client {
 	bool uses_only_given;               /* See CLIENT_ONLY. */
 	char members_file[LIMIT_URL_BYTES]; /* See CLIENT_FILE; "": none. */
 	uint64_t members_ms;                /* When to ask for the members. */
-	uint64_t renew_ms; /* When to look at the client's certificate. */
-	bool is_renewing;  /* A request for a new one is under way. */
+	uint64_t renew_ms;   /* When to look at the client's certificate. */
+	bool is_renewing;    /* A request for a new one is under way. */
+	bool awaits_renewal; /* No call has waited for that yet. */
 	uint64_t call_count;
 	size_t at; /* The endpoint to try first: the leader, if known. */
 	/* A reply from `referrer` has led to `referred`; equal: none has. */
@@ -392,8 +393,13 @@ void client_keep_members(struct client *c, const char *list);
 uint64_t client_renew(struct client *c, const char *url,
 		      unsigned first_address);
 
-/* Wait for the end of that request, as the program may be about to exit. */
-void client_await_renewal(struct client *c);
+/* Wait once for the end of that request, as the program may be about to exit.
+ */
+void client_await_renewal(struct client *c, uint64_t until_ms);
+
+/* Both happen in the course of client_call(). Make such a call if one is due,
+ * for a client that only asks for the status. */
+void client_keep_up(struct client *c, const struct client_deadline *deadline);
 
 /* ---- client_keys.c: shared by all requests about keys ---- */
 

@@ -368,6 +368,7 @@ run_attempt(struct attempt *a)
 	/* The time left for the reply after the member's wait. */
 	uint64_t answer_ms =
 		a->limit_ms > q->wait_ms ? a->limit_ms - q->wait_ms : 0;
+	const uint64_t began_ms = clock_now_ms();
 	char wait[40];
 	struct outbound_request request = {
 		.method = q->method != NULL ? q->method : "GET",
@@ -398,7 +399,7 @@ run_attempt(struct attempt *a)
 		headers[count++] = HEADER_WANT_MEMBERS ": 1";
 	headers[count++] = cluster_header(a->c, cluster);
 	headers[count] = NULL;
-	a->active_ms = clock_now_ms();
+	a->active_ms = began_ms;
 	if (!q->no_failover && !q->is_patient)
 		a->due_ms = a->active_ms + a->silence_ms;
 	a->c->reply.revoked = 0;
@@ -407,8 +408,9 @@ run_attempt(struct attempt *a)
 	client_learn_revoked(a->c);
 	if (a->outcome == OUTBOUND_OK)
 		client_renew(a->c, request.url, request.first_address);
+	/* The caller may need the rest of its time for another request. */
 	if (!q->is_urgent)
-		client_await_renewal(a->c);
+		client_await_renewal(a->c, began_ms + a->limit_ms / 2);
 }
 
 /* ---- the attempts of a call ---- */

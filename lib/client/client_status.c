@@ -99,32 +99,8 @@ take_outcome(struct census *s, bool is_whole, struct outcome *o)
 	}
 }
 
-/* Some clients make no other calls. */
-static void
-keep_up(struct client *c, const struct rk_cluster_status *s)
-{
-	struct bytes list = {.data = NULL};
-	const struct rk_member_status *m;
-
-	for (m = s->members; m < s->members + s->count; m++) {
-		if (m->id == 0)
-			continue;
-		bytes_printf(&list, "%s%s", list.len > 0 ? "," : "",
-			     m->address);
-		if (m->reachable && !m->indirect && !client_is_at_socket(c))
-			client_renew(c, m->address, 0);
-	}
-	bytes_append_char(&list, '\0');
-	if (s->verdict != RK_NO_QUORUM)
-		client_keep_members(c, (const char *)list.data);
-	bytes_close(&list);
-	/* Behind a gateway, no member is reached at its own address. */
-	client_renew(c, c->endpoints[c->at].url, 0);
-	client_await_renewal(c);
-}
-
 static enum rk_code
-deliver(struct client *c, const struct outcome *o,
+deliver(const struct client *c, const struct outcome *o,
 	struct rk_cluster_status **out, struct rk_error *err)
 {
 	if (c->is_cancelled) {
@@ -135,7 +111,6 @@ deliver(struct client *c, const struct outcome *o,
 		*err = o->err;
 		return err->code;
 	}
-	keep_up(c, o->status);
 	*out = o->status;
 	return RK_OK;
 }
@@ -166,8 +141,16 @@ rk_client_status(struct rk_client *c, struct rk_cluster_status **out,
 		 struct rk_error *err)
 {
 	CLIENT_HELD struct client *held = client_begin(c, err);
+	struct client_deadline deadline;
 
-	return held != NULL ? ask_status(held, true, out, err) : err->code;
+	if (held == NULL)
+		return err->code;
+	deadline = client_deadline_begin(held);
+	if (ask_status(held, true, out, err))
+		return err->code;
+	if ((*out)->verdict != RK_NO_QUORUM)
+		client_keep_up(held, &deadline);
+	return RK_OK;
 }
 
 /* A survey waits for a hung member once more. So take the direct answers alone
@@ -224,6 +207,8 @@ rk_client_status_wait(struct rk_client *client,
 		begin_next_round(c, s, &deadline);
 	}
 	end_census(s);
+	if (o.status != NULL && o.status->verdict != RK_NO_QUORUM)
+		client_keep_up(c, &deadline);
 	return deliver(c, &o, out, err);
 }
 

@@ -18,65 +18,94 @@
 
 /* ---- the members ---- */
 
-/* Append the text of the file, and a NUL. */
+/* Read the file: its text, and its URLs, each with a NUL at the end. */
 static void
-read_members(const struct client *c, struct bytes *text)
+read_members(const struct client *c, struct bytes *text, struct bytes *urls)
 {
+	static const char gaps[] = ", \t\r\n", https[] = "https://";
+	char url[LIMIT_URL_BYTES];
 	struct rk_error ignored;
+	const char *p;
+	size_t len;
 
 	if (tls_file_read(c->members_file, MEMBERS_BYTES, text, &ignored))
 		text->len = 0;
 	bytes_append_char(text, '\0');
+	for (p = (const char *)text->data; *p != '\0'; p += len) {
+		p += strspn(p, gaps);
+		if (c->is_tls && strncmp(p, https, strlen(https)) == 0)
+			p += strlen(https);
+		len = strcspn(p, *p == '#' ? "\n" : gaps);
+		if (len > 0 && *p != '#' && url_complete(p, len, url) &&
+		    url_is_valid(url))
+			bytes_append(urls, url, strlen(url) + 1);
+	}
+}
+
+static bool
+has_url(const struct bytes *urls, const char *url)
+{
+	return urls->len > 0 &&
+	       memmem(urls->data, urls->len, url, strlen(url) + 1) != NULL;
 }
 
 void
 client_read_members(struct client *c)
 {
-	static const char gaps[] = ", \t\r\n";
-	struct bytes text = {.data = NULL};
-	char url[LIMIT_URL_BYTES];
-	const char *p;
-	size_t len;
+	struct bytes text = {.data = NULL}, urls = {.data = NULL};
+	size_t at;
 
-	read_members(c, &text);
-	for (p = (const char *)text.data; *p != '\0'; p += len) {
-		p += strspn(p, gaps);
-		len = strcspn(p, *p == '#' ? "\n" : gaps);
-		if (len > 0 && *p != '#' && url_complete(p, len, url) &&
-		    url_is_valid(url))
-			client_add_url(c, url);
-	}
+	read_members(c, &text, &urls);
+	for (at = 0; at < urls.len; at += strlen((char *)urls.data + at) + 1)
+		client_add_url(c, (const char *)urls.data + at);
 	bytes_close(&text);
+	bytes_close(&urls);
 }
 
 bool
 client_wants_members(const struct client *c)
 {
-	return c->members_file[0] != '\0' && clock_now_ms() >= c->members_ms;
+	return c->members_file[0] != '\0' && !c->uses_only_given &&
+	       clock_now_ms() >= c->members_ms;
+}
+
+static void
+add_line(struct bytes *text, const char *url)
+{
+	bytes_printf(text, "%s\n", url + strlen("http://"));
 }
 
 void
 client_keep_members(struct client *c, const char *list)
 {
-	struct bytes old = {.data = NULL}, text = {.data = NULL};
+	struct bytes old = {.data = NULL}, urls = {.data = NULL};
+	struct bytes text = {.data = NULL};
+	const char *used = c->endpoints[c->at].url;
 	char url[LIMIT_URL_BYTES];
+	bool has_used = false;
 	struct slice part;
 
-	if (c->members_file[0] == '\0')
+	if (!client_wants_members(c))
 		return;
 	c->members_ms = clock_now_ms() + MEMBERS_MS;
+	read_members(c, &old, &urls);
 	while (list != NULL) {
 		list = bytes_list_part(list, &part);
-		if (url_complete((const char *)part.data, part.len, url) &&
-		    url_is_valid(url))
-			bytes_printf(&text, "%s\n", url + strlen("http://"));
+		if (!url_complete((const char *)part.data, part.len, url) ||
+		    !url_is_valid(url))
+			continue;
+		add_line(&text, url);
+		has_used |= strcmp(url, used) == 0;
 	}
-	read_members(c, &old);
+	/* A gateway may be the only way to the members. */
+	if (!has_used && has_url(&urls, used))
+		add_line(&text, used);
 	if (text.len > 0 && (old.len != text.len + 1 ||
 			     memcmp(old.data, text.data, text.len) != 0))
 		(void)own_file_replace(c->members_file,
 				       (struct slice){text.data, text.len});
 	bytes_close(&old);
+	bytes_close(&urls);
 	bytes_close(&text);
 }
 
@@ -130,7 +159,7 @@ ask_for_certificate(struct client *c, const char *url, unsigned first_address,
 			      "request", request.data, request.len);
 	if (o != NULL) {
 		json_write_steal(&body, o);
-		c->is_renewing = true;
+		c->is_renewing = c->awaits_renewal = true;
 		outbound_start(c->out,
 			       &(struct outbound_request){
 				       .method = "POST",
@@ -168,8 +197,32 @@ client_renew(struct client *c, const char *url, unsigned first_address)
 }
 
 void
-client_await_renewal(struct client *c)
+client_await_renewal(struct client *c, uint64_t until_ms)
 {
-	while (c->is_renewing && !c->is_cancelled)
-		client_wait(c, CLIENT_NEVER);
+	while (c->awaits_renewal && c->is_renewing && !c->is_cancelled &&
+	       clock_now_ms() < until_ms)
+		client_wait(c, until_ms);
+	c->awaits_renewal = false;
+}
+
+/* ---- without other calls ---- */
+
+void
+client_keep_up(struct client *c, const struct client_deadline *deadline)
+{
+	const struct client_request request = {.path = "/v1/leader"};
+	const uint64_t now_ms = clock_now_ms();
+	struct client_deadline soon = {now_ms, now_ms + RENEW_MS};
+	struct rk_error ignored;
+	uint64_t wait_ms;
+	bool is_due = false;
+
+	if (c->is_tls && now_ms >= c->renew_ms) {
+		is_due = renewal_is_due(outbound_trust(c->out), &wait_ms);
+		c->renew_ms = is_due ? 0 : now_ms + wait_ms;
+	}
+	if (soon.end_ms > deadline->end_ms)
+		soon.end_ms = deadline->end_ms;
+	if ((is_due || client_wants_members(c)) && now_ms < soon.end_ms)
+		(void)(client_call(c, &request, &soon, &ignored) == RK_OK);
 }

@@ -30,8 +30,8 @@ struct used_cert {
 struct look {
 	const char *dir;
 	uint64_t issued_ns; /* Of the last list; 0: make one in any case. */
-	struct newest_cert *issued; /* NULL: as before. */
-	size_t issued_count;
+	struct issued_summary issued; /* Without `certs`: as before. */
+	bool can_sign;
 };
 
 struct certificates {
@@ -56,7 +56,7 @@ certificates_open(struct node *n)
 void
 certificates_close(struct node *n)
 {
-	mem_free(n->certificates->last.issued);
+	mem_free(n->certificates->last.issued.certs);
 	mem_free(n->certificates->used);
 	mem_free(n->certificates);
 }
@@ -113,10 +113,11 @@ look(void *job, const char *data_dir, struct rk_error *err)
 	(void)data_dir;
 	if (cert_dir_check_signer(l->dir, err))
 		return err->code;
+	l->can_sign = true;
 	if (issued_ns == l->issued_ns)
 		return RK_OK;
 	l->issued_ns = issued_ns;
-	return cert_dir_newest(l->dir, &l->issued, &l->issued_count, err);
+	return cert_dir_summarize(l->dir, &l->issued, err);
 }
 
 static void
@@ -125,12 +126,14 @@ take_look(struct node *n, void *job, struct rk_error *err)
 	struct certificates *c = n->certificates;
 	const struct look *l = job;
 	char fault[CERTIFICATES_TEXT_BYTES] = "";
+	const char *what =
+		l->can_sign ? "cannot list certificates" : "cannot sign";
 	const char *file = err->text;
 
 	c->is_looking = false;
-	c->can_sign = !err->code;
-	if (l->issued != NULL || err->code) {
-		mem_free(c->last.issued);
+	c->can_sign = l->can_sign;
+	if (l->issued.certs != NULL || err->code) {
+		mem_free(c->last.issued.certs);
 		c->last = *l;
 	}
 	if (err->code)
@@ -139,10 +142,9 @@ take_look(struct node *n, void *job, struct rk_error *err)
 	if (err->code && strncmp(file, l->dir, strlen(l->dir)) == 0)
 		file += strlen(l->dir) + strspn(file + strlen(l->dir), "/");
 	if (err->code && err->code != RK_ABSENT)
-		snprintf(fault, sizeof fault, "cannot sign: %.200s", file);
+		snprintf(fault, sizeof fault, "%s: %.200s", what, file);
 	if (fault[0] != '\0' && strcmp(fault, c->key_fault) != 0)
-		trace_line(n->trace, TRACE_WARNING, "cannot sign: %s",
-			   err->text);
+		trace_line(n->trace, TRACE_WARNING, "%s: %s", what, err->text);
 	memcpy(c->key_fault, fault, sizeof fault);
 }
 
@@ -156,6 +158,18 @@ bool
 certificates_can_sign(const struct node *n)
 {
 	return n->certificates->can_sign;
+}
+
+bool
+certificates_last_id(struct node *n, rk_id *id)
+{
+	const struct look *last = &n->certificates->last;
+
+	*id = last->issued.last_id;
+	if (last->issued_ns == cert_dir_issued_ns(n->settings.tls))
+		return true;
+	certificates_look_soon(n);
+	return false;
 }
 
 void
@@ -292,9 +306,9 @@ certificates_ending(const struct node *n, struct ending_clients *out)
 
 	out->count = 0;
 	out->has_more = false;
-	for (i = 0; i < c->last.issued_count; i++) {
-		if (ends_soon(c->last.issued[i].validity, at_s))
-			add_ending(out, &c->last.issued[i]);
+	for (i = 0; i < c->last.issued.count; i++) {
+		if (ends_soon(c->last.issued.certs[i].validity, at_s))
+			add_ending(out, &c->last.issued.certs[i]);
 	}
 	for (i = 0; i < c->used_count; i++) {
 		const struct used_cert *u = &c->used[i];

@@ -26,6 +26,10 @@ void certificates_note_renewed(struct node *n, const char *name,
 /* Whether this member had a usable key of the authority a few seconds ago. */
 bool certificates_can_sign(const struct node *n);
 
+/* The highest id of a member that has got a certificate here. False: that is
+ * not known until the directory has been read again, which takes time. */
+bool certificates_last_id(struct node *n, rk_id *id);
+
 /* The clients whose certificates end soon, the earliest first. */
 #define ENDING_MOST 100
 struct ending_clients {

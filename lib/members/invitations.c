@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "tls/cert_dir.h"
+#include "members/certificates.h"
 
 #define INVITATIONS_MOST 1000
 #define INVITATION_MS    3600000 /* An hour. */
@@ -46,6 +46,13 @@ count_revocations(const struct node *n, rk_id member)
 			      who_member(member).name, NULL);
 }
 
+static size_t
+count_for(const struct node *n, const struct invitation *i)
+{
+	return count_revocations(n, i->asker) +
+	       revocations_of(trust_revocations(n->trust), i->guest.name, NULL);
+}
+
 void
 invitations_add(struct node *n, const struct invitation *i, rk_id asker,
 		const char *secret)
@@ -62,7 +69,7 @@ invitations_add(struct node *n, const struct invitation *i, rk_id asker,
 	secret_hash(secret, added->hash);
 	added->until_ms = n->now_ms + INVITATION_MS;
 	added->asker = asker;
-	added->asker_revocations = count_revocations(n, asker);
+	added->revocations = count_for(n, added);
 }
 
 struct invitation *
@@ -77,7 +84,7 @@ invitations_find(struct node *n, const char *secret)
 		struct invitation *i = &v->all[at];
 
 		if (secret_equal(i->hash, hash) && n->now_ms < i->until_ms &&
-		    count_revocations(n, i->asker) == i->asker_revocations)
+		    count_for(n, i) == i->revocations)
 			return i;
 	}
 	return NULL;
@@ -90,12 +97,14 @@ higher(rk_id a, rk_id b)
 }
 
 enum rk_code
-invitations_free_id(const struct node *n, rk_id *id, struct rk_error *err)
+invitations_free_id(struct node *n, rk_id *id, struct rk_error *err)
 {
 	size_t i;
 
-	if (cert_dir_last_id(n->settings.tls, id, err))
-		return err->code;
+	if (!certificates_last_id(n, id))
+		return error_set(err, RK_REJECTED,
+				 "the issued certificates are not read yet; "
+				 "see raft-status");
 	for (i = 0; i < n->addresses.count; i++)
 		*id = higher(*id, n->addresses.members[i].id);
 	for (i = 0; i < n->invitations->count; i++)

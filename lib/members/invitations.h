@@ -16,10 +16,9 @@ struct invitation {
 	char host[LIMIT_URL_BYTES];
 	uint8_t hash[SECRET_HASH]; /* Of the secret. */
 	uint64_t until_ms;
-	/* The member that has asked for it, and how often that was revoked. */
-	rk_id asker;
-	size_t asker_revocations;
-	struct bytes cert; /* Empty until it is used. */
+	rk_id asker;        /* The member that has asked for it. */
+	size_t revocations; /* Of the asker and the guest, until then. */
+	struct bytes cert;  /* Empty until it is used. */
 };
 
 void invitations_open(struct node *n);
@@ -29,13 +28,13 @@ void invitations_close(struct node *n);
 void invitations_add(struct node *n, const struct invitation *i, rk_id asker,
 		     const char *secret);
 
-/* NULL if none is valid. A revoked member must not come back with one that it
- * has asked for before. */
+/* NULL if none is valid. Nobody who is revoked may come back with an earlier
+ * invitation, as its guest or as its asker. */
 struct invitation *invitations_find(struct node *n, const char *secret);
 
 /* An id that was never used, as far as this member knows: a revocation goes by
- * the name `member ID`. */
-RK_CHECKED enum rk_code invitations_free_id(const struct node *n, rk_id *id,
+ * the name `member ID`. RK_REJECTED: try again in a moment. */
+RK_CHECKED enum rk_code invitations_free_id(struct node *n, rk_id *id,
 					    struct rk_error *err);
 
 #endif /* MEMBERS_INVITATIONS_H */

@@ -349,7 +349,7 @@ redeem(struct node *n, struct inbound_request *r, struct invitation *i,
 	    (is_member && id == 0 && invitations_free_id(n, &id, &err))) {
 		reply_error(n, r,
 			    err.code == RK_USAGE ? PROBLEM_BAD_REQUEST
-						 : PROBLEM_INTERNAL,
+						 : PROBLEM_BUSY,
 			    &err);
 		return;
 	}

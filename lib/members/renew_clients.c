@@ -24,6 +24,7 @@ struct renewing {
 	struct cert_info facts;          /* Of `old`. */
 	struct trust *trust;
 	struct bytes cert;
+	bool is_new;
 	struct rk_error error;
 	size_t waiting; /* Calls to other members. */
 };
@@ -59,7 +60,7 @@ sign(struct job *job)
 	struct rk_error err;
 
 	if (renewal_sign(w->node->settings.tls, w->trust, w->old, w->wish,
-			 &w->cert, &err))
+			 &w->cert, &w->is_new, &err))
 		w->error = err;
 }
 
@@ -68,15 +69,16 @@ send_signed(struct job *job)
 {
 	struct renewing *w = (struct renewing *)job;
 
-	if (w->error.code) {
+	if (w->error.code)
 		trace_line(w->node->trace, TRACE_WARNING,
 			   "renew the certificate of %s: %s", w->facts.who.name,
 			   w->error.text);
-	} else {
+	else
+		succeed(w, (const char *)w->cert.data, w->cert.len);
+	if (!w->error.code && w->is_new) {
 		trace_line(w->node->trace, TRACE_INFO,
 			   "renewed the certificate of %s", w->facts.who.name);
 		certificates_look_soon(w->node);
-		succeed(w, (const char *)w->cert.data, w->cert.len);
 	}
 	finish(w);
 }

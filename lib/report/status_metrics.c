@@ -1,7 +1,7 @@
 /* status_metrics.c - all numbers of this member, for Prometheus.
  *
- * raft-http(5) lists them. Programs depend on names and labels: add new ones,
- * but never rename one. */
+ * raftkit-metrics(7) lists them. Programs depend on names and labels: add new
+ * ones, but never rename one. */
 
 #include <stdarg.h>
 #include <stdio.h>

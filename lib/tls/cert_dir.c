@@ -8,6 +8,8 @@
 
 #include "tls/cert_dir.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <ifaddrs.h>
 #include <inttypes.h>
 #include <netdb.h>
@@ -235,6 +237,7 @@ cert_dir_sign(const char *dir, struct slice request,
 enum rk_code
 cert_dir_check_signer(const char *dir, struct rk_error *err)
 {
+	char *issued = file_path(dir, ISSUED);
 	struct bytes request = {.data = NULL};
 	struct authority a;
 	enum rk_code rc = authority_read(dir, &a, err);
@@ -244,6 +247,11 @@ cert_dir_check_signer(const char *dir, struct rk_error *err)
 				     slice_of_bytes(&a.cert))))
 		rc = error_set(err, RK_FAILED, "%s/%s is not the key of %s",
 			       dir, TLS_AUTHORITY_KEY, TLS_AUTHORITY);
+	if (!rc && faccessat(AT_FDCWD, issued, W_OK, AT_EACCESS) < 0 &&
+	    errno != ENOENT)
+		rc = error_set(err, RK_FAILED, "%s: %s", issued,
+			       strerror(errno));
+	mem_free(issued);
 	bytes_close(&request);
 	authority_close(&a);
 	return rc;

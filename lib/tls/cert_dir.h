@@ -24,7 +24,7 @@ RK_CHECKED enum rk_code cert_dir_owner(const char *name, enum rk_scope scope,
 				       struct rk_error *err);
 
 /* Whether `dir` can sign. RK_ABSENT: it has no key of an authority; RK_FAILED:
- * the key cannot be used. */
+ * the key cannot be used, or no copy can be kept. */
 RK_CHECKED enum rk_code cert_dir_check_signer(const char *dir,
 					      struct rk_error *err);
 
@@ -81,17 +81,19 @@ struct newest_cert {
 	struct validity validity;
 };
 
-/* List those that are not revoked. The caller frees `*certs`. */
-RK_CHECKED enum rk_code cert_dir_newest(const char *dir,
-					struct newest_cert **certs,
-					size_t *count, struct rk_error *err);
+struct issued_summary {
+	struct newest_cert *certs; /* Those that are not revoked. */
+	size_t count;
+	rk_id last_id; /* The highest one of a member. */
+};
 
-/* When `dir` has last issued a certificate, in nanoseconds; 0: unknown. */
+/* The caller frees `certs`, also after a failure. */
+RK_CHECKED enum rk_code cert_dir_summarize(const char *dir,
+					   struct issued_summary *summary,
+					   struct rk_error *err);
+
+/* When `dir` has last issued a certificate, in nanoseconds; never 0. */
 uint64_t cert_dir_issued_ns(const char *dir);
-
-/* The highest id of a member to which `dir` has issued a certificate. */
-RK_CHECKED enum rk_code cert_dir_last_id(const char *dir, rk_id *id,
-					 struct rk_error *err);
 
 /* Whether `name` was revoked, and `dir` has issued it no certificate since. */
 bool cert_dir_is_revoked(const char *dir, const char *name);

@@ -340,25 +340,27 @@ cert_dir_has_valid(const char *dir, rk_id member, uint64_t now_ms)
 }
 
 enum rk_code
-cert_dir_newest(const char *dir, struct newest_cert **certs, size_t *count,
-		struct rk_error *err)
+cert_dir_summarize(const char *dir, struct issued_summary *s,
+		   struct rk_error *err)
 {
 	struct issued all;
 	const enum rk_code rc = read_issued(dir, &all, err);
 	struct newest_cert *last = NULL;
 	size_t i;
 
-	*certs = mem_alloc(all.count + 1, sizeof **certs);
-	*count = 0;
+	*s = (struct issued_summary){
+		.certs = mem_alloc(all.count + 1, sizeof *s->certs)};
 	if (all.count != 0)
 		qsort(all.certs, all.count, sizeof *all.certs, by_name);
 	for (i = 0; i < all.count && !rc; i++) {
 		const struct cert_info *f = &all.certs[i].facts;
 
+		if (f->who.member > s->last_id)
+			s->last_id = f->who.member;
 		if (all.certs[i].is_revoked || f->who.scope == SCOPE_MEMBER)
 			continue;
 		if (last == NULL || strcmp(last->name, f->who.name) != 0)
-			last = &(*certs)[(*count)++];
+			last = &s->certs[s->count++];
 		snprintf(last->name, sizeof last->name, "%.64s", f->who.name);
 		last->validity = (struct validity){f->from_s, f->until_s};
 	}
@@ -373,26 +375,11 @@ cert_dir_issued_ns(const char *dir)
 	char *issued = file_path(dir, ISSUED);
 	struct stat st = {.st_size = 0};
 
-	(void)stat(issued, &st);
+	if (stat(issued, &st) < 0)
+		st.st_ctim.tv_nsec = 1;
 	mem_free(issued);
 	return (uint64_t)st.st_ctim.tv_sec * 1000000000 +
 	       (uint64_t)st.st_ctim.tv_nsec;
-}
-
-enum rk_code
-cert_dir_last_id(const char *dir, rk_id *id, struct rk_error *err)
-{
-	struct issued all;
-	const enum rk_code rc = read_issued(dir, &all, err);
-	size_t i;
-
-	*id = 0;
-	for (i = 0; i < all.count; i++) {
-		if (all.certs[i].facts.who.member > *id)
-			*id = all.certs[i].facts.who.member;
-	}
-	issued_close(&all);
-	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
 bool

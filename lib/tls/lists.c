@@ -425,6 +425,11 @@ signs_tokens(gnutls_x509_crt_t authority, const struct bytes *text)
 	return ok;
 }
 
+/* The signature is good, and the date is later than this clock. Such a list
+ * counts: a clock that is behind must not undo revocations. */
+#define FROM_FUTURE                                                            \
+	(GNUTLS_CERT_INVALID | GNUTLS_CERT_REVOCATION_DATA_ISSUED_IN_FUTURE)
+
 /* The text must be that list alone: libcurl would read whatever follows it. */
 static bool
 signs_revoked(gnutls_x509_crt_t authority, const struct bytes *text)
@@ -436,7 +441,7 @@ signs_revoked(gnutls_x509_crt_t authority, const struct bytes *text)
 		gnutls_x509_crl_init(&crl) >= 0 &&
 		gnutls_x509_crl_import(crl, &data, GNUTLS_X509_FMT_PEM) >= 0 &&
 		gnutls_x509_crl_verify(crl, &authority, 1, 0, &status) >= 0 &&
-		status == 0 &&
+		(status == 0 || status == FROM_FUTURE) &&
 		gnutls_x509_crl_export2(crl, GNUTLS_X509_FMT_PEM, &pem) >= 0 &&
 		pem.size == text->len &&
 		memcmp(pem.data, text->data, text->len) == 0;
@@ -460,6 +465,22 @@ list_is_signed_by(enum list_kind kind, const struct bytes *text,
 
 	gnutls_x509_crt_deinit(crt);
 	return ok;
+}
+
+bool
+list_has_signer(const struct bytes *bundle, const struct bytes *list)
+{
+	static const char begin[] = "-----BEGIN";
+	struct bytes rest = *bundle;
+
+	while (rest.len > 0 && !list_is_signed_by(LIST_REVOKED, list, &rest)) {
+		rest.data = memmem(rest.data + 1, rest.len - 1, begin,
+				   strlen(begin));
+		rest.len = rest.data != NULL ? (size_t)(bundle->data +
+							bundle->len - rest.data)
+					     : 0;
+	}
+	return rest.len > 0;
 }
 
 bool

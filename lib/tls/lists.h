@@ -66,6 +66,8 @@ bool list_is_signed(enum list_kind kind, const struct bytes *text,
 /* Like list_is_signed(), but `authority` is the certificate itself, in PEM. */
 bool list_is_signed_by(enum list_kind kind, const struct bytes *text,
 		       const struct bytes *authority);
+/* Whether any certificate of `bundle` has signed this revocation list. */
+bool list_has_signer(const struct bytes *bundle, const struct bytes *list);
 
 /* Lock the lists of a directory against other writers. Returns a descriptor for
  * lists_unlock(); or -1 if there is no directory, or another has the lock and

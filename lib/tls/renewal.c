@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -78,7 +79,8 @@ renewal_check(const struct trust *t, struct slice old, struct slice request,
 
 enum rk_code
 renewal_sign(const char *dir, const struct trust *t, struct slice old,
-	     struct slice request, struct bytes *cert, struct rk_error *err)
+	     struct slice request, struct bytes *cert, bool *is_new,
+	     struct rk_error *err)
 {
 	struct cert_spec spec = {.like = old,
 				 .after = trust_revocations(t),
@@ -87,6 +89,7 @@ renewal_sign(const char *dir, const struct trust *t, struct slice old,
 	struct cert_info facts, next;
 	struct rk_error ignored;
 
+	*is_new = false;
 	if (read_valid(t, old, &facts, err))
 		return err->code;
 	snprintf(name, sizeof name, ISSUED "/" SUCCESSOR "%s.pem",
@@ -96,6 +99,7 @@ renewal_sign(const char *dir, const struct trust *t, struct slice old,
 	    read_valid(t, slice_of_bytes(cert), &next, &ignored) == RK_OK)
 		return RK_OK;
 	cert->len = 0;
+	*is_new = true;
 	spec.who = facts.who;
 	return cert_dir_sign(dir, request, &spec, cert, err);
 }
@@ -144,12 +148,14 @@ bool
 renewal_begin(const struct trust *t, uint64_t wait_ms, struct bytes *old,
 	      struct bytes *request)
 {
-	char *path = own_path(t);
+	char *path = own_path(t), *dir = trust_locate(t, t->files.dir);
 	struct rk_error ignored;
 	bool may_ask = false;
 	struct stat st;
 
-	if (path != NULL && own_file_stat(path, &st)) {
+	/* A successor that cannot be stored would only end the warnings. */
+	if (path != NULL && own_file_stat(path, &st) &&
+	    faccessat(AT_FDCWD, dir, W_OK, AT_EACCESS) == 0) {
 		const int64_t age_s = now_s() - st.st_mtime;
 
 		may_ask = (age_s < 0 || (uint64_t)age_s >= wait_ms / 1000) &&
@@ -160,6 +166,7 @@ renewal_begin(const struct trust *t, uint64_t wait_ms, struct bytes *old,
 	if (may_ask)
 		bytes_append(old, t->cert.data, t->cert.len);
 	mem_free(path);
+	mem_free(dir);
 	return may_ask;
 }
 

@@ -26,7 +26,8 @@ RK_CHECKED enum rk_code renewal_check(const struct trust *t, struct slice old,
  * key of an authority. Any thread may call this. */
 RK_CHECKED enum rk_code renewal_sign(const char *dir, const struct trust *t,
 				     struct slice old, struct slice request,
-				     struct bytes *cert, struct rk_error *err);
+				     struct bytes *cert, bool *is_new,
+				     struct rk_error *err);
 
 /* ---- clients, with a trust from trust_prepare() ---- */
 

@@ -472,12 +472,20 @@ refuse_revoked(const struct tls_files *f, struct rk_error *err)
 			 f->revoked);
 }
 
+static bool
+add_revoked(struct trust *t, const struct bytes *list, unsigned flags)
+{
+	const gnutls_datum_t pem = datum_of(list);
+
+	return gnutls_x509_trust_list_add_trust_mem(
+		       t->list, NULL, &pem, GNUTLS_X509_FMT_PEM, flags, 0) > 0;
+}
+
 static enum rk_code
 load_authority(struct trust *t, const struct tls_files *f, struct rk_error *err)
 {
 	const gnutls_datum_t authority = datum_of(&t->authority);
-	const gnutls_datum_t revoked =
-		datum_of(&t->sources[SOURCE_GIVEN].of[LIST_REVOKED]);
+	const struct bytes *list = &t->sources[SOURCE_GIVEN].of[LIST_REVOKED];
 
 	if (gnutls_x509_trust_list_add_trust_mem(t->list, &authority, NULL,
 						 GNUTLS_X509_FMT_PEM, 0,
@@ -487,10 +495,9 @@ load_authority(struct trust *t, const struct tls_files *f, struct rk_error *err)
 			return err->code;
 		return error_set(err, RK_USAGE, "%s: damaged", f->authority);
 	}
-	if (revoked.size > 0 &&
-	    gnutls_x509_trust_list_add_trust_mem(t->list, NULL, &revoked,
-						 GNUTLS_X509_FMT_PEM,
-						 GNUTLS_TL_VERIFY_CRL, 0) <= 0)
+	/* GnuTLS refuses a list that is later than this clock. */
+	if (list->len > 0 && !add_revoked(t, list, GNUTLS_TL_VERIFY_CRL) &&
+	    !(list_has_signer(&t->authority, list) && add_revoked(t, list, 0)))
 		return refuse_revoked(f, err);
 	return RK_OK;
 }

@@ -114,23 +114,6 @@ begin_successor(const struct trust *old)
 	return t;
 }
 
-/* Whether any certificate of `bundle` has signed this revocation list. */
-static bool
-has_signer(const struct bytes *bundle, const struct bytes *list)
-{
-	static const char begin[] = "-----BEGIN";
-	struct bytes rest = *bundle;
-
-	while (rest.len > 0 && !list_is_signed_by(LIST_REVOKED, list, &rest)) {
-		rest.data = memmem(rest.data + 1, rest.len - 1, begin,
-				   strlen(begin));
-		rest.len = rest.data != NULL ? (size_t)(bundle->data +
-							bundle->len - rest.data)
-					     : 0;
-	}
-	return rest.len > 0;
-}
-
 /* Another authority may issue the same names again, so only the revocations of
  * the same one still count. */
 static bool
@@ -139,8 +122,8 @@ has_same_authority(const struct trust *t, const struct trust *old)
 	return old->authority.len == 0 ||
 	       memmem(t->authority.data, t->authority.len, old->authority.data,
 		      old->authority.len) != NULL ||
-	       has_signer(&t->authority, &old->GIVEN) ||
-	       has_signer(&t->authority, &old->LEARNED);
+	       list_has_signer(&t->authority, &old->GIVEN) ||
+	       list_has_signer(&t->authority, &old->LEARNED);
 }
 
 /* Load `t`, and give it the revocations of `old`, too. A failure frees it. */

@@ -100,8 +100,13 @@ add() { # ID
 	[ "$(owner new)" = 'member 2' ]
 	[ ! -e new/new-key.pem ]
 	raft-cert revoke tls 'member 2'
-	raft-cert -q join --address=x again <invitation
-	raft-cert owner again | grep ' revoked$'
+	run -8 raft-cert join --address=x again <invitation
+	raft-cert client tls bob
+	raft-member welcome bob >invitation
+	raft-cert revoke tls bob
+	run -8 raft-cert join bob <invitation
+	raft-member welcome bob | raft-cert join bob
+	raft-append --tls=bob x
 	run -7 raft-cert join --address=x new <invitation
 	[[ $output != *remove* ]]
 }
@@ -138,6 +143,13 @@ add() { # ID
 	raft-status --tls=tls2 -e "file:$PWD/for-status" --wait=leader
 	cmp members for-status
 	[ "$(as_app raft-dump --raw -k k | paste -s)" = $'one\ttwo' ]
+
+	# Another name may be that of a gateway.
+	echo "https://localhost:${address#*:}" >members
+	raft-dump --tls=app -e "only=file:$PWD/members" -n 1
+	[ "$(wc -l <members)" -eq 1 ]
+	as_app raft-dump -n 1
+	printf '%s\n' "$address" "localhost:${address#*:}" | cmp - members
 
 	rm members
 	run -2 as_app raft-dump
@@ -182,4 +194,19 @@ add() { # ID
 	raft-cert member tls 2 127.0.0.1
 	cp tls/member-2/*.pem early/ # For the member, that is as if its clock were set.
 	wait_for raft-status --wait=voter=2
+}
+
+@test "start: a revocation that is later than the member's clock holds, unless it is forged" {
+	raft-cert -q new tls 127.0.0.1
+	raft-cert client tls bob
+	skewed 5 raft-cert -q revoke --offline tls bob
+	raft-cert -q new other 127.0.0.1
+	raft-cert client other bob
+	skewed 5 raft-cert -q revoke --offline other bob
+	serve 1 tls "$one" --new-cluster
+	wait_for raft-append x
+	run -8 raft-append --tls=tls/bob x
+	cp other/revoked.pem tls/
+	run -2 raft-node serve -D 2 --id=1 -l 0 --tls=tls
+	[[ $output == *'no list of this authority'* ]]
 }

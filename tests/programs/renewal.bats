@@ -53,6 +53,11 @@ issue() { # DAYS NAME [OPTION...]
 	kill -HUP "$(<1.pid)"
 }
 
+unprivileged() { # COMMAND [ARG...]
+	[ "$(id -u)" -ne 0 ] || set -- setpriv --bounding-set=-dac_override "$@"
+	"$@"
+}
+
 until_of() { # DIR
 	raft-cert owner -J "$1" | jq -r .until
 }
@@ -86,7 +91,7 @@ ask() { # DIR KEY-DIR
 	cmp old/cert.pem tls/web/cert.pem
 	[ "$(raft-cert list tls | grep -c '^web ')" -eq 2 ]
 	issue 300 monitor --scope=read
-	raft-status --tls=tls/monitor
+	raft-status --tls=tls/monitor -e "only=localhost:${two#*:}" -t 60s
 	[[ $(until_of tls/monitor) > "$(date -u -d '364 days' +%F)" ]]
 	raft-cert revoke tls web
 	run -8 raft-dump --tls=old -n 1
@@ -117,6 +122,9 @@ ask() { # DIR KEY-DIR
 	issue 300 single
 	raft-append --tls=tls/linked x
 	raft-append --tls= --cacert=tls/ca.pem --cert=tls/single/cert.pem --key=tls/single/key.pem x
+	chmod a-w tls/single
+	unprivileged raft-append --tls=tls/single x
+	chmod u+w tls/single
 	if [ "$(id -u)" -eq 0 ]; then
 		chown 1 tls/single/cert.pem
 		raft-append --tls=tls/single x
@@ -160,7 +168,7 @@ ask() { # DIR KEY-DIR
 	is_quiet
 	for _ in 1 2 3; do raft-append --tls=tls/web x; done
 	get "$two" /metrics | grep 'path="/v1/renewal",status="403"} 1$'
-	says 'certificate of web expires in 14 days; no member that is up can sign certificates'
+	wait_for says 'certificate of web expires in 14 days; no member that is up can sign certificates'
 	get "$two" / -H 'Accept: text/html' | grep 'No member that is up can sign'
 
 	cp tls/key.pem tls/ca-key.pem
@@ -171,4 +179,36 @@ ask() { # DIR KEY-DIR
 	kill -HUP "$(<1.pid)"
 	wait_for says 'member 1: cannot sign: ca-key.pem: Is a directory'
 	grep 'cannot sign: tls/ca-key.pem: Is a directory' 1.trace
+}
+
+@test "renewal: a silent signer delays no call beyond its time limit" {
+	three=127.0.0.1:$(free_port)
+	raft-cert member tls 3 127.0.0.1
+	serve 3 tls/member-3 "$three" --join="$two"
+	raft-status --wait=voter=3 -t 60s
+	wait_for raft-member transfer 2
+	issue 300 web
+	kill -STOP "$(<1.pid)"
+	# The member waits 1.5 s for the signer, and then refuses.
+	quick() {
+		touch -d '300 days ago' tls/web/cert.pem
+		timeout 1.4 raft-dump --tls=tls/web -t 700ms -n 1
+	}
+	wait_for quick
+}
+
+@test "renewal: a signer that cannot keep copies says so; one that cannot list them renews" {
+	mkdir tls/issued/old
+	issue 300 web
+	wait_for says 'member 1: cannot list certificates: issued/old'
+	raft-dump --tls=tls/web -n 1
+	[[ $(until_of tls/web) > "$(date -u -d '364 days' +%F)" ]]
+	rmdir tls/issued/old
+	kill -9 "$(<1.pid)"
+	wait "$(<1.pid)" || true
+	chmod a-w tls/issued
+	unprivileged raft-node serve -D 1 --id=1 --tls=tls -l "$one" 2>>1.trace 3>&- &
+	wait_for says 'member 1: cannot sign: issued: Permission denied'
+	pgrep -P $! >>pids
+	chmod u+w tls/issued
 }
