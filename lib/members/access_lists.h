@@ -3,7 +3,11 @@
  * A member exchanges its lists with each other member once: after its start,
  * after they have changed, and when that member is new. This needs no leader.
  * A list that cannot be stored is used from memory, and stored when that works.
- * For the lists themselves, see tls/lists.h. */
+ * For the lists themselves, see tls/lists.h.
+ *
+ * For raft-cert, a member is down if its host refuses the other members or
+ * has no route or address, and the leader does not hear from it. Any other
+ * silent member may be running. */
 
 #ifndef MEMBERS_ACCESS_LISTS_H
 #define MEMBERS_ACCESS_LISTS_H

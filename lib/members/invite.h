@@ -1,7 +1,15 @@
 /* invite.h - issue certificates to new members and clients, and renew those
  * of members.
  *
- * Only the member that has the authority's key can issue them. */
+ * Only the member that has the authority's key can issue them.
+ *
+ * That member renews its own certificate if it is not valid yet while an
+ * earlier one in issued/ still is, as after a renewal with a clock that was
+ * ahead. A clock that is behind looks the same. So a running member keeps
+ * the certificate if the new one would have expired by the time of its last
+ * entry, or if it cannot read that entry. A member that starts does not
+ * consult its log; with its clock behind, it may be cut off until the clock
+ * is right. */
 
 #ifndef MEMBERS_INVITE_H
 #define MEMBERS_INVITE_H

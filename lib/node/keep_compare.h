@@ -3,7 +3,10 @@
  * A leader must not forget what another member was told to keep. So heartbeats
  * and their replies have hashes of the setting. What a member has said last
  * holds while it is down, and across terms. One that has said nothing since
- * this member started holds nothing up: a lost member would fill the disks. */
+ * this member started holds nothing up: a lost member would fill the disks.
+ *
+ * A new leader first waits for the settings of all voters, at most for an
+ * election timeout. */
 
 #ifndef NODE_KEEP_COMPARE_H
 #define NODE_KEEP_COMPARE_H

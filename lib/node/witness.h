@@ -4,7 +4,12 @@
  * member may lack, as far as they fit into its space; snapshots/bare.h drops
  * the others. It must lead if only it has the newest entries, but then does
  * nothing except pass them on and hand over. If it has dropped what the only
- * members that answer lack, it gives up the lead. */
+ * members that answer lack, it gives up the lead.
+ *
+ * It stands for election only after two election timeouts without a leader,
+ * or at once if a candidate lacks entries that it has. It refuses snapshots
+ * from a leader whose log conflicts with its own. It has no history, so it
+ * can check a later leader's snapshots only by term. */
 
 #ifndef NODE_WITNESS_H
 #define NODE_WITNESS_H

@@ -3,7 +3,12 @@
  * An entry has the time that its leader believed, which may be wrong. But the
  * order of the log is certain. So a time is doubtful if it is in the future, or
  * earlier than that of an entry before it. Such an entry neither ends the
- * search nor counts as old by itself: it is old once a later entry is. */
+ * search nor counts as old by itself: it is old once a later entry is.
+ *
+ * A time in the future delays no other entry, and counts as right once it
+ * has come. Under a rule that is longer than the shortest age, such an entry
+ * stays until its own time has expired. One that looks expired too soon
+ * stays in place until the entry before it is as old as the rule asks. */
 
 #ifndef SERVICES_FORGET_AGE_H
 #define SERVICES_FORGET_AGE_H

@@ -4,7 +4,11 @@
  * reuse. That suits a busy member, but on a small one they are most of its
  * space. So when much was forgotten and no entries come, the log starts a new
  * segment, the others are removed, and the reserve is cut to size. That is done
- * again only after as much more was forgotten. */
+ * again only after as much more was forgotten.
+ *
+ * It takes 8 MiB forgotten, a second without entries, and a log that is 32
+ * MiB larger than twice what is kept. The member first verifies its history,
+ * and waits for repairs and for members that are catching up. */
 
 #ifndef SNAPSHOTS_SHRINK_H
 #define SNAPSHOTS_SHRINK_H

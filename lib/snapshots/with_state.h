@@ -2,7 +2,10 @@
  *
  * Once entries are forgotten, a machine cannot start from the others alone.
  * Only a client that asks gets the state: members and released programs do not
- * know such snapshots. */
+ * know such snapshots.
+ *
+ * If this member has no state, the client tries the others. One that answers
+ * neither the client nor this member within a second does not count. */
 
 #ifndef SNAPSHOTS_WITH_STATE_H
 #define SNAPSHOTS_WITH_STATE_H
