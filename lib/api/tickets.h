@@ -7,7 +7,10 @@
  * race for the key, and the leader decides by their tickets (leader/losers.h).
  *
  * Tickets decide only who is told, and who waits for a moment. They are only in
- * memory, and exclusion does not depend on them. */
+ * memory, and exclusion does not depend on them.
+ *
+ * If the key stays free, twice as many are told every 0.5 s. The leader holds a
+ * write for up to 0.5 s if a lower ticket has lost the last race. */
 
 #ifndef API_TICKETS_H
 #define API_TICKETS_H

@@ -7,7 +7,12 @@
  * answers at once or later.
  *
  * This header is all that other modules know of the server. The member's
- * callbacks use struct node, so they must run on the reactor. */
+ * callbacks use struct node, so they must run on the reactor.
+ *
+ * Memory: a body counts once more if it is parsed as JSON Lines, and once more
+ * if it is forwarded. Each of its entries adds 96 bytes, or 192 for a client
+ * that is limited to some keys; each key in a list 24 bytes; a relayed read 256
+ * KiB. See inbound_memory.c, and inbound_evict.c for the slots. */
 
 #ifndef HTTP_INBOUND_H
 #define HTTP_INBOUND_H

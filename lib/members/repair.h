@@ -13,7 +13,36 @@
  *
  * A member that has lost only the end of its log may continue without it. It
  * owes these entries then, as if its directory was put back (node/put_back.h).
- */
+ *
+ * Until they are back, it votes as if it had them, and does not stand for
+ * election. If the note in DIR/log.begun is lost too, it gives no vote up to
+ * the highest term that the others report. It can still vote twice if its
+ * candidate stays silent and nobody else knows that term, if its disk is too
+ * full to write the log again, or if the log was cut exactly at the end of a
+ * write.
+ *
+ * Lines from the history count as far as a checkpoint confirms them. If no
+ * member can give an entry, their histories are merged until one does. For each
+ * hole, the term and time of an earlier committed entry are first compared with
+ * each other member. No entries are taken from one whose log differs, and none
+ * at all after DIR/diverged was written. A member that has forgotten that
+ * entry, or cannot read it, counts as having the same log. Unreadable places
+ * are tried again every 10 seconds.
+ *
+ * The last entries are given up if all other voters run and never had them:
+ * they were not acknowledged. They are not given up if one of these voters
+ * reports an error or has an empty log, if whole entries follow the damage, or
+ * if the last batch in DIR/log.begun is lost. A sole voter asks its learners,
+ * unless the end of its log or its vote is lost.
+ *
+ * GET /v1/peer/log?from=INDEX returns about 1 MiB of lines, also uncommitted
+ * ones, up to the first damaged entry. With holes=1, a repairing member skips
+ * damaged entries, and any member skips those that have left its log. With
+ * unsure=1, a repairing member also gives entries that a damaged write may have
+ * replaced, as uncommitted. Raft-Torn-Term has the term of DIR/torn.
+ *
+ * A running member that meets damage in its log hands leadership over, and
+ * starts again by itself. */
 
 #ifndef MEMBERS_REPAIR_H
 #define MEMBERS_REPAIR_H

@@ -4,7 +4,7 @@
  * at 0 when the process starts; GET /metrics prints them.
  *
  * A new metric is counted here, written in report/status_metrics.c, and listed
- * in raft-http(5). */
+ * in raftkit-metrics(7). */
 
 #ifndef NODE_METERS_H
 #define NODE_METERS_H

@@ -8,7 +8,10 @@
  * Members of versions without that route send whole lines, or nothing. Last
  * come the lines in the logs of the others.
  *
- * This only finds bytes; scrub.c writes them. */
+ * This only finds bytes; scrub.c writes them.
+ *
+ * GET /v1/peer/history?from=&to= returns up to 1 MiB by byte offset, without
+ * verification. Missing or unreadable bytes are sent as NUL. */
 
 #ifndef NODE_REBUILD_H
 #define NODE_REBUILD_H

@@ -14,7 +14,12 @@
  *   192      the text of DIR/identity.json
  *
  * All of it is in one sector. Released versions write only the first 12 bytes.
- * Then the two numbers differ, and term and vote are not trusted. */
+ * Then the two numbers differ, and term and vote are not trusted.
+ *
+ * A new term or vote is synced here before another member learns of it. A
+ * leader also syncs the file when it changes the members, and a sole voter
+ * before the first write after a pause, to clear the flag. The batch number is
+ * written after each empty batch: a log that ends before it was cut short. */
 
 #ifndef STORE_LOG_BEGUN_H
 #define STORE_LOG_BEGUN_H

@@ -1,4 +1,9 @@
-/* log_writer.h - the writer's side of the log, and its reserved space. */
+/* log_writer.h - the writer's side of the log, and its reserved space.
+ *
+ * While batches are large on average, and their entries are not, they are
+ * written with O_DIRECT if possible, and synced like all others. All blocks of
+ * a segment are then reserved at once, if the disk has space for two. A leader
+ * uses the page cache while a member is so far behind that it needs the log. */
 
 #ifndef STORE_LOG_WRITER_H
 #define STORE_LOG_WRITER_H

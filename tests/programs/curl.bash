@@ -4,7 +4,8 @@
 curl_examples() {
 	# shellcheck disable=SC2016 # For that script.
 	echo 'set -e -o pipefail; curl() { command curl -f "${@/follow=1/follow=1\&limit=1}"; }'
-	sed -n '/^\.Sh EXAMPLES/,/^\.Sh SEE/{/^\.Bd/,/^\.Ed/{/^\./d;s/\\e/\\/g;p;};}' \
+	sed -n -e '/^\.Ss Routes/,/^\.Sh EXAMPLES/d' \
+		-e '/^\.Bd/,/^\.Ed/{/^\./d;s/\\e/\\/g;p;}' \
 		"${BASH_SOURCE[0]%/*}/../../man/raft-http.5"
 }
 

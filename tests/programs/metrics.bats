@@ -225,7 +225,7 @@ all_are_counted() {
 	metrics 1 | sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' | sort \
 		>"$BATS_TEST_TMPDIR/there"
 	sed -n 's/^\.It Va \(raftkit_[a-z_]*\).*/\1/p' \
-		"$BATS_TEST_DIRNAME/../../man/raft-http.5" | sort |
+		"$BATS_TEST_DIRNAME/../../man/raftkit-metrics.7" | sort |
 		diff "$BATS_TEST_TMPDIR/there" -
 }
 
