@@ -1,5 +1,8 @@
 /* failed_list.h - the jobs that a group has set aside, read with few requests.
- */
+ *
+ * Listing, retrying or dropping takes one or two requests for about 50 jobs. It
+ * takes more if the group's name is long or not ASCII, or beyond 256 MiB of
+ * data; and one for each gap of over 10,000 entries to read the originals. */
 
 #ifndef WORKER_FAILED_LIST_H
 #define WORKER_FAILED_LIST_H
