@@ -6,10 +6,13 @@
  * nothing except pass them on and hand over. If it has dropped what the only
  * members that answer lack, it gives up the lead.
  *
- * It stands for election only after two election timeouts without a leader,
- * or at once if a candidate lacks entries that it has. It refuses snapshots
- * from a leader whose log conflicts with its own. It has no history, so it
- * can check a later leader's snapshots only by term. */
+ * It stands for election after two election timeouts, or at once if a candidate
+ * lacks entries that it has. It keeps no entries for a learner, unless there is
+ * only one other data member. While it is sent no entries, the leader moves it
+ * forward after each snapshot, and with the first entry after an hour.
+ *
+ * It refuses snapshots from a leader whose log conflicts with its own. It has
+ * no history, so it can check a later leader's snapshots only by term. */
 
 #ifndef NODE_WITNESS_H
 #define NODE_WITNESS_H

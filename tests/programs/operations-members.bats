@@ -8,10 +8,11 @@ load ../system/operations/on_hosts
 
 @test "operations: a new host takes the place of a lost one" {
 	on_hosts host1 host2 host3 host4 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		load_begin
 		lose host3
 		follow 'Replace a host'
+		on host4 'export RAFT_TLS=/var/lib/raftkit/tls RAFT_ENDPOINTS=host4:7400'
 		on host4 'until raft-member list | grep -F " host4:7400"; do sleep 1; done'
 		on host4 '! raft-member list | grep host3'
 		load_end
@@ -20,27 +21,27 @@ load ../system/operations/on_hosts
 
 @test "operations: a member with a new disk joins again" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		load_begin
-		on host3 'kill -9 %raft-node; wait %raft-node; rm -rf /srv/raft'
+		lose_disk host3
 		follow 'When a disk is lost'
 		# Once more, and the certificate was on that disk, too.
 		lose host3
 		furnish host3 3
 		follow 'When a disk is lost'
 		load_end
-		on host3 'until raft-dump --raw /srv/raft | cmp - /mnt/lines; do sleep 0.1; done'
+		on host3 'until raft-dump --raw /var/lib/raftkit/$ID | cmp - /mnt/lines; do sleep 0.1; done'
 	end
 }
 
 @test "operations: a host that the new one cannot reach is not replaced" {
 	on_hosts host1 host2 host3 host4 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		on host4 'ip route add unreachable "$(
 			getent hosts host3 | cut -d " " -f 1)"'
 		on host1 'raft-member invite 4 host4:7400 >/mnt/invitation'
-		on host4 'raft-cert join /etc/raft-tls </mnt/invitation'
-		replace='raft-node serve -D /srv/raft --id=4 --tls=/etc/raft-tls \
+		on host4 'raft-cert join /var/lib/raftkit/tls </mnt/invitation'
+		replace='raft-node serve -D /srv/raft --id=4 --tls=/var/lib/raftkit/tls \
 			-l 0.0.0.0:7400 --join=host1:7400 --replace=3'
 		# On a busy machine another may lead by then.
 		refused_while_leading() { # ID STATUS REASON
@@ -61,7 +62,7 @@ load ../system/operations/on_hosts
 
 @test "operations: all members move to other addresses" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		load_begin
 		sleep 1
 		follow 'Move to other addresses'

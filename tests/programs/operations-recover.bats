@@ -8,14 +8,16 @@ load ../system/operations/on_hosts
 
 @test "operations: a new cluster begins with a backup" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		# What was sent to the old cluster has no outcome.
 		on client 'export RAFT_TIMEOUT=30s'
 		load_begin
 		on client 'until [ "$(raft-dump --raw | wc -l)" -gt 100 ]
 			do sleep 0.1; done
 			raft-dump --raw >/srv/before'
-		follow 'Back up and restore'
+		follow 'Back up'
+		on host1 'cp /var/lib/raftkit/backup/*.snap /mnt/backup.snap'
+		follow 'Restore a backup'
 		touch mnt/enough
 		on client '! wait $load' # The cluster is another one.
 		on client 'raft-dump --raw >/srv/after && raft-append more'
@@ -25,16 +27,30 @@ load ../system/operations/on_hosts
 	end
 }
 
+@test "operations: a member of a restored cluster gets a new disk" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Set up by hand'
+		on host1 'raft-append kept && raft-snapshot save -o /mnt/backup.snap'
+		follow 'Restore a backup'
+		lose_disk host3
+		follow 'When a disk is lost'
+		on host3 'until raft-dump --raw /var/lib/raftkit/3 | grep kept; do sleep 0.1; done'
+		# Its new settings suit the next restore, too.
+		for name in host1 host2 host3; do on "$name" 'rm -r /var/lib/raftkit/$ID.old'; done
+		follow 'Restore a backup'
+	end
+}
+
 @test "operations: cron saves one backup a night, though no majority was up" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Run members without systemd'
-		follow 'Back up and restore' host1 2
-		on host2 'kill -9 %raft-node; wait %raft-node; true'
-		on host3 'kill -9 %raft-node; wait %raft-node; true'
+		follow 'Set up by hand'
+		follow 'Members without systemd' host1 2
+		crash host2
+		crash host3
 		cron_runs host1 /etc/cron.d/raft-backup >job 2>&1 &
 		sleep 12 # Longer than programs wait unless told.
-		on host2 'raft-node serve --config=/etc/raft.conf &'
-		on host3 'raft-node serve --config=/etc/raft.conf &'
+		on host2 'systemctl start raftkit@$ID'
+		on host3 'systemctl start raftkit@$ID'
 		wait $! || { cat job; false; }
 		cron_runs host2 /etc/cron.d/raft-backup
 		cron_runs host3 /etc/cron.d/raft-backup
@@ -44,11 +60,11 @@ load ../system/operations/on_hosts
 
 @test "operations: the survivor's entries go on after a majority is lost" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		load_begin
 		sleep 1
 		load_end
-		on host1 'until raft-dump --raw /srv/raft | cmp - /mnt/lines
+		on host1 'until raft-dump --raw /var/lib/raftkit/$ID | cmp - /mnt/lines
 			do sleep 0.1; done'
 		lose host2
 		lose host3
@@ -63,27 +79,27 @@ load ../system/operations/on_hosts
 
 @test "operations: entries that two hosts lost are appended again" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		for name in host2 host3; do
-			on "$name" 'kill -STOP %raft-node; cp -a /srv/raft /srv/yesterday
-				kill -CONT %raft-node'
+			on "$name" 'pid=$(</run/units/raftkit@$ID.service.main); kill -STOP $pid
+				cp -a /var/lib/raftkit/$ID /srv/yesterday; kill -CONT $pid'
 		done
 		on host1 'seq 500 | raft-append --print=index >/mnt/indexes
 			until [ "$(raft-dump --raw --stale -e host1:7400 | wc -l)" = 500 ]
 			do sleep 0.1; done'
 		for name in host1 host2 host3; do
-			on "$name" 'pkill -x raft-node; while pgrep -x raft-node; do sleep 0.1; done'
+			on "$name" 'systemctl stop raftkit@$ID'
 		done
 		for name in host2 host3; do
-			on "$name" 'rm -r /srv/raft && mv /srv/yesterday /srv/raft'
-			on "$name" 'raft-node serve --config=/etc/raft.conf &'
+			on "$name" 'rm -r /var/lib/raftkit/$ID && mv /srv/yesterday /var/lib/raftkit/$ID'
+			on "$name" 'systemctl start raftkit@$ID'
 		done
 		# Their term must not be behind that of host1.
 		on host1 'raft-append other
-			term=$(raft-dump --meta -J /srv/raft | jq .term)
+			term=$(raft-dump --meta -J /var/lib/raftkit/$ID | jq .term)
 			until [ "$(raft-dump -n 1 --all --format=%t)" -gt "$term" ]
 			do raft-member transfer; done'
-		on host1 'raft-node serve --config=/etc/raft.conf &'
+		on host1 'systemctl start raftkit@$ID'
 		on host1 'until raft-status | grep "the leader lacks entries"
 			do sleep 0.1; done'
 		commands_of 'Entries that others lost' |
@@ -96,11 +112,12 @@ load ../system/operations/on_hosts
 
 @test "operations: a full disk gets room again" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		load_begin
-		on host1 'mkdir /srv/other && ! cat /dev/zero >/srv/other/large'
+		on host1 '! cat /dev/zero >/var/lib/other'
 		on host1 'until raft-status | grep "disk full"; do sleep 0.1; done'
 		on host2 'raft-append "still taken in"'
+		on host1 'rm /var/lib/other && raft-status --wait=healthy'
 		follow 'Make room on a full disk'
 		load_end still
 	end
@@ -108,10 +125,11 @@ load ../system/operations/on_hosts
 
 @test "operations: every line of a file that is rotated is in the log once" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		load_begin
 		on host1 'seq -f "app %g" 100 >/var/log/app.log'
 		follow 'Append a log file that is rotated'
+		on host1 feed
 		# The program may be in the middle of a line.
 		on host1 'printf "app 1" >>/var/log/app.log && feed'
 		on host1 'touch -d "1 hour ago" /var/log/app.log && feed'

@@ -9,7 +9,7 @@ load ../system/operations/on_hosts
 @test "operations: three hosts begin a cluster" {
 	on_hosts host1 host2 host3 <<-'end'
 		"$RAFTKIT_TESTS/sniff" >captured 2>captured.err & sniffer=$!
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		on host2 'RAFT_CONFIG= raft-append -e localhost:7400 open; [ $? = 8 ]'
 		load_begin
 		on client 'raft-append "a word on its way"'
@@ -21,9 +21,21 @@ load ../system/operations/on_hosts
 	end
 }
 
+@test "operations: three hosts begin a cluster without systemd" {
+	on_hosts host1 host2 host3 <<-'end'
+		serve=$(commands_of 'Members without systemd' 1 | tr -d '\0\\\n' |
+			sed 's/^all# //; s/&/\\&/')
+		commands_of 'Set up by hand' | sed -z "s|systemctl enable.*|$serve|" >commands
+		run_commands host1
+		load_begin
+		on host1 'kill -HUP $! && kill -TERM $! && wait $!'
+		load_end
+	end
+}
+
 @test "operations: all hosts are upgraded, one by one" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		load_begin
 		for name in host1 host2 host3; do follow Upgrade "$name"; done
 		load_end
@@ -32,7 +44,7 @@ load ../system/operations/on_hosts
 
 @test "operations: a client is let in, and out" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		follow 'Give a client access, and take it away' host1 1
 		on client 'cp -r /mnt/alice /srv && export RAFT_TLS=/srv/alice \
 			RAFT_ENDPOINTS=host1:7400,host2:7400,host3:7400'

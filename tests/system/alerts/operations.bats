@@ -9,14 +9,14 @@ load ../operations/on_hosts
 	PROMETHEUS=$(command -v prometheus)
 	export PROMETHEUS
 	on_hosts host1 host2 host3 host4 <<-'end'
-		follow 'Run members without systemd'
+		follow 'Set up by hand'
 		# As the packages of Prometheus and node_exporter have them.
 		on host4 'mkdir -p /etc/prometheus'
-		on host1 'mount -t tmpfs none /var/lib &&
-			mkdir -p /var/lib/prometheus/node-exporter'
+		on host1 'mkdir -p /var/lib/prometheus/node-exporter'
 		on host4 'install -D -m 644 -t /usr/local/share/raftkit \
 			cmd/share/raftkit/*.*'
 		follow 'Watch a cluster'
+		follow 'Back up'
 		on host4 'sed -i "1i global: {scrape_interval: 1s}" \
 			/etc/prometheus/prometheus.yml'
 		on host4 '$PROMETHEUS --config.file=/etc/prometheus/prometheus.yml \

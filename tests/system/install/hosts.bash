@@ -41,7 +41,7 @@ started() { # NAME PID
 # Run COMMAND there; fail as it does. What it exports stays for the next ones.
 on() { # NAME COMMAND
 	[[ "$2" != export* ]] || printf '%s\n' "$2" >>"$1.exports"
-	nsenter --target "${first[$1]}" --all env -i HOSTNAME="$1" HOME=/root \
+	nsenter --target "${first[$1]}" --all env -i HOSTNAME="$1" ID="${1#host}" HOME=/root \
 		RAFT_TIMEOUT="${PATIENCE:-120}s" \
 		PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
 		bash -c "$(cat "$1.exports" 2>/dev/null)

@@ -3,7 +3,8 @@
 # host.sh - one machine in namespaces: runs what it reads, as a shell does
 #
 # In the directory with the shared files. Each command ends with a NUL; the
-# answer is its exit status. /srv, /usr/local, /var/log and /etc are its own.
+# answer is its exit status. /etc, /run, /srv, /usr/local, /var/lib and /var/log are
+# its own. systemctl is a stand-in.
 set -m
 
 name=$1 shared=$PWD
@@ -13,17 +14,27 @@ mount -t tmpfs none "$name" || exit
 cp -a /etc "$name/" 2>/dev/null # Not what only root can read.
 mkdir -p "$name/etc/cron.d"
 cp hosts "$name/etc/hosts"
-rm -f "$name/etc/raftkit/client.conf"
+rm -rf "$name/etc/raftkit"
+mkdir "$name/etc/raftkit"
+# These namespaces have only one user, so the others are names for root.
+for user in raftkit prometheus; do
+	sed -i "/^$user:/d; \$a $user:x:0:0::/:/bin/false" "$name/etc/passwd"
+done
 # Whatever `make install' is told by the environment, it changes no real program.
 mount --bind -o ro /usr /usr &&
 	mount --bind "$name/etc" /etc &&
 	mount --bind mnt /mnt &&
-	mount -t tmpfs -o size=300m none /srv &&
+	mount -t tmpfs -o mode=755 none /run &&
+	mount -t tmpfs none /srv &&
+	mount -t tmpfs -o size=300m none /var/lib &&
 	mount -t tmpfs none /usr/local &&
 	mount -t tmpfs none /var/log &&
 	ip link set lo up || exit
+mkdir /usr/local/bin /var/lib/raftkit
+ln -s "$SOURCES/tests/system/recipes/systemctl.py" /usr/local/bin/systemctl
 cd "$SOURCES" || exit
-export HOSTNAME=$name PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+make() { command make -o all "$@"; } # Hosts install, and never build.
+export ID=${name#host} PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export RAFT_TIMEOUT=${PATIENCE:-120}s LDCONFIG=true
 unset MAKEFLAGS MAKELEVEL MFLAGS RAFTKIT_BIN RAFTKIT_TESTS PREFIX DESTDIR RAFT_CONFIG
 

@@ -40,27 +40,47 @@ on() { # NAME COMMAND
 	[ "$status" != 0 ] || return 0
 	printf '%s# %s\nexit status: %s\n' "$1" "$2" "$status"
 	tail -n 30 "$1.err"
+	# shellcheck disable=SC2016 # For the shell there.
+	printf '%s\0' 'tail -n 20 /var/log/*.log >$shared/units' >&"${to[$1]}"
+	[ "$status" = 'none in time' ] || { read -r _ <&"${from[$1]}" && cat units; }
 	return 1
+}
+
+# Kill the member, and first its supervisor, which would start it again.
+crash() { # NAME
+	# shellcheck disable=SC2016 # For the shell there.
+	on "$1" 'unit=/run/units/raftkit@$ID.service
+		for pid in $(<"$unit") $(<"$unit.main"); do
+			kill -9 "$pid"
+			while [ -e "/proc/$pid" ]; do sleep 0.05; done
+		done
+		rm "$unit"'
+}
+
+lose_disk() { # NAME
+	crash "$1"
+	on "$1" "rm -r /var/lib/raftkit/${1#host}"
 }
 
 # A machine that is lost, with its disk; a new one has its name.
 lose() { # NAME
-	on "$1" 'kill -9 %raft-node; wait %raft-node
-		rm -rf /srv/raft /etc/raft.conf /etc/raft-tls'
+	crash "$1"
+	on "$1" 'rm -rf /var/lib/raftkit/* /var/lib/enabled /etc/raftkit/*'
 }
 
-# The commands of one section of the manual page, or of its Nth block, each with its
-# prompt, ended by NUL. It names the files in SHARE, as the installed page does.
+# The commands of one section of raftkit-operations(7) or raftkit-witness(7), or of its
+# Nth block, each with its prompt, ended by NUL. It names the files in SHARE, as the
+# installed page does.
 commands_of() { # SECTION [N]
-	awk -v section=".Ss $1" -v wanted="${2:-0}" -v share="${SHARE:-/usr/local/share}" '
-		/^\.S[sh]/ { in_section = $0 == section }
+	awk -v section="$1" -v wanted="${2:-0}" -v share="${SHARE:-/usr/local/share}" '
+		/^\.S[sh]/ { in_section = substr($0, 5) == section }
 		/^\.Bd/ { in_block = 1; block += in_section; next }
 		/^\.Ed/ { in_block = 0 }
 		!in_section || !in_block { next }
 		wanted && block != wanted { next }
 		/^[a-z0-9]+# / && n++ { printf "%c", 0 }
 		{ gsub(/\\e/, "\\"); gsub("/usr/share", share); print }
-		END { if (n) printf "%c", 0 }' "$SOURCES/man/raftkit-operations.7"
+		END { if (n) printf "%c", 0 }' "$SOURCES"/man/raftkit-{operations,witness}.7
 }
 
 # Do what a section says, or its Nth block, as printed; `all` are host1 to host3.
@@ -71,13 +91,24 @@ follow() { # SECTION [INSTEAD [N]]
 	run_commands "${2:-host1}"
 }
 
+# Set up by hand, with member 3 as a witness, and these lines in all settings.
+set_up_with_witness() { # [SETTING...]
+	commands_of 'Set up by hand' >setup
+	{
+		grep -z '^all#' setup
+		[ $# -eq 0 ] || printf "all# echo '%s' >>/etc/raftkit/\$ID.conf\0" "$@"
+		commands_of 'Set up a witness'
+		grep -zv '^all#' setup
+	} >commands
+	run_commands host1
+	on host1 'until raft-status | grep "^3 *witness"; do sleep 0.1; done'
+}
+
 # Prepare a new machine that has the name of a lost one.
 furnish() { # NAME ID
 	on host1 "raft-member invite $2 $1:7400 >/mnt/invitation"
-	on "$1" "raft-cert join /etc/raft-tls </mnt/invitation"
-	commands_of 'Run members without systemd' |
-		awk -v RS='\0' -v ORS='\0' '/raft.conf <<end/' |
-		sed -z "s/^all#/$1#/" >commands
+	on "$1" "raft-cert join /var/lib/raftkit/tls </mnt/invitation"
+	commands_of 'Set up by hand' | sed -zn "s/^all#/$1#/p" >commands
 	run_commands host1
 }
 
@@ -103,8 +134,8 @@ cron_runs() { # HOST FILE
 
 # Append 1, 2, 3, ... from a host of its own, until load_end.
 load_begin() {
-	on host1 'raft-cert client /etc/raft-tls load &&
-		cp -r /etc/raft-tls/load /mnt'
+	on host1 'raft-cert client /var/lib/raftkit/tls load &&
+		cp -r /var/lib/raftkit/tls/load /mnt'
 	on client 'export RAFT_TLS=/mnt/load'
 	open_load_begin
 }

@@ -10,7 +10,7 @@ on_hosts() { # NAME...
 		--mount-proc bash -euc "
 			. '$HERE/hosts.bash'
 			hosts_open client $*
-			on client 'make -s -o all install &&
+			on client 'make -s install &&
 				tar -C /usr/local -cf \$shared/installed.tar .'
 			for name in $*; do
 				on \"\$name\" 'tar -C /usr/local -xf \$shared/installed.tar'

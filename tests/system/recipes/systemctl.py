@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -IS
-"""systemctl.py - run units as systemd would, on a host of the recipes' tests
+"""systemctl.py - run units as systemd would, on a host in namespaces
 
 Verbs: start, stop, restart, reload, try-reload-or-restart, reload-or-restart, enable and
 disable [--now], is-active, daemon-reload, reboot; and boot, which starts what is enabled.
@@ -7,11 +7,13 @@ It knows templates, drop-ins, and the settings of [Service] that are named below
 ignores all others, and dependencies. Timers never fire: the test starts their service.
 Units in /etc/systemd/system must pass `systemd-analyze verify' without a remark.
 """
+import contextlib
 import fnmatch
 import os
 import re
 import shlex
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -49,7 +51,7 @@ class Unit:
     def __init__(self, name):
         self.name = name if re.search(r"\.(service|timer)$", name) else name + ".service"
         self.state = RUN + self.name  # Has the supervisor's pid while the unit is active.
-        self.main, self.stopping, self.settings = None, False, {}
+        self.main, self.notices, self.stopping, self.settings = None, None, False, {}
         names = (self.name, re.sub(r"@.*\.", "@.", self.name))
         files = [d + n for d in DIRS for n in names if os.path.exists(d + n)][:1]
         if not files:
@@ -87,10 +89,12 @@ class Unit:
 
     def environment(self):
         words = [w for v in self.all("Environment") for w in shlex.split(self.specified(v))]
-        for path in self.all("EnvironmentFile"):
+        for path in map(self.specified, self.all("EnvironmentFile")):
             if path[0] != "-" or os.path.exists(path[1:]):
-                words += shlex.split(read(self.specified(path.lstrip("-"))), comments=True)
+                words += shlex.split(read(path.lstrip("-")), comments=True)
         env = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"}
+        if self.one("Type") == "notify":
+            env["NOTIFY_SOCKET"] = "@" + self.name
         if os.path.exists(self.state + ".main"):
             env["MAINPID"] = read(self.state + ".main")
         return env | dict(word.split("=", 1) for word in words)
@@ -112,6 +116,14 @@ class Unit:
     def run(self, key):
         return all(self.spawn(line).wait() == 0 or line[0] == "-" for line in self.all(key))
 
+    def is_ready(self):
+        """Wait until the main process says so, or ends."""
+        while self.notices and self.main.poll() is None:
+            with contextlib.suppress(socket.timeout):
+                if b"READY=1" in self.notices.recv(4096):
+                    return True
+        return not self.notices
+
     def run_main(self, started):
         """Return whether ExecStart has ended well."""
         oneshot = self.one("Type") == "oneshot"
@@ -122,7 +134,7 @@ class Unit:
             if self.stopping:
                 signal_group(self.main.pid, signal.SIGTERM)
             if not oneshot:
-                started(self.run("ExecStartPost"))
+                started(self.is_ready() and self.run("ExecStartPost"))
             status = self.main.wait()
             signal_group(self.main.pid, signal.SIGTERM)
             self.main = None
@@ -138,6 +150,10 @@ class Unit:
             kill(self.main.pid, signal.SIGTERM)
 
     def supervise(self, started):
+        if self.one("Type") == "notify":
+            self.notices = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+            self.notices.bind("\0" + self.name)
+            self.notices.settimeout(0.1)
         for key, base in ("StateDirectory", "/var/lib/"), ("RuntimeDirectory", "/run/"):
             for name in self.one(key).split():
                 os.makedirs(base + name, exist_ok=True)
@@ -174,6 +190,8 @@ class Unit:
         try:
             ok = self.supervise(lambda ok: os.write(tell, b"y" if ok else b"n"))
         finally:
+            if self.notices:
+                self.notices.close()
             os.remove(self.state)
         os.write(tell, b"y" if ok else b"n")
         os._exit(0)

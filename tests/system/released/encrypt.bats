@@ -10,24 +10,24 @@ load ../operations/on_hosts
 	OLD=$(dirname "$(sh "$BATS_TEST_DIRNAME/build.sh")")
 	export OLD
 	on_hosts host1 host2 host3 <<-'end'
-		serve='raft-node serve --insecure --config=/etc/raft.conf &'
+		# That release has no service.
+		serve=$(commands_of 'Members without systemd' 1 | tr -d '\0' |
+			sed 's/ serve / serve --insecure /')
 		for name in host1 host2 host3; do
 			on "$name" 'cp -a "$OLD/bin" "$OLD/lib" /usr/local/'
-			on "$name" 'printf "%s\n" "id = ${HOSTNAME#host}" \
-				"data-dir = /srv/raft" "listen = 0.0.0.0:7400" \
+			on "$name" 'printf "%s\n" "listen = 0.0.0.0:7400" \
 				"cluster = 1=host1:7400,2=host2:7400,3=host3:7400" \
-				>/etc/raft.conf'
-			on "$name" "$serve"
+				>/etc/raftkit/$ID.conf'
+			on "$name" "${serve#all# }"
 			on "$name" 'export \
 				RAFT_ENDPOINTS=host1:7400,host2:7400,host3:7400'
 		done
 		on host1 'raft-status --wait=healthy'
 		open_load_begin
 		for name in host1 host2 host3; do
-			on "$name" 'make -s install'
-			on "$name" 'kill %raft-node; wait %raft-node'
-			on "$name" "$serve"
-			on "$name" 'raft-status --wait=healthy'
+			on "$name" 'kill $! && wait $!'
+			on "$name" 'echo "insecure = yes" >>/etc/raftkit/$ID.conf'
+			follow Upgrade "$name"
 		done
 		follow 'Encrypt a cluster that is open' host1 1
 		for name in host1 host2 host3; do
@@ -37,6 +37,7 @@ load ../operations/on_hosts
 		rm mnt/enough
 		load_begin
 		for name in host1 host2 host3; do
+			on "$name" 'echo "tls = /var/lib/raftkit/tls" >/etc/raftkit/client.conf'
 			follow 'Encrypt a cluster that is open' "$name" 3
 		done
 		touch mnt/enough

@@ -32,7 +32,8 @@ stands_still_at() { # ID
 both_have_the_load() {
 	local id
 	for id in 1 2; do
-		on "host$id" 'until raft-dump --raw /srv/raft | grep -v probe |
+		# shellcheck disable=SC2016 # For the shell there.
+		on "host$id" 'until raft-dump --raw /var/lib/raftkit/$ID | grep -v probe |
 			cmp - /mnt/lines; do sleep 0.1; done'
 	done
 }

@@ -7,12 +7,10 @@ load ../operations/on_hosts
 
 # Run the commands of standard input between the setup of the manual, with host1 as
 # the leader, and the check that the mended cluster has every entry.
-with_cuts() { # [OPTIONS]
+with_cuts() { # OPTIONS
 	on_hosts host1 host2 host3 <<-end
 		. '$BATS_TEST_DIRNAME/cuts.bash'
-		commands_of 'Two machines and a witness' 1 |
-			sed 's/raft-node serve/& ${1:-}/' >commands
-		run_commands host1
+		set_up_with_witness ${1//--/}
 		load_begin
 		on host1 'until raft-member transfer 1; do sleep 0.1; done'
 		$(cat)
@@ -34,7 +32,7 @@ with_cuts() { # [OPTIONS]
 }
 
 @test "cuts: the leader is alone, and the other data member takes over" {
-	with_cuts <<-'end'
+	with_cuts '' <<-'end'
 		cut_link 1 2
 		cut_link 1 3
 		serves_at 2
@@ -43,7 +41,7 @@ with_cuts() { # [OPTIONS]
 }
 
 @test "cuts: the witness is alone, and the data members go on" {
-	with_cuts <<-'end'
+	with_cuts '' <<-'end'
 		cut_link 1 3
 		cut_link 2 3
 		serves_at 1
@@ -53,7 +51,7 @@ with_cuts() { # [OPTIONS]
 }
 
 @test "cuts: all three are apart, and none serves" {
-	with_cuts <<-'end'
+	with_cuts '' <<-'end'
 		cut_link 1 2
 		cut_link 1 3
 		cut_link 2 3
