@@ -1,8 +1,8 @@
 # alerts.yml - alert rules for Prometheus: when a raftkit cluster needs somebody
 #
 # Name this file in prometheus.yml, below rule_files. "Watch a cluster" in
-# raftkit-operations(7) has the whole configuration; raft-http(5) says what each
-# metric means.
+# raftkit-operations(7) has the whole configuration; raftkit-metrics(7) says what
+# each metric means.
 #
 # The rules work with any job name, and with many clusters in one Prometheus:
 # each series of a member is joined by `job` and `instance` to its raftkit_info,
@@ -62,7 +62,8 @@ groups:
             Clients can append nothing, and cannot read the newest entries. What
             was acknowledged is safe. Run raft-status -e with these addresses: it
             names the members that are down. Start them; the cluster works again once a majority is up.
-            If a majority is lost for good, see raftkit-operations(7). If
+            If a majority is lost for good, see "Restore a backup" in
+            raft-setup(1) or raftkit-operations(7). If
             there is a leader, Prometheus cannot reach the members: its certificate
             may have expired.
 
@@ -92,7 +93,8 @@ groups:
           description: >-
             Clients notice nothing while a majority is up, but the next loss may
             stop the cluster. Run raft-status. If the member is down there, too,
-            start it, or replace its host as raftkit-operations(7) says. If it is
+            start it, or replace its host as raft-setup(1) or
+            raftkit-operations(7) says. If it is
             up, Prometheus cannot reach it, or has no target for it.
 
       # A member is behind if it lacks entries that were committed five minutes ago: a number
@@ -364,8 +366,8 @@ groups:
             It should have been renewed. Once it has expired, the others refuse this member,
             and clients refuse to talk to it. The member on the host with ca-key.pem
             renews all certificates: run raft-status to see whether it is up. If that
-            key is lost, see "Back up the certificate authority" in
-            raftkit-operations(7).
+            key is lost, see "Save and move the authority's key" in raft-setup(1), or
+            "Back up the certificate authority" in raftkit-operations(7).
 
       # Members report only those that should have been renewed.
       - alert: RaftkitClientCertificateEnding
@@ -418,8 +420,8 @@ groups:
             It cannot read its files with certificates, revocations and tokens, and
             keeps using the old ones: newly revoked clients still have access. Or
             other members refuse its certificate. Run raft-status: it has the
-            reason. Then correct the files, and reload them: pkill -HUP
-            -x raft-node.
+            reason. Then correct the files, and reload them: systemctl reload
+            raftkit@ID, or send the member SIGHUP.
 
       # Delayed entries are keys, too, so a queue can fill the table.
       - alert: RaftkitKeysRunningOut
@@ -498,7 +500,7 @@ groups:
             No backup of cluster {{ $labels.cluster }} is known from the last 36 hours.
           description: >-
             If all members were lost now, newer entries would be gone. Save a backup
-            at once: raft-snapshot save -o /mnt/raft-$(date +%F).snap. Then find out why
+            at once: systemctl start raftkit-backup@ID, or raft-backup DIR. Then find out why
             the nightly job did not, or did not report it to Prometheus, as "Watch a cluster"
             in raftkit-operations(7) describes.
 

@@ -19,7 +19,7 @@ tests:
               summary: No backup of cluster a is known from the last 36 hours.
               description: >-
                 If all members were lost now, newer entries would be gone. Save a backup
-                at once: raft-snapshot save -o /mnt/raft-$(date +%F).snap. Then find out
+                at once: systemctl start raftkit-backup@ID, or raft-backup DIR. Then find out
                 why the nightly job did not, or did not report it to Prometheus, as "Watch a
                 cluster" in raftkit-operations(7) describes.
 

@@ -20,8 +20,8 @@ tests:
                 It cannot read its files with certificates, revocations and tokens, and
                 keeps using the old ones: newly revoked clients still have access. Or
                 other members refuse its certificate. Run raft-status: it has the
-                reason. Then correct the files, and reload them: pkill -HUP
-                -x raft-node.
+                reason. Then correct the files, and reload them: systemctl reload
+                raftkit@ID, or send the member SIGHUP.
 
   - name: only while the files are replaced, and on another member never
     interval: 1m
