@@ -26,7 +26,7 @@ readme() { # N
 	RAFT_CLUSTER_DIR=$PWD/raft-cluster
 	[ "$(grep -c '^[0-9]*$' <<<"$output")" -eq 4 ]
 	[ "$(grep 'done: ' <<<"$output")" = $'done: 1\ndone: 2\ndone: 3' ]
-	[[ $output == *$'\non one host at a time\non one host a day\n'* ]]
+	[[ $output == $'on one host at a time\non one host a day\n'* ]]
 	[[ ${lines[-1]} == *' still here' ]]
 	run ! raft-status -t 1s
 }

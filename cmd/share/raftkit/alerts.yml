@@ -369,7 +369,7 @@ groups:
             key is lost, see "Save and move the authority's key" in raft-setup(1), or
             "Back up the certificate authority" in raftkit-operations(7).
 
-      # Members report only those that should have been renewed.
+      # Members report only those with less than a quarter of their time left.
       - alert: RaftkitClientCertificateEnding
         expr: |
           min by (cluster, client) (
@@ -384,15 +384,20 @@ groups:
             The certificate of the client {{ $labels.client }} of cluster
             {{ $labels.cluster }} ends in {{ humanizeDuration $value }}.
           description: >-
-            On each host with a copy, run raft-dump --tls=DIR -n 1 as the owner of
-            its directory. If nobody needs it, revoke it. See "Renewal" in raft-cert(1).
+            On each host with a copy, run raft-dump -e HOST --tls=DIR -n 1 as its owner,
+            and check with raft-cert owner DIR. One that was made with --for is not
+            renewed. If nobody needs it, revoke it. See "Renewal" in raft-cert(1).
 
       # Renewals are due four months before the end, so a day is early enough.
+      # Older members do not say whether they can sign.
       - alert: RaftkitNoSigner
         expr: |
           max by (cluster) (
             raftkit_can_sign * on (job, instance) group_left (cluster) raftkit_info
           ) == 0
+          unless on (cluster) (
+            raftkit_info unless on (job, instance) raftkit_can_sign
+          )
         for: 1d
         labels:
           severity: warning

@@ -20,5 +20,6 @@ tests:
             exp_annotations:
               summary: The certificate of the client web of cluster a ends in 2d 0h 0m 0s.
               description: >-
-                On each host with a copy, run raft-dump --tls=DIR -n 1 as the owner of its
-                directory. If nobody needs it, revoke it. See "Renewal" in raft-cert(1).
+                On each host with a copy, run raft-dump -e HOST --tls=DIR -n 1 as its owner,
+                and check with raft-cert owner DIR. One that was made with --for is not
+                renewed. If nobody needs it, revoke it. See "Renewal" in raft-cert(1).

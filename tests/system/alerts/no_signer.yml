@@ -11,6 +11,10 @@ tests:
       - {series: 'raftkit_can_sign{instance="h2"}', values: 0x310}
       - {series: 'raftkit_info{instance="h3",cluster="b",node="1"}', values: 1x310}
       - {series: 'raftkit_can_sign{instance="h3"}', values: 1x310}
+      # The signer of this one has an older version.
+      - {series: 'raftkit_info{instance="h4",cluster="c",node="1"}', values: 1x310}
+      - {series: 'raftkit_info{instance="h5",cluster="c",node="2"}', values: 1x310}
+      - {series: 'raftkit_can_sign{instance="h5"}', values: 0x310}
     alert_rule_test:
       - {eval_time: 24h55m, alertname: RaftkitNoSigner}
       - eval_time: 25h
