@@ -117,6 +117,7 @@ struct client {
 	bool uses_only_given;               /* See CLIENT_ONLY. */
 	char members_file[LIMIT_URL_BYTES]; /* See CLIENT_FILE; "": none. */
 	uint64_t members_ms;                /* When to ask for the members. */
+	uint64_t watch_ms;   /* The same during a stream; 0: none has begun. */
 	uint64_t renew_ms;   /* When to look at the client's certificate. */
 	bool is_renewing;    /* A request for a new one is under way. */
 	bool awaits_renewal; /* No call has waited for that yet. */
@@ -386,6 +387,10 @@ bool client_wants_members(const struct client *c);
 
 /* Write a list of URLs, separated by commas, to c->members_file. */
 void client_keep_members(struct client *c, const char *list);
+
+/* A stream has headers only once. So ask for the members now and then, while
+ * the client waits. Returns when to call this again. */
+uint64_t client_watch_members(struct client *c);
 
 /* If the client's certificate is due, begin to renew it at this endpoint, which
  * is up. The request goes on while the client waits for anything. Returns when

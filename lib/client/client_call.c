@@ -331,21 +331,32 @@ abandon(struct attempt *a, struct outbound_call *call)
 		 was_sent ? "no answer in time" : OUTBOUND_CONNECT_LATE);
 }
 
+/* A request may last longer than a certificate, or than the members. Returns
+ * when to wake up. */
+static uint64_t
+keep_up(const struct attempt *a, const struct outbound_call *call)
+{
+	const struct endpoint *e = &a->c->endpoints[a->c->at];
+	uint64_t wake_ms = a->due_ms, next_ms;
+
+	if (!outbound_was_sent(call))
+		return wake_ms;
+	next_ms = client_renew(a->c, e->url, e->first_address);
+	wake_ms = next_ms < wake_ms ? next_ms : wake_ms;
+	next_ms = a->request->is_endless ? client_watch_members(a->c)
+					 : CLIENT_NEVER;
+	return next_ms < wake_ms ? next_ms : wake_ms;
+}
+
 static void
 wait_for_end(struct attempt *a, struct outbound_call *call)
 {
-	const struct endpoint *e = &a->c->endpoints[a->c->at];
 	uint64_t until_ms, wake_ms;
 
 	while (!a->is_done) {
 		step_probes(a, call);
 		until_ms = quiet_until_ms(a);
-		/* A request may last longer than a certificate. */
-		wake_ms = outbound_was_sent(call)
-				  ? client_renew(a->c, e->url, e->first_address)
-				  : CLIENT_NEVER;
-		if (a->due_ms < wake_ms)
-			wake_ms = a->due_ms;
+		wake_ms = keep_up(a, call);
 		if (a->c->is_cancelled)
 			outbound_cancel(call);
 		else if (clock_now_ms() >= until_ms ||
@@ -395,8 +406,11 @@ run_attempt(struct attempt *a)
 	 * before this attempt ends. Otherwise the outcome would be unknown. */
 	snprintf(wait, sizeof wait, "Raft-Wait-Ms: %" PRIu64, answer_ms / 2);
 	headers[count++] = wait;
-	if (client_wants_members(a->c))
+	if (client_wants_members(a->c)) {
+		/* Another process may have learned of them. */
+		client_read_members(a->c);
 		headers[count++] = HEADER_WANT_MEMBERS ": 1";
+	}
 	headers[count++] = cluster_header(a->c, cluster);
 	headers[count] = NULL;
 	a->active_ms = began_ms;

@@ -13,6 +13,7 @@
 
 #define MEMBERS_BYTES (CLIENT_ENDPOINTS * LIMIT_URL_BYTES)
 #define MEMBERS_MS    2000
+#define STREAM_MS     5000
 
 #define RENEW_MS 2000
 
@@ -95,6 +96,7 @@ client_keep_members(struct client *c, const char *list)
 		    !url_is_valid(url))
 			continue;
 		add_line(&text, url);
+		client_add_url(c, url);
 		has_used |= strcmp(url, used) == 0;
 	}
 	/* A gateway may be the only way to the members. */
@@ -107,6 +109,46 @@ client_keep_members(struct client *c, const char *list)
 	bytes_close(&old);
 	bytes_close(&urls);
 	bytes_close(&text);
+}
+
+static void
+on_members(void *user, struct outbound_call *call,
+	   const struct outbound_reply *reply)
+{
+	struct client *c = user;
+	const char *list =
+		reply->outcome == OUTBOUND_OK
+			? outbound_reply_header(call, HEADER_CURRENT_MEMBERS)
+			: NULL;
+
+	if (list != NULL)
+		client_keep_members(c, list);
+}
+
+uint64_t
+client_watch_members(struct client *c)
+{
+	static const char *const headers[] = {HEADER_WANT_MEMBERS ": 1", NULL};
+	const struct endpoint *e = &c->endpoints[c->at];
+	const uint64_t now_ms = clock_now_ms();
+
+	if (c->members_file[0] == '\0' || c->uses_only_given)
+		return CLIENT_NEVER;
+	if (c->watch_ms != 0 && now_ms >= c->watch_ms)
+		outbound_start(c->out,
+			       &(struct outbound_request){
+				       .method = "GET",
+				       .url = e->url,
+				       .first_address = e->first_address,
+				       .path = "/v1/leader",
+				       .headers = headers,
+				       .max_reply_bytes = LIMIT_JSON_BYTES,
+				       .deadline_ms = MEMBERS_MS,
+				       .user = c,
+				       .done = on_members});
+	if (now_ms >= c->watch_ms)
+		c->watch_ms = now_ms + STREAM_MS;
+	return c->watch_ms;
 }
 
 /* ---- the certificate ---- */

@@ -210,3 +210,23 @@ add() { # ID
 	run -2 raft-node serve -D 2 --id=1 -l 0 --tls=tls
 	[[ $output == *'no list of this authority'* ]]
 }
+
+@test "members file: a follower learns of new members while it waits" {
+	begin
+	echo "$one" >members
+	raft-dump -e "file:$PWD/members" -f --raw -t 60s >out 3>&- &
+	follower=$!
+	echo "$follower" >>pids
+	raft-append one
+	wait_for grep -x one out
+	add 2
+	wait_for grep -x "$address" members
+	# It does not depend on the file.
+	rm members
+	kill -STOP "$follower"
+	raft-member remove 1
+	kill -9 "$(<1.pid)"
+	kill -CONT "$follower"
+	raft-append --tls=tls2 -e "$address" two
+	wait_for grep -x two out
+}
