@@ -139,8 +139,7 @@ invite() { # ARG...
 
 invite_next_host() {
 	conclude
-	count=$(member_ids)
-	[ -z "$quiet" ] && [ "$(echo "$count" | wc -l)" -lt 3 ] || return 0
+	[ -z "$quiet" ] && [ "$(count_members '"kind":"voter"')" -lt 3 ] || return 0
 	note 'only three members survive the loss of a host. Within an hour, run on the next:'
 	# The work is done, even if the member that can sign is down.
 	! word=$(invite) || echo "raft-setup join $word"
@@ -181,6 +180,14 @@ need_authority() {
 
 refuse_member() { # WHY
 	fail 7 "$1; nothing was changed" "\`raft-setup reset' sets that member aside"
+}
+
+set_aside() { # FILE...
+	for file; do
+		[ -e "$file" ] || continue
+		as_member mv -T "$file" "$file.old-$now"
+		changed "$file is now $file.old-$now"
+	done
 }
 
 need_empty_host() {
@@ -250,6 +257,10 @@ member_ids() {
 	echo "$list" | sed -n 's/^{"id":\([0-9]*\),.*/\1/p'
 }
 
+count_members() { # PATTERN
+	ask raft-member list -J | grep -c "$1" || true
+}
+
 signer_ids() {
 	ask raft-status -J | sed -n 's/^{"id":\([0-9]*\),.*"can_sign":true.*/\1/p'
 }
@@ -271,6 +282,8 @@ move_member() {
 	[ "$address" != "$(setting "$conf" advertise)" ] || return 0
 	if ! { [ -e $tls.new/cert.pem ] && grep -qsxF "$address" $tls.new/address; }; then
 		invitation=$(ask raft-member invite "$id" "$address")
+		# If it is the signer, its old address may be gone.
+		[ ! -e $tls/ca-key.pem ] || invitation="http://$(own_endpoint) ${invitation#* }"
 		redeem as_member $tls.new
 		echo "$address" | as_member tee $tls.new/address >/dev/null
 	fi
@@ -282,17 +295,25 @@ move_member() {
 	as_member rm -r $tls.new
 }
 
+# The leader sends a member entries only if it reaches that member's address.
+is_reached() {
+	for _ in $(seq 50); do
+		[ "$(count_members "^{\"id\":$id,.*\"stream\":\"line-rate\"")" -eq 0 ] || return 0
+		sleep 0.2
+	done
+	return 1
+}
+
 # A witness gets its vote only when two other members have one.
 wait_for_vote() {
-	state_wanted=voter=$id
 	if [ "$(setting "$conf" witness)" ] && ask raft-status --wait=leader -t "$patience" &&
-		[ "$(ask raft-member list -J | grep -c '"kind":"voter"')" -eq 1 ]; then
-		state_wanted=members=2
-		note "member $id gets its vote when another member has joined"
+		[ "$(count_members '"kind":"voter"')" -eq 1 ]; then
+		is_reached && note "member $id gets its vote when another member has joined" && return
+	else
+		ask raft-status --wait="voter=$id" -t "$patience" && return
 	fi
-	ask raft-status --wait="$state_wanted" -t "$patience" ||
-		fail 5 "member $id has no vote yet, and goes on trying" \
-			"if the others cannot reach $address, open that port, or repeat this with
+	fail 5 "member $id has no vote yet, and goes on trying" \
+		"if the others cannot reach $address, open that port, or repeat this with
   --address=HOST. If this member was removed: raft-setup reset"
 }
 
@@ -315,28 +336,34 @@ do_new() { # [BACKUP]
 	begin
 	origin='# It began empty.'
 	if [ -d "${1-}" ]; then
+		as_member raft-snapshot inspect -- "$1" >/dev/null
 		origin="# It began with the directory $(realpath "$1" | cksum)."
 	elif [ $# -eq 1 ]; then
 		raft-snapshot inspect --verify -- "$1" >/dev/null
 		origin="# It began with the backup $(cksum <"$1")."
+	elif [ "$address" ] && [ "$id" ] && grep -q '^# It began with' "$conf"; then
+		origin=$(grep '^# It began with' "$conf") # A restored member moves.
 	fi
 	choose_address
 	[ -z "$id" ] || grep -qxF "$origin" "$conf" ||
 		refuse_member "this host is member $id of a cluster that began otherwise"
+	[ -z "$id" ] || [ -z "$life" ] || grep -qxF "# Certificates last $life." "$conf" ||
+		refuse_member 'the certificates of this cluster have another lifetime'
 	[ "$id" ] || need_empty_host
-	# Until its member has run, the settings can be written again.
-	if [ ! -e $tls ] && [ ! -e $state/1 ]; then
-		[ -z "$id" ] || [ -z "$(setting "$conf" join)" ] ||
-			refuse_member "member $id has lost $state"
+	# A member that has never run is set up again, as its address may be wrong.
+	if [ -z "$id" ] || { [ -z "$(setting "$conf" join)" ] && [ ! -e $state/1/log ]; }; then
 		as_member rm -rf $tls.new
 		raft-cert -q new ${life:+"--for=$life"} $tls.new "$(host_of "$address")"
+		[ -z "$id" ] || systemctl stop raftkit@1
 		id=1
 		# The name makes the cluster's id random.
-		write_member_conf "$origin" \
+		write_member_conf "$origin" "# Certificates last ${life:-365d}." \
 			"cluster-name = $(od -An -N8 -tx8 /dev/urandom | tr -d ' ')"
 		put $etc/members "$address"
+		set_aside $tls $state/1
 		as_member mv -T $tls.new $tls
 	fi
+	[ -e $tls ] || refuse_member "member $id has lost $tls"
 	[ $# -eq 0 ] || [ -e $state/1 ] || [ "$(setting "$conf" join)" ] || restore_log "$1"
 	run_member
 	# With this line, an empty directory never begins a second cluster.
@@ -363,22 +390,24 @@ do_join() { # INVITATION
 	read_invitation "$1"
 	begin
 	choose_address "$inviter"
+	origin="# It has joined by the invitation $(echo "$invitation" | cksum)."
 	if [ -z "$id" ]; then
 		need_empty_host
 		redeem as_member $tls.new "--address=$address"
 		owner=$(raft-cert owner $tls.new)
 		id=$(echo "$owner" | awk '{ print $2 }')
 		put $etc/members "$inviter"
-		write_member_conf "join = $inviter" ${witness:+'witness = yes'}
-	elif [ "$inviter" != "$(setting "$conf" join)" ] && ! grep -qsxF "$inviter" $etc/members; then
-		refuse_member "this host is member $id of a cluster without $inviter"
-	elif [ "$witness" != "$(setting "$conf" witness)" ]; then
-		refuse_member "member $id has the other role"
+		write_member_conf "$origin" "join = $inviter" ${witness:+'witness = yes'}
 	fi
 	if [ ! -e $tls ]; then
 		[ -e $tls.new/cert.pem ] || refuse_member "member $id has lost $tls"
 		as_member mv -T $tls.new $tls
 	fi
+	# An address is no proof: the cluster there may have been restored.
+	grep -qxF "$origin" "$conf" ||
+		raft-status -q --tls=$tls -e "only=$inviter" --wait=members=1 ||
+		refuse_member "this host is member $id, and $inviter is not known to be of its cluster"
+	[ "$witness" = "$(setting "$conf" witness)" ] || refuse_member "member $id has the other role"
 	run_member
 	invite_next_host
 }
@@ -413,7 +442,7 @@ do_client() { # INVITATION
 
 do_invite() { # [CLIENT]
 	need_member
-	[ ! -f /dev/stdout ] || chmod 600 /dev/stdout
+	[ ! -f /dev/stdout ] || [ -s /dev/stdout ] || chmod 600 /dev/stdout
 	invite ${scope:+"--scope=$scope"} ${keys:+"--keys=$keys"} -- "$@"
 }
 
@@ -486,6 +515,8 @@ do_authority() { # save | load | drop
 		read_authority
 		as_member cp -RTn $saved/issued $tls/issued
 		if ! as_member cmp -s $saved/ca-key.pem $tls/ca-key.pem; then
+			! signer_ids | grep -qx "$id" ||
+				fail 7 'the saved key differs from the one that works here, which stays'
 			[ ! -e $tls/ca-key.pem ] ||
 				as_member mv -T $tls/ca-key.pem "$tls/ca-key.old-$now"
 			as_member sync $saved/ca-key.pem
@@ -501,6 +532,9 @@ do_authority() { # save | load | drop
 			# Two other copies are proven: the input, and that of a member.
 			as_member cmp -s $saved/ca-key.pem $tls/ca-key.pem ||
 				fail 7 'the saved key differs from this one; nothing was changed'
+			! as_member diff -rq $tls/issued $saved/issued | grep -qv "^Only in $saved" ||
+				fail 7 'the copy lacks newer certificates; nothing was changed' \
+					'save the authority again, and load that on the other host'
 			signer_ids | grep -qvx "$id" ||
 				fail 7 'no other member can sign; nothing was changed' \
 					"first run \`raft-setup authority load' on another host"
@@ -518,11 +552,10 @@ do_authority() { # save | load | drop
 do_reset() {
 	begin
 	[ -z "$id" ] || systemctl -q disable --now "raftkit@$id"
-	for file in "$state"/[0-9] "$state"/[0-9][0-9] ${id:+"$state/$id"} $tls; do
-		[ -e "$file" ] || continue
-		as_member mv -T "$file" "$file.old-$now"
-		changed "$file is now $file.old-$now"
-	done
+	set_aside "$state"/[0-9] "$state"/[0-9][0-9] ${id:+"$state/$id"} $tls
+	[ ! -e "$tls.old-$now/ca-key.pem" ] ||
+		note "this member had the authority's key. For \`authority load' on another host:
+  tar -c -C $tls.old-$now ca.pem ca-key.pem issued"
 	for file in ${id:+$etc/client.conf "$conf"}; do
 		if [ -e "$file" ] && is_ours "$file"; then
 			mv -T "$file" "$file.old-$now"

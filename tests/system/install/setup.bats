@@ -95,6 +95,10 @@ setup() {
 
 		fails 7 birch 'raft-setup authority drop' <authority
 		on birch 'raft-setup authority save' | on elm 'raft-setup authority load'
+		fails 7 birch 'raft-setup authority drop' <authority # It lacks members 4 and 5.
+		on birch 'raft-setup authority save' >authority
+		sed 's/END PRIVATE KEY/END PRIVATE KEX/' authority >damaged
+		fails 7 elm 'raft-setup authority load' <damaged
 		twice birch 'raft-setup authority drop' authority
 		twice birch 'raft-setup reset'
 		twice elm 'raft-setup remove 2'
@@ -124,8 +128,13 @@ setup() {
 		on elm 'raft-setup invite app' | on laptop 'raft-setup client -'
 		on laptop 'raft-append 1001 && raft-dump --raw | cmp - <(seq 1001)'
 
-		# Only one host is left.
+		# In the end only one host is left.
 		on elm 'raft-dump -n 1'
+		twice dogwood 'raft-setup reset'
+		fails 3 dogwood 'raft-setup restore /var/empty-no-such'
+		on dogwood 'mkdir -m 700 /root/private && ! raft-setup restore /root/private'
+		twice dogwood 'raft-setup restore /root/x.snap'
+		fails 7 elm "$(next_line)" # The same address, but another cluster.
 		destroy dogwood
 		destroy fir
 		twice elm 'raft-setup reset'
@@ -138,8 +147,14 @@ setup() {
 	on_unrelated ash birch cedar <<-'end'
 		on ash 'ip address add 10.8.0.1/24 dev eth0'
 		fails 2 ash 'raft-setup new'
+		fails 1 ash "raft-setup new --address=$(address_of ash):75000"
+		on ash 'raft-setup new --address=typo.invalid:7500'
 		on ash "raft-setup new --address=$(address_of ash):7500" >said
 		line=$(next_line)
+		fails 7 ash 'raft-setup new --for=1h'
+		fails 5 cedar "$(on ash 'echo raft-setup join $(raft-setup invite)') --witness --address=10.9.0.99"
+		on cedar 'raft-setup reset'
+		on ash 'raft-setup remove 2'
 		on birch 'echo "10.9.0.2 only-here" >>/etc/hosts'
 		fails 5 birch "RAFT_TIMEOUT=5s $line --address=only-here"
 		twice birch "$line --address=$(address_of birch)"
