@@ -42,7 +42,9 @@ on() { # NAME COMMAND
 	tail -n 30 "$1.err"
 	# shellcheck disable=SC2016 # For the shell there.
 	printf '%s\0' 'tail -n 20 /var/log/*.log >$shared/units' >&"${to[$1]}"
-	[ "$status" = 'none in time' ] || { read -r _ <&"${from[$1]}" && cat units; }
+	[ "$status" != 'none in time' ] || return 1
+	read -r _ <&"${from[$1]}"
+	cat units
 	return 1
 }
 
