@@ -1,10 +1,9 @@
 /* reboot.c - mark a lock with its host and boot, and release it afterwards. */
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "lock/reboot.h"
@@ -56,7 +55,9 @@ reboot_identify(struct reboot *r, struct rk_error *err)
 		return cmd_error(err, RK_FAILED, NULL, BOOT_ID ": %s",
 				 strerror(errno));
 	r->host_len = holder_format_boot(r->value, host, machine, boot);
-	r->socket = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	r->host_fd = open(MACHINE_ID, O_RDONLY | O_CLOEXEC);
+	if (r->host_fd < 0)
+		r->host_fd = open("/", O_RDONLY | O_CLOEXEC);
 	return RK_OK;
 }
 
@@ -76,25 +77,48 @@ reboot_lease_ms(uint64_t ms)
 	return ms < CMD_TTL_MOST_MS ? ms | 1 : CMD_TTL_MOST_MS - 1;
 }
 
+/* A command of fcntl(2) for one byte. Returns the resulting type, or -1. */
+static int
+lock_byte(int fd, int command, short type, off_t byte)
+{
+	struct flock lock = {.l_type = type,
+			     .l_whence = SEEK_SET,
+			     .l_start = byte,
+			     .l_len = 1};
+
+	return fcntl(fd, command, &lock) < 0 ? -1 : lock.l_type;
+}
+
+/* The mark is a lock on one byte of the file that identifies the host. So every
+ * user sees it, in any namespace that has this file. A user who can only read
+ * the file gets only shared locks; each program therefore locks, and then looks
+ * for the lock of another. */
 bool
 reboot_enter(struct reboot *r, const char *cluster, const char *name)
 {
 	const char *const parts[] = {r->value, cluster, name, NULL};
-	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	const int fd = r->host_fd;
 	uint64_t hash = HASH_EMPTY;
 	const char *p;
+	off_t byte;
+	int other;
 	size_t i;
 
 	for (i = 0; parts[i] != NULL; i++) {
 		for (p = parts[i]; *p != '\0'; p++)
 			hash = hash_byte(hash, (unsigned char)*p);
 	}
-	/* An abstract address needs no directory, and ends with its socket. */
-	snprintf(address.sun_path + 1, sizeof address.sun_path - 1,
-		 "raft-lock/%016" PRIx64, hash);
-	r->is_alone = bind(r->socket, (struct sockaddr *)&address,
-			   sizeof address) == 0;
-	return r->is_alone || errno != EADDRINUSE;
+	byte = (off_t)(hash >> 2);
+	while ((other = lock_byte(fd, F_OFD_GETLK, F_WRLCK, byte)) == F_UNLCK) {
+		if (lock_byte(fd, F_OFD_SETLK, F_RDLCK, byte) < 0)
+			return true;
+		r->is_alone =
+			lock_byte(fd, F_OFD_GETLK, F_WRLCK, byte) == F_UNLCK;
+		if (r->is_alone)
+			return true;
+		lock_byte(fd, F_OFD_SETLK, F_UNLCK, byte);
+	}
+	return other < 0;
 }
 
 /* Whether the command that this host ran under its entry has surely ended. */
@@ -147,8 +171,14 @@ struct finds {
 static bool
 matches(const struct finds *f, const struct rk_entry *entry)
 {
+	static const char lease[] = ",\"ttl_ms\":";
+
 	if (f->reboot != NULL)
 		return is_own(f->reboot, entry->data, entry->len);
+	/* An erased entry names no host, and without a lease it never ends. */
+	if (entry->type == RK_ENTRY_GONE)
+		return memmem(entry->line, entry->line_len, lease,
+			      sizeof lease - 1) == NULL;
 	return holder_is_boot_of((struct rk_data){entry->data, entry->len},
 				 f->host);
 }
@@ -194,7 +224,9 @@ release_slots(const struct cmd *c, struct finds *f, struct rk_error *err)
 {
 	char pattern[SLOTS_KEY_BYTES];
 	const struct rk_key_read keys = {.key = pattern, .latest = true};
-	const struct rk_read what = {.level = RK_LINEARIZABLE};
+	const struct rk_read what = {.level = RK_LINEARIZABLE,
+				     .types = 1U << RK_ENTRY_DATA |
+					      1U << RK_ENTRY_GONE};
 	struct rk_client *client;
 	enum rk_code rc;
 	unsigned slot;

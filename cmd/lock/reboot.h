@@ -11,7 +11,7 @@
 struct reboot {
 	char value[HOLDER_BYTES];
 	size_t host_len; /* Of the part that is the same after a reboot. */
-	int socket;      /* For reboot_enter(); the guard shares it. */
+	int host_fd;     /* For reboot_enter(); the guard shares it. */
 	bool is_alone;   /* No other program of this host uses the lock. */
 };
 

@@ -157,6 +157,31 @@ on_host() { # NAME MACHINE BOOT ARG...
 	[ "$(locks)" = 'a until-back' ]
 }
 
+@test "raft-lock --until-back: a host also waits for itself in another network namespace" {
+	needs_namespaces
+	cluster_start 1
+	lock_begin --until-back a -- "${HOLD[@]}"
+	local apart=(python3 "$BATS_TEST_DIRNAME/forward.py" "$PWD/socket" "${RAFT_ENDPOINTS##*:}"
+		unshare --map-root-user --net raft-lock -e "unix:$PWD/socket" --until-back)
+	run -124 "${apart[@]}" --no-wait a true
+	[[ $output == *'another raft-lock of this host'* ]]
+	kill "$lock"
+	lock_ends_with 143
+	"${apart[@]}" -w "$PATIENCE" a true
+}
+
+@test "raft-lock --break: a lock without a lease can be released after its entry was erased" {
+	local kept leased
+	cluster_start 1
+	kept=$(raft-lock --until-back=forever kept printenv RAFT_IF)
+	leased=$(raft-lock --until-back leased printenv RAFT_IF)
+	raft-forget --yes --erase "${kept##*=}" "${leased##*=}"
+	run -124 raft-lock --no-wait kept true
+	raft-lock --break=any kept
+	raft-lock --no-wait kept true
+	run -125 raft-lock --break=any leased
+}
+
 @test "raft-lock --until-back=forever: the lock has no lease, and ends with --release or --break" {
 	local same=(--no-wait --slots=2 --until-back=forever reboot -- true)
 	needs_namespaces
