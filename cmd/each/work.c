@@ -22,8 +22,9 @@ struct work {
 	struct relay relay;
 	struct cmd_hold hold;
 	struct rk_worker *worker;
-	int status; /* If the command cannot be started, or its output is lost.
-		     */
+	/* If the command cannot be started, or its output is lost. */
+	int status;
+	bool has_lost_output;
 };
 
 static bool
@@ -72,6 +73,7 @@ fail_output(struct work *w, const struct rk_job *job, int error)
 		w->hold.result.is_lost = true;
 		return CMD_STATUS_LOST;
 	}
+	w->has_lost_output = true;
 	w->status = error == EPIPE ? 128 + SIGPIPE : CMD_STATUS_FAILED;
 	if (error != EPIPE)
 		cmd_warn(w->each->cmd,
@@ -119,8 +121,10 @@ end_of(const struct work *w)
 {
 	const struct cmd_hold *h = &w->hold;
 
+	/* A command whose output is lost has run, so its repeats need a limit.
+	 */
 	if (w->status != 0)
-		return RK_JOB_UNSTARTED;
+		return w->has_lost_output ? RK_JOB_STOPPED : RK_JOB_UNSTARTED;
 	if (h->guard.fd < 0)
 		return RK_JOB_LOST;
 	if (h->result.is_lost || h->run_signal != 0 || h->idle_signal != 0)

@@ -97,13 +97,20 @@ static enum rk_code
 check_order(const struct node *n, const struct draft *draft,
 	    const struct dispatch_order *o, struct rk_error *err)
 {
+	const struct position_step *s = &o->step;
 	struct key_entry lease = {.index = 0};
 
 	if (draft->group.selection.index != o->selection)
 		return error_set(err, RK_REJECTED,
 				 "the group has another selection");
+	/* Such a step could undo itself, and would be applied without end. */
+	if (s->take > 0 && s->part_count > 0 &&
+	    s->parts[0].from == s->old.from && s->parts[0].worker != s->worker)
+		return error_set(
+			err, RK_REJECTED,
+			"the worker returns its first job, and takes jobs");
 	keys_find(key_table(n), slice_of(o->lease), &lease);
-	return o->step.take == 0 || lease.index == o->step.worker
+	return s->take == 0 || lease.index == s->worker
 		       ? RK_OK
 		       : error_set(err, RK_REJECTED,
 				   "the worker has lost its key");

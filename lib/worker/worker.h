@@ -105,6 +105,7 @@ struct worker_brake {
 	uint64_t failures; /* Jobs in a row that have failed. */
 	bool has_succeeded;
 	bool is_on;
+	bool has_told; /* That it waits, since the last failure. */
 	uint64_t since_ms;
 	rk_index from; /* Others must claim `left` more jobs from here on. */
 	uint64_t left;

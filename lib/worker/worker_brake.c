@@ -8,6 +8,8 @@
  * Without such a team the jobs may be at fault, and the group must still get
  * through them. So the pause grows slowly. */
 
+#include <inttypes.h>
+
 #include "base/clock.h"
 #include "worker/worker.h"
 
@@ -23,6 +25,9 @@
 /* From this failure in a row on, each is followed by as many milliseconds. */
 #define PAUSE_FAILURES 10
 #define PAUSE_MOST_MS  1000
+
+/* A longer wait is reported. */
+#define TELL_MS 2000
 
 /* The pause between two looks at the others: a part of the time so far. */
 #define LOOK_LEAST_MS 20
@@ -51,6 +56,7 @@ worker_note_outcome(struct worker *w, bool has_succeeded)
 	if (!b->is_on)
 		return;
 	b->since_ms = clock_boot_ms();
+	b->has_told = false;
 	b->from = 0;
 	b->left = OTHERS_JOBS * w->options.batch;
 	if (b->failures == threshold(b))
@@ -113,5 +119,13 @@ worker_check_brake(struct worker *w, uint64_t *wait_ms, struct rk_error *err)
 		return err->code;
 	b->is_on =
 		w->workers.has_sound && b->left > 0 && age_ms < patience_ms(b);
+	if (b->is_on && !b->has_told && age_ms >= TELL_MS) {
+		b->has_told = true;
+		worker_notice(
+			w, false,
+			"the last jobs of this worker failed, so it leaves the "
+			"next ones to other workers for up to %" PRIu64 " s",
+			patience_ms(b) / 1000);
+	}
 	return RK_OK;
 }

@@ -98,6 +98,9 @@ WAIT='until [ -e go ]; do sleep 0.05; done'
 		run -22 curl -fsS -X POST "$step&$wrong"
 		[[ $output == *400* ]]
 	done
+	# This step would take what it returns.
+	run -22 curl -fsS -X POST "$step&take=2&old=$first:$((first + 1))@$lease&parts=$first:$((first + 1))@1"
+	[[ $output == *409* ]]
 }
 
 @test "queue: with --backoff a job waits in the cluster, and its worker goes on" {
@@ -155,6 +158,18 @@ WAIT='until [ -e go ]; do sleep 0.05; done'
 	seq 200 | add
 	wait_for queue '.left == 0'
 	queue '.failed >= 1 and .failed <= 20'
+}
+
+@test "queue: a failing worker says that it waits for a busy one" {
+	start_worker -- sh -c "echo >>out; $WAIT"
+	add slow
+	wait_for has_lines 1
+	add bad good
+	raft-each -g g -k jobs -- grep -q good 2>said 3>&- &
+	wait_for grep 'leaves the next ones to other workers for up to 30 s' said
+	touch go
+	wait_for queue '.left == 0 and .failed == 1'
+	kill "$!" "$worker"
 }
 
 @test "queue: a worker that is alone slows down, gets through, and recovers" {
@@ -287,6 +302,17 @@ WAIT='until [ -e go ]; do sleep 0.05; done'
 	run -141 perl -e 'pipe R, W; close R; open STDOUT, ">&W"; open STDERR, ">&W"; exec @ARGV' \
 		raft-each -g g -k jobs --drain -- echo lost
 	[ "$(each --drain -- cat)" = ab ]
+}
+
+@test "queue: a job whose output is always lost is not repeated for ever" {
+	add a
+	for _ in {1..10}; do
+		run -141 perl -e 'pipe R, W; close R; open STDOUT, ">&W"; open STDERR, ">&W"; exec @ARGV' \
+			raft-each -g g -k jobs --drain -- sh -c 'echo >>out; echo lost'
+	done
+	each --drain -- sh -c 'echo >>out'
+	has_lines 10
+	queue '.left == 0 and .failed == 1'
 }
 
 # Print how many requests COMMAND sends.
