@@ -8,6 +8,7 @@
 #include "api/proxy.h"
 #include "api/rights.h"
 #include "api/waiter.h"
+#include "base/error.h"
 #include "base/mem.h"
 #include "members/read_index.h"
 #include "node/reply.h"
@@ -148,6 +149,24 @@ answer_when_confirmed(struct node *n, const struct claim_request *q)
 	waiter_add(n, n->waiters, &a->held);
 }
 
+/* A claim shows where the selected entries are, so a limited client must have
+ * them all. It gets no 403 here: its worker learns the cause from a read. */
+static enum dispatch_result
+apply(struct node *n, struct claim_request *q, struct rk_error *why)
+{
+	struct who client;
+
+	inbound_client(q->held.request, &client);
+	if (client.keys[0] != '\0' && q->order.step.take > 0 &&
+	    rights_allow_selection(n, client.keys, slice_of(q->order.group),
+				   why)) {
+		error_set(why, RK_REJECTED,
+			  "the client may lack keys that the group selects");
+		return DISPATCH_REFUSED;
+	}
+	return dispatch_apply(n, &n->claims_api->dispatch, &q->order, why);
+}
+
 static bool
 advance(struct node *n, struct waiter *held)
 {
@@ -161,7 +180,7 @@ advance(struct node *n, struct waiter *held)
 	if (c->requests.is_spent)
 		return false;
 	q->is_new = false;
-	result = dispatch_apply(n, &c->dispatch, &q->order, &why);
+	result = apply(n, q, &why);
 	waiter_list_note_work(&c->requests);
 	held->is_working = result == DISPATCH_SEARCHES;
 	if (result == DISPATCH_REFUSED)

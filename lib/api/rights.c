@@ -144,26 +144,15 @@ names_job(const char *patterns, struct slice key)
 	return false;
 }
 
-/* The prefix web/ matches the keys in which the group web keeps its jobs, but
- * their data come from the keys that the group works on. RK_DENIED: `key` is
- * such a key, and the client has neither the group nor all of those keys.
- * `*job` then names the group. */
-static enum rk_code
-allow_job(struct node *n, const char *patterns, struct slice key,
-	  struct group_key *job, struct rk_error *err)
+enum rk_code
+rights_allow_selection(struct node *n, const char *patterns, struct slice name,
+		       struct rk_error *err)
 {
 	char why[KEY_TABLE_WHY_BYTES];
 	struct selection s;
-	struct slice name;
 	struct group g;
 	bool is_known;
 
-	key = final_key(key);
-	if (!group_key_parse(key.data, key.len, job))
-		return RK_OK;
-	name = (struct slice){(const uint8_t *)job->group, job->group_len};
-	if (have(patterns, name, EXTENT_KEY) || names_job(patterns, key))
-		return RK_OK;
 	if (key_table(n) == NULL)
 		return error_set(err, RK_NO_LEADER, "%s",
 				 key_table_why(n, why));
@@ -176,6 +165,25 @@ allow_job(struct node *n, const char *patterns, struct slice key,
 				    s.keys.is_prefix ? EXTENT_ALL : EXTENT_KEY)
 		       ? RK_OK
 		       : RK_DENIED;
+}
+
+/* The prefix web/ matches the keys in which the group web keeps its jobs, but
+ * their data come from the keys that the group works on. RK_DENIED: `key` is
+ * such a key, and the client has neither the group nor all of those keys.
+ * `*job` then names the group. */
+static enum rk_code
+allow_job(struct node *n, const char *patterns, struct slice key,
+	  struct group_key *job, struct rk_error *err)
+{
+	struct slice name;
+
+	key = final_key(key);
+	if (!group_key_parse(key.data, key.len, job))
+		return RK_OK;
+	name = (struct slice){(const uint8_t *)job->group, job->group_len};
+	if (have(patterns, name, EXTENT_KEY) || names_job(patterns, key))
+		return RK_OK;
+	return rights_allow_selection(n, patterns, name, err);
 }
 
 /* ---- lines ---- */

@@ -24,6 +24,12 @@ RK_CHECKED enum rk_code rights_allow_line(struct node *n, const char *patterns,
 					  const struct line *line,
 					  struct rk_error *err);
 
+/* Like rights_allow_line(), for all entries that the group `name` selects. */
+RK_CHECKED enum rk_code rights_allow_selection(struct node *n,
+					       const char *patterns,
+					       struct slice name,
+					       struct rk_error *err);
+
 /* Whether `client`, which is limited, has this key; an empty one stands for an
  * entry without a key. If not, answer `r` with the pattern that is missing. */
 bool rights_check_key(struct node *n, struct inbound_request *r,

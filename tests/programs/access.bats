@@ -383,6 +383,22 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	gets 200 locks -d 'web1 7' "$lock"
 }
 
+@test "access: a claim does not show where the keys of others are" {
+	local at lease selection expected
+	cd "$BATS_TEST_TMPDIR"
+	SAFE=1 cluster_start 1
+	at=https://${RAFT_ENDPOINTS#*://}/v1
+	raft-cert -q client "$RAFT_TLS" web --keys='web/*'
+	raft-append -k db/pay secret
+	raft-append -k web/jobs mine
+	lease=$(as web -d me "$at/keys/@each/@workers/web/g/w?reserved")
+	for expected in 'db/* 409' 'web/* 200'; do
+		selection=$(as web -d "-k ${expected% *}" "$at/keys/@each-selection/web/g?reserved")
+		gets 200 web -d '1 next=1' "$at/keys/@each/web/g?reserved"
+		gets "${expected#* }" web -X POST "$at/claims/web/g?name=w&worker=$lease&selection=$selection&take=1"
+	done
+}
+
 @test "access: a prefix does not give the failed jobs of a group of that name" {
 	local at one two key
 	cd "$BATS_TEST_TMPDIR"
