@@ -533,6 +533,12 @@ on_answer(void *user, struct outbound_call *call,
 		json_decref(status);
 		status = NULL;
 	}
+	if (status != NULL && !json_equal(json_object_get(status, "id"),
+					  json_object_get(q->member, "id"))) {
+		why = "another member answers at its address";
+		json_decref(status);
+		status = NULL;
+	}
 	note_member(s, q->member, status, status != NULL ? NULL : why);
 	mem_free(q);
 	if (s->waiting == 0)

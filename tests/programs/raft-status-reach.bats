@@ -143,6 +143,18 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 		any(.members[].error; . != null and startswith("belongs to cluster"))'
 }
 
+@test "GET /v1/cluster: another member at a member's address is not that member" {
+	local id url
+	cluster_start 3 "$STEADY"
+	raft-status --wait=healthy
+	id=$(follower_id)
+	url=$(raft-status --leader)
+	raft-cluster kill "$id"
+	python3 "$BATS_TEST_DIRNAME/forward.py" "$(url_of "$id" | cut -d : -f 3)" "${url##*:}" \
+		curl -fsS "$url/v1/cluster" >reply
+	holds '.verdict == "degraded" and any(.members[].error; . == "another member answers at its address")' reply
+}
+
 @test "raft-status: members that want a certificate are up; one that does not is named" {
 	local id list='' more=()
 	raft-cert new -q tls 127.0.0.1
