@@ -210,7 +210,7 @@ restore_and_start() { # FILE
 	# Both have saved before either names its file.
 	mkdir bin
 	printf '%s\n' '#!/bin/sh' "$(command -v raft-snapshot) \"\$@\" || exit" \
-		'[ "$1" != save ] || { mktemp ./saved.XXX' \
+		'[ "$1" != save ] || { mktemp ./saved.XXXXXX' \
 		'until [ "$(ls saved.* | wc -l)" = 2 ]; do sleep 0.1; done; }' |
 		install /dev/stdin bin/raft-snapshot
 	cp "$(command -v raft-backup)" bin/
