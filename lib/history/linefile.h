@@ -1,7 +1,7 @@
 /* linefile.h - read and write files of canonical lines, and find lines in them.
  *
- * Offsets are relative to the whole history: see parts.h. Used only in
- * lib/history. Messages do not name the file; the caller adds its name. */
+ * Offsets are relative to the whole history: see parts.h. Messages do not name
+ * the file; the caller adds its name. */
 
 #ifndef HISTORY_LINEFILE_H
 #define HISTORY_LINEFILE_H

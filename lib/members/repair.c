@@ -15,6 +15,7 @@
 #include "members/same_log.h"
 #include "node/overwritten.h"
 #include "node/put_back.h"
+#include "store/log_begun.h"
 #include "wire/codec_status.h"
 
 /* The pause between two rounds of requests. */
@@ -265,6 +266,12 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 	if (!rc) {
 		r->taken = log_salvage_use_history(r->salvage);
 		s = log_salvage_state(r->salvage);
+		/* The lost end may have had a vote. */
+		if (log_begun_is_lost_with_end(n->dir, r->snapshot.meta.last,
+					       s.had.index)) {
+			s.ending = LOG_ENDING_LOST;
+			s.has_vote = false;
+		}
 		find_members(n);
 		*err = damage;
 		rc = check_is_repairable(n, &s, err);

@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/mem.h"
+#include "history/linefile.h"
 #include "store/file.h"
 
 #define NAME_BYTES 64
@@ -343,25 +344,60 @@ history_files_complete(const char *dir, const struct beginning *begin,
 	return rc;
 }
 
+/* The last file of the history, and the offset of its first byte. */
+static enum rk_code
+find_last(const char *dir, struct path *last, uint64_t *offset,
+	  struct rk_error *err)
+{
+	struct files files;
+	enum rk_code rc = list(dir, &files, err);
+
+	*last = history_first_path(dir);
+	*offset = 0;
+	if (files.count > 0) {
+		*last = path_of(&files, files.count - 1);
+		*offset = files.items[files.count - 1].offset;
+	}
+	mem_free(files.items);
+	return rc;
+}
+
 enum rk_code
 history_files_end(const char *dir, uint64_t *end, struct rk_error *err)
 {
-	struct path last = history_first_path(dir);
-	uint64_t offset = 0;
-	struct files files;
-	enum rk_code rc = list(dir, &files, err);
+	struct path last;
+	uint64_t offset;
 	int fd;
 
-	if (files.count > 0) {
-		last = path_of(&files, files.count - 1);
-		offset = files.items[files.count - 1].offset;
-	}
-	mem_free(files.items);
-	if (rc || file_open_sized(last.text, FILE_READ, &fd, end, err))
+	if (find_last(dir, &last, &offset, err) ||
+	    file_open_sized(last.text, FILE_READ, &fd, end, err))
 		return err->code;
 	file_close(fd);
 	*end += offset;
 	return RK_OK;
+}
+
+rk_index
+history_files_last_index(const char *dir, const char *payload)
+{
+	struct history_files parts = {.count = 0};
+	struct rk_error ignored;
+	uint64_t offset, bytes;
+	struct path last;
+	rk_index index;
+	int fd;
+
+	if (find_last(dir, &last, &offset, &ignored) ||
+	    (file_open_sized(last.text, FILE_READ, &fd, &bytes, &ignored) &&
+	     file_open_sized(payload, FILE_READ, &fd, &bytes, &ignored)))
+		return 0;
+	parts_add(&parts, fd, 0);
+	if (bytes == 0 ||
+	    linefile_begin(&parts, bytes - 1, &offset, &ignored) ||
+	    linefile_index(&parts, offset, bytes, &index, &ignored))
+		index = 0;
+	parts_close(&parts);
+	return index;
 }
 
 enum rk_code

@@ -81,6 +81,10 @@ RK_CHECKED enum rk_code history_files_complete(const char *dir,
 RK_CHECKED enum rk_code history_files_end(const char *dir, uint64_t *end,
 					  struct rk_error *err);
 
+/* The index in the last line of the history or, if that has no files, of the
+ * file `payload`. It is not verified. 0: not known. */
+rk_index history_files_last_index(const char *dir, const char *payload);
+
 /* Replace the history with a hard link to the file `path`, which starts at
  * `begin`. */
 RK_CHECKED enum rk_code history_files_adopt(const char *dir, const char *path,

@@ -6,6 +6,8 @@
 
 #include "base/crc32c.h"
 #include "store/file.h"
+#include "store/history_files.h"
+#include "store/snapshot.h"
 
 #define STATE_AT         12
 #define NOTE_BYTES       60
@@ -81,6 +83,20 @@ log_begun_read(const char *dir, struct log_begun *b, struct rk_error *err)
 				bytes_get_u64(at), bytes_get_u32(at + 8)};
 	memcpy(b->identity, data + IDENTITY_AT, sizeof b->identity - 1);
 	return RK_OK;
+}
+
+bool
+log_begun_is_lost_with_end(const char *dir, struct log_end snapshot,
+			   rk_index last)
+{
+	const struct path payload = snapshot_data_path(dir, snapshot);
+	struct rk_error ignored;
+
+	if (last < snapshot.index)
+		last = snapshot.index;
+	return file_find(path_join(dir, LOG_BEGUN_NAME).text, &ignored) ==
+		       RK_ABSENT &&
+	       history_files_last_index(dir, payload.text) > last;
 }
 
 bool

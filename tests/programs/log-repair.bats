@@ -60,6 +60,38 @@ copy_busy_note() { # DIR FILE
 	grep -q 'entries from [0-9]* on may be lost' "$RAFT_CLUSTER_DIR/1.trace"
 }
 
+@test "log repair: without log.begun, a history that is longer than the log is kept" {
+	local dir=$RAFT_CLUSTER_DIR/1 segment loss
+	cluster_start 1
+	raft-append --print=none first
+	raft-snapshot take
+	raft-append --print=none <lines
+	raft-cluster down
+	segment=$(echo "$dir"/log/*.seg)
+	rm "$dir/log.begun"
+	cp -a "$dir" sound
+	for loss in end files; do
+		case $loss in
+		end) truncate -s "$(grep -abo 'line 30\.' "$segment" | cut -d: -f1)" "$segment" ;;
+		files) rm -r "$dir/log" "$dir/machine" ;;
+		esac
+		run -9 raft-node serve -D "$dir" --id=1 --cluster="1=$(url_of 1)"
+		[[ $output == *'the log ends before the history'*'raft-snapshot restore'* ]]
+		grep -qF 'line 60.' "$dir"/snapshot/*.data
+		if [ "$loss" = files ]; then
+			mkdir -p "$dir/machine"
+			ln "$dir"/snapshot/*.data "$dir/machine/history.ndjson"
+		fi
+		raft-snapshot restore "$dir" -D "$loss" --id=1 --cluster="1=$(url_of 1)"
+		raft-dump --raw "$loss" | grep -qF 'line 60.'
+	done
+	# The note alone is not needed.
+	rm -r "$dir"
+	cp -a sound "$dir"
+	raft-cluster restart 1
+	raft-dump --raw | grep -qF 'line 60.'
+}
+
 @test "log repair: members that are all damaged give one another what they lack" {
 	SAFE=1 fill_and_stop 3
 	spoil_both 1 'line 10.'
