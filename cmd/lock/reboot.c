@@ -163,7 +163,9 @@ struct finds {
 	 * with the name `host`. */
 	const struct reboot *reboot;
 	const char *host;
-	bool has_current; /* This host has taken a slot in this boot. */
+	bool wants_erased; /* Instead, those that are erased and have no lease.
+			    */
+	bool has_current;  /* This host has taken a slot in this boot. */
 	size_t count;
 	rk_index entries[SLOTS_MOST + 1]; /* To delete, by slot; or 0. */
 };
@@ -175,9 +177,9 @@ matches(const struct finds *f, const struct rk_entry *entry)
 
 	if (f->reboot != NULL)
 		return is_own(f->reboot, entry->data, entry->len);
-	/* An erased entry names no host, and without a lease it never ends. */
-	if (entry->type == RK_ENTRY_GONE)
-		return memmem(entry->line, entry->line_len, lease,
+	if (f->wants_erased)
+		return entry->type == RK_ENTRY_GONE &&
+		       memmem(entry->line, entry->line_len, lease,
 			      sizeof lease - 1) == NULL;
 	return holder_is_boot_of((struct rk_data){entry->data, entry->len},
 				 f->host);
@@ -273,7 +275,11 @@ reboot_break(const char *host, const struct cmd *c, const char *name,
 			return err->code;
 		count += f.count;
 	} while (f.count > 0);
-	if (count == 0)
+	/* An erased entry names no host, and without a lease it never ends. */
+	f.wants_erased = true;
+	if (count == 0 && release_slots(c, &f, err))
+		return err->code;
+	if (count + f.count == 0)
 		return cmd_error(
 			err, RK_ABSENT, "raft-status --work shows the holders",
 			"%s does not hold %s with --until-back", host, name);

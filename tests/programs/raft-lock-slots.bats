@@ -172,10 +172,13 @@ on_host() { # NAME MACHINE BOOT ARG...
 
 @test "raft-lock --break: a lock without a lease can be released after its entry was erased" {
 	local kept leased
+	needs_namespaces
 	cluster_start 1
 	kept=$(raft-lock --until-back=forever kept printenv RAFT_IF)
 	leased=$(raft-lock --until-back leased printenv RAFT_IF)
 	raft-forget --yes --erase "${kept##*=}" "${leased##*=}"
+	on_host web2 m2 b2 --slots=2 --until-back kept true
+	raft-lock --break=web2 kept
 	run -124 raft-lock --no-wait kept true
 	raft-lock --break=any kept
 	raft-lock --no-wait kept true
