@@ -341,7 +341,7 @@ do_new() { # [BACKUP]
 	elif [ $# -eq 1 ]; then
 		raft-snapshot inspect --verify -- "$1" >/dev/null
 		origin="# It began with the backup $(cksum <"$1")."
-	elif [ "$address" ] && [ "$id" ] && grep -q '^# It began with' "$conf"; then
+	elif [ "$address" ] && [ -e $state/1/log ] && [ "$id" ] && grep -q '^# It began with' "$conf"; then
 		origin=$(grep '^# It began with' "$conf") # A restored member moves.
 	fi
 	choose_address
