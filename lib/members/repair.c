@@ -133,6 +133,22 @@ write_log(struct node *n, struct rk_error *err)
 	return RK_OK;
 }
 
+/* The other members have what only the history has here. An empty note lets
+ * the log open without it. */
+static enum rk_code
+accept_end(const struct node *n, rk_index last, struct rk_error *err)
+{
+	int fd;
+
+	if (!log_begun_is_lost_with_end(n->dir, n->repair->snapshot.meta.last,
+					last))
+		return RK_OK;
+	if (file_open_empty(path_join(n->dir, LOG_BEGUN_NAME).text, &fd, err))
+		return err->code;
+	file_close(fd);
+	return RK_OK;
+}
+
 /* Continue with the entries up to `whole`. */
 static enum rk_code
 finish(struct node *n, struct rk_error *err)
@@ -141,6 +157,8 @@ finish(struct node *n, struct rk_error *err)
 	struct log_salvaged s = log_salvage_state(r->salvage);
 	enum rk_code rc;
 
+	if (accept_end(n, s.whole.index, err))
+		return err->code;
 	if (r->is_torn && r->taken == 0 && !r->abstains)
 		return cut_torn_end(n, err);
 	rc = write_log(n, err);
@@ -266,12 +284,9 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 	if (!rc) {
 		r->taken = log_salvage_use_history(r->salvage);
 		s = log_salvage_state(r->salvage);
-		/* The lost end may have had a vote. */
 		if (log_begun_is_lost_with_end(n->dir, r->snapshot.meta.last,
-					       s.had.index)) {
+					       s.whole.index))
 			s.ending = LOG_ENDING_LOST;
-			s.has_vote = false;
-		}
 		find_members(n);
 		*err = damage;
 		rc = check_is_repairable(n, &s, err);

@@ -87,13 +87,29 @@ checked_end(const struct source *s)
 	return end;
 }
 
+/* Whether the history has this entry, after its last checkpoint. */
+static bool
+is_unchecked(struct source *s, rk_index index)
+{
+	struct archive_cursor c = {.archive = NULL};
+	struct rk_error ignored;
+	const bool is_after =
+		archive_seek(&s->archive, index, &c, &ignored) == RK_OK &&
+		c.offset + c.at >= checked_end(s);
+
+	archive_cursor_close(&c);
+	return is_after;
+}
+
 /* A member that was killed has no checkpoint of its newest lines. A start asks
  * the other members for those; here there are none, so take them as a reader
  * does. Lines that a checkpoint has failed to confirm stay out. */
 static void
 use_newest_lines(struct source *s, struct log_salvage *salvage)
 {
-	rk_index from = log_salvage_state(salvage).whole.index + 1;
+	const rk_index missing = log_salvage_state(salvage).whole.index + 1;
+	/* The log may not know that its last entries are committed. */
+	const rk_index from = log_salvage_settled(salvage) + 1;
 	struct archive_cursor c = {.archive = NULL};
 	struct bytes lines = {.data = NULL};
 	struct rk_error ignored;
@@ -101,8 +117,8 @@ use_newest_lines(struct source *s, struct log_salvage *salvage)
 	struct line line;
 
 	if (source_open_history(s, &ignored) == RK_OK &&
-	    archive_seek(&s->archive, from, &c, &ignored) == RK_OK &&
-	    c.offset + c.at >= checked_end(s)) {
+	    is_unchecked(s, missing) &&
+	    archive_seek(&s->archive, from, &c, &ignored) == RK_OK) {
 		while (archive_next(&c, &text, &line, &ignored) == RK_OK &&
 		       text.len > 0)
 			bytes_append(&lines, text.data, text.len);

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "entry/line.h"
 #include "offline/saved.h"
+#include "store/log_begun.h"
 #include "wire/snapshot_check.h"
 
 #define PIECE 262144 /* Bytes to read at a time. */
@@ -128,6 +129,13 @@ inspect_log(struct saved *s, struct rk_error *err)
 				 " are missing",
 				 s->name, covered + 1,
 				 from->log.compacted.index);
+	if (!from->is_new &&
+	    log_begun_is_lost_with_end(from->path, from->snapshot.meta.last,
+				       s->header.meta.last.index))
+		return error_set(err, RK_CORRUPT,
+				 "%s: entry %" PRIu64
+				 " is lost, and the history has later ones",
+				 s->name, s->header.meta.last.index + 1);
 	if (s->header.meta.last.index == 0)
 		return error_set(err, RK_ABSENT, "%s: there are no entries",
 				 s->name);

@@ -348,10 +348,10 @@ open_log(struct recovery *o, struct rk_error *err)
 		return create_log(o, err);
 	o->files.proven = o->begun.note.batch;
 	if (log_scan_run(&o->scan, o->dir, &o->files, err) ||
-	    check_no_gap(o, err) ||
+	    check_no_gap(o, err) || check_not_torn(o, err) ||
 	    check_end_not_lost(o, log_recovered_last(&o->scan.now).index,
 			       err) ||
-	    check_not_torn(o, err) || resume(o, err) || reconcile(o, err))
+	    resume(o, err) || reconcile(o, err))
 		return err->code;
 	/* Write a missing proof now, as the next batch may come much later. If
 	 * the disk is full, the writer retries. */

@@ -168,7 +168,8 @@ list_files(struct log_salvage *s, struct rk_error *err)
 	size_t i;
 
 	if (log_files_load(&s->files, path_join(s->dir, LOG_DIR_NAME).text,
-			   s->id, LOG_FILES_SALVAGE, err))
+			   s->id, LOG_FILES_SALVAGE, err) &&
+	    err->code != RK_ABSENT)
 		return err->code;
 	for (i = 0; i < s->files.count; i++) {
 		file = &s->files.files[i];

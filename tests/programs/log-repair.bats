@@ -65,7 +65,8 @@ copy_busy_note() { # DIR FILE
 	cluster_start 1
 	raft-append --print=none first
 	raft-snapshot take
-	raft-append --print=none <lines
+	# Without pauses, the log notes late what is committed.
+	xargs -d '\n' -n 1 raft-append --print=none <lines
 	raft-cluster down
 	segment=$(echo "$dir"/log/*.seg)
 	rm "$dir/log.begun"
@@ -76,7 +77,7 @@ copy_busy_note() { # DIR FILE
 		files) rm -r "$dir/log" "$dir/machine" ;;
 		esac
 		run -9 raft-node serve -D "$dir" --id=1 --cluster="1=$(url_of 1)"
-		[[ $output == *'the log ends before the history'*'raft-snapshot restore'* ]]
+		[[ $output == *' lost'*'raft-snapshot restore'* ]]
 		grep -qF 'line 60.' "$dir"/snapshot/*.data
 		if [ "$loss" = files ]; then
 			mkdir -p "$dir/machine"
@@ -85,11 +86,26 @@ copy_busy_note() { # DIR FILE
 		raft-snapshot restore "$dir" -D "$loss" --id=1 --cluster="1=$(url_of 1)"
 		raft-dump --raw "$loss" | grep -qF 'line 60.'
 	done
+	rm -r "$dir"
+	cp -a sound "$dir"
+	truncate -s "$(grep -abo 'line 30\.' "$segment" | cut -d: -f1)" "$segment"
+	sed -i '/line 40\./s/^{/X/' "$dir/machine/history.ndjson"
+	run -9 raft-snapshot restore "$dir" -D holed --id=1 --cluster="1=$(url_of 1)"
 	# The note alone is not needed.
 	rm -r "$dir"
 	cp -a sound "$dir"
 	raft-cluster restart 1
 	raft-dump --raw | grep -qF 'line 60.'
+}
+
+@test "log repair: without log.begun, one of three gets the end of its log from the others" {
+	local segment
+	fill_and_stop 3
+	segment=$(echo "$RAFT_CLUSTER_DIR"/1/log/*.seg)
+	rm "$RAFT_CLUSTER_DIR/1/log.begun"
+	truncate -s "$(grep -abo 'line 30\.' "$segment" | cut -d: -f1)" "$segment"
+	raft-cluster restart all
+	all_are_whole
 }
 
 @test "log repair: members that are all damaged give one another what they lack" {

@@ -65,6 +65,8 @@ drop_checkpoints() {
 	restores_all
 	rm old/log.begun
 	restores_all
+	rmdir old/log
+	restores_all
 }
 
 @test "restore: the log has what a damaged or missing history lacks" {
