@@ -410,6 +410,14 @@ inbound_client(const struct inbound_request *r, struct who *who)
 	return false;
 }
 
+const char *
+inbound_certified(const struct inbound_request *r, struct validity *validity)
+{
+	(void)r;
+	(void)validity;
+	return NULL;
+}
+
 enum who_scope
 inbound_user_scope(const struct inbound_request *r)
 {

@@ -549,6 +549,14 @@ local_open(struct node *n, const struct server_start *how)
 	(void)how;
 }
 
+const char *
+inbound_certified(const struct inbound_request *r, struct validity *validity)
+{
+	(void)r;
+	(void)validity;
+	return NULL;
+}
+
 enum who_scope
 inbound_user_scope(const struct inbound_request *r)
 {
