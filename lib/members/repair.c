@@ -138,11 +138,12 @@ write_log(struct node *n, struct rk_error *err)
 static enum rk_code
 accept_end(const struct node *n, rk_index last, struct rk_error *err)
 {
+	const enum rk_code rc = log_begun_check_end(
+		n->dir, n->repair->snapshot.meta.last, last, err);
 	int fd;
 
-	if (!log_begun_is_lost_with_end(n->dir, n->repair->snapshot.meta.last,
-					last))
-		return RK_OK;
+	if (rc != RK_CORRUPT)
+		return rc;
 	if (file_open_empty(path_join(n->dir, LOG_BEGUN_NAME).text, &fd, err))
 		return err->code;
 	file_close(fd);
@@ -284,8 +285,8 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 	if (!rc) {
 		r->taken = log_salvage_use_history(r->salvage);
 		s = log_salvage_state(r->salvage);
-		if (log_begun_is_lost_with_end(n->dir, r->snapshot.meta.last,
-					       s.whole.index))
+		if (log_begun_check_end(n->dir, r->snapshot.meta.last,
+					s.whole.index, err))
 			s.ending = LOG_ENDING_LOST;
 		find_members(n);
 		*err = damage;

@@ -63,9 +63,9 @@ may_lack_entries(struct source *s)
 	return source_read_log(s, skip_line, NULL, &ignored) || s->is_new ||
 	       s->has_bad_line || s->log.torn_bytes > 0 ||
 	       s->log.compacted.index > s->snapshot.meta.last.index ||
-	       log_begun_is_lost_with_end(s->path, s->snapshot.meta.last,
-					  s->log.compacted.index +
-						  s->log.count);
+	       log_begun_check_end(s->path, s->snapshot.meta.last,
+				   s->log.compacted.index + s->log.count,
+				   &ignored);
 }
 
 /* Where the part of the history ends that has checkpoints. */

@@ -130,12 +130,16 @@ inspect_log(struct saved *s, struct rk_error *err)
 				 s->name, covered + 1,
 				 from->log.compacted.index);
 	if (!from->is_new &&
-	    log_begun_is_lost_with_end(from->path, from->snapshot.meta.last,
-				       s->header.meta.last.index))
-		return error_set(err, RK_CORRUPT,
-				 "%s: entry %" PRIu64
-				 " is lost, and the history has later ones",
-				 s->name, s->header.meta.last.index + 1);
+	    log_begun_check_end(from->path, from->snapshot.meta.last,
+				s->header.meta.last.index, err))
+		return err->code != RK_CORRUPT
+			       ? err->code
+			       : error_set(err, RK_CORRUPT,
+					   "%s: entry %" PRIu64
+					   " is lost, and the history has "
+					   "later ones",
+					   s->name,
+					   s->header.meta.last.index + 1);
 	if (s->header.meta.last.index == 0)
 		return error_set(err, RK_ABSENT, "%s: there are no entries",
 				 s->name);

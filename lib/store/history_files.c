@@ -377,27 +377,46 @@ history_files_end(const char *dir, uint64_t *end, struct rk_error *err)
 	return RK_OK;
 }
 
-rk_index
-history_files_last_index(const char *dir, const char *payload)
+/* Lines that are torn or damaged are passed over. */
+static enum rk_code
+read_last_index(const struct history_files *parts, uint64_t end,
+		rk_index *index, struct rk_error *err)
+{
+	enum rk_code rc;
+	uint64_t begin;
+
+	for (; end > 0; end = begin) {
+		if (linefile_begin(parts, end - 1, &begin, err))
+			return err->code;
+		rc = linefile_index(parts, begin, end, index, err);
+		if (rc != RK_CORRUPT)
+			return rc;
+	}
+	*index = 0;
+	return RK_OK;
+}
+
+enum rk_code
+history_files_last_index(const char *dir, const char *payload, rk_index *index,
+			 struct rk_error *err)
 {
 	struct history_files parts = {.count = 0};
-	struct rk_error ignored;
 	uint64_t offset, bytes;
 	struct path last;
-	rk_index index;
+	enum rk_code rc = find_last(dir, &last, &offset, err);
 	int fd;
 
-	if (find_last(dir, &last, &offset, &ignored) ||
-	    (file_open_sized(last.text, FILE_READ, &fd, &bytes, &ignored) &&
-	     file_open_sized(payload, FILE_READ, &fd, &bytes, &ignored)))
-		return 0;
+	*index = 0;
+	if (!rc)
+		rc = file_open_sized(last.text, FILE_READ, &fd, &bytes, err);
+	if (rc == RK_ABSENT)
+		rc = file_open_sized(payload, FILE_READ, &fd, &bytes, err);
+	if (rc)
+		return rc == RK_ABSENT ? RK_OK : rc;
 	parts_add(&parts, fd, 0);
-	if (bytes == 0 ||
-	    linefile_begin(&parts, bytes - 1, &offset, &ignored) ||
-	    linefile_index(&parts, offset, bytes, &index, &ignored))
-		index = 0;
+	rc = read_last_index(&parts, bytes, index, err);
 	parts_close(&parts);
-	return index;
+	return rc ? error_wrap(err, "%s: the history", dir) : RK_OK;
 }
 
 enum rk_code

@@ -82,8 +82,11 @@ RK_CHECKED enum rk_code history_files_end(const char *dir, uint64_t *end,
 					  struct rk_error *err);
 
 /* The index in the last line of the history or, if that has no files, of the
- * file `payload`. It is not verified. 0: not known. */
-rk_index history_files_last_index(const char *dir, const char *payload);
+ * file `payload`. It is not verified. 0: no line has an index. */
+RK_CHECKED enum rk_code history_files_last_index(const char *dir,
+						 const char *payload,
+						 rk_index *index,
+						 struct rk_error *err);
 
 /* Replace the history with a hard link to the file `path`, which starts at
  * `begin`. */

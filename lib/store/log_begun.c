@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/error.h"
 #include "store/file.h"
 #include "store/history_files.h"
 #include "store/snapshot.h"
@@ -85,18 +86,25 @@ log_begun_read(const char *dir, struct log_begun *b, struct rk_error *err)
 	return RK_OK;
 }
 
-bool
-log_begun_is_lost_with_end(const char *dir, struct log_end snapshot,
-			   rk_index last)
+enum rk_code
+log_begun_check_end(const char *dir, struct log_end snapshot, rk_index last,
+		    struct rk_error *err)
 {
 	const struct path payload = snapshot_data_path(dir, snapshot);
-	struct rk_error ignored;
+	const enum rk_code rc =
+		file_find(path_join(dir, LOG_BEGUN_NAME).text, err);
+	rk_index applied;
 
-	if (last < snapshot.index)
-		last = snapshot.index;
-	return file_find(path_join(dir, LOG_BEGUN_NAME).text, &ignored) ==
-		       RK_ABSENT &&
-	       history_files_last_index(dir, payload.text) > last;
+	if (rc != RK_ABSENT)
+		return rc;
+	if (history_files_last_index(dir, payload.text, &applied, err))
+		return err->code;
+	if (applied <= last || applied <= snapshot.index)
+		return RK_OK;
+	return error_set(
+		err, RK_CORRUPT,
+		"%s: the log ends before the history, and %s is missing", dir,
+		LOG_BEGUN_NAME);
 }
 
 bool

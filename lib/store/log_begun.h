@@ -58,10 +58,13 @@ struct log_begun {
 RK_CHECKED enum rk_code log_begun_read(const char *dir, struct log_begun *b,
 				       struct rk_error *err);
 
-/* Whether the file is missing, and the history of DIR has entries after `last`.
- * Then a log that ends at `last` was cut short, although no note says so. */
-bool log_begun_is_lost_with_end(const char *dir, struct log_end snapshot,
-				rk_index last);
+/* RK_CORRUPT if the file is missing, and the history of DIR has entries after
+ * `last`. Then a log that ends at `last` was cut short, although no note says
+ * so. Any other failure leaves that open. */
+RK_CHECKED enum rk_code log_begun_check_end(const char *dir,
+					    struct log_end snapshot,
+					    rk_index last,
+					    struct rk_error *err);
 
 /* Whether the file was written by the member `id`, in this directory. */
 bool log_begun_is_of(const struct log_begun *b, const struct identity *id);

@@ -54,19 +54,6 @@ check_never_begun(const struct recovery *o, struct rk_error *err)
 			       "have all entries that raft-dump finds in it");
 }
 
-/* Else the history would be cut back to the log, and lose the only copy. */
-static enum rk_code
-check_end_not_lost(const struct recovery *o, rk_index last,
-		   struct rk_error *err)
-{
-	if (!log_begun_is_lost_with_end(o->dir, o->snapshot, last))
-		return RK_OK;
-	return error_set(
-		err, RK_CORRUPT,
-		"%s: the log ends before the history, and %s is missing",
-		o->log_dir, LOG_BEGUN_NAME);
-}
-
 /* From now on, a log without segments is an error. The note must be on disk
  * before the next batch: an earlier one may say that the log is closed. */
 static enum rk_code
@@ -84,7 +71,7 @@ create_log(struct recovery *o, struct rk_error *err)
 {
 	if (check_never_begun(o, err))
 		return err->code;
-	if (check_end_not_lost(o, 0, err))
+	if (log_begun_check_end(o->dir, o->snapshot, 0, err))
 		return err->code;
 	o->scan.now.compacted = o->snapshot;
 	o->scan.now.hard_state.term = o->snapshot.term;
@@ -349,8 +336,8 @@ open_log(struct recovery *o, struct rk_error *err)
 	o->files.proven = o->begun.note.batch;
 	if (log_scan_run(&o->scan, o->dir, &o->files, err) ||
 	    check_no_gap(o, err) || check_not_torn(o, err) ||
-	    check_end_not_lost(o, log_recovered_last(&o->scan.now).index,
-			       err) ||
+	    log_begun_check_end(o->dir, o->snapshot,
+				log_recovered_last(&o->scan.now).index, err) ||
 	    resume(o, err) || reconcile(o, err))
 		return err->code;
 	/* Write a missing proof now, as the next batch may come much later. If

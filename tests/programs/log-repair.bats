@@ -71,9 +71,10 @@ copy_busy_note() { # DIR FILE
 	segment=$(echo "$dir"/log/*.seg)
 	rm "$dir/log.begun"
 	cp -a "$dir" sound
-	for loss in end files; do
+	for loss in end torn files; do
 		case $loss in
 		end) truncate -s "$(grep -abo 'line 30\.' "$segment" | cut -d: -f1)" "$segment" ;;
+		torn) printf '{"ind' >>"$dir/machine/history.ndjson" ;;
 		files) rm -r "$dir/log" "$dir/machine" ;;
 		esac
 		run -9 raft-node serve -D "$dir" --id=1 --cluster="1=$(url_of 1)"

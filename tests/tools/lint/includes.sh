@@ -11,7 +11,7 @@ base records
 entry base records
 core base/(bytes|mem|prng|trace|limits)
 history core/types entry base records
-store core/(types|message) history/(sums|parts|merge) entry base
+store core/(types|message) history/(sums|parts|merge|linefile) entry base
 tls raftkit_tls store/file entry base
 wire tls core/(types|message) entry base
 http tls wire/(problem|codec_members) entry base
