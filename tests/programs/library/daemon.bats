@@ -53,7 +53,7 @@ needs_root() {
 	# shellcheck disable=SC2086 # Several words.
 	$RAFTKIT_CC -D_GNU_SOURCE -I"$BATS_TEST_DIRNAME/../../../lib" -o daemon \
 		"$BATS_TEST_DIRNAME/daemon.c" -L"$RAFTKIT_BIN/../lib" -lraftkit \
-		-Wl,-rpath,"$RAFTKIT_BIN/../lib"
+		-Xlinker -rpath -Xlinker "$RAFTKIT_BIN/../lib"
 	chgrp 61000 daemon
 	chmod g+s daemon
 	SSLKEYLOGFILE=$PWD/secrets ./daemon secure "$address"

@@ -12,6 +12,9 @@ from collections.abc import Callable
 
 import raftkit
 
+# Only Python needs a sanitizer's library loaded first; the programs have theirs.
+os.environ.pop("LD_PRELOAD", None)
+
 
 def sh(command: str) -> str:
     return subprocess.run(command, shell=True, check=True, text=True,
