@@ -242,7 +242,10 @@ release_slots(const struct cmd *c, struct finds *f, struct rk_error *err)
 			continue;
 		rc = release_slot(client, f, slot, err);
 		if (!rc)
-			cmd_note(c, "the lock is released");
+			cmd_note(c, f->wants_erased
+					    ? "a slot is released whose entry "
+					      "was erased, and names no host"
+					    : "the lock is released");
 	}
 	rk_client_close(client);
 	return rc;

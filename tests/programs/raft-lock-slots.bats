@@ -167,7 +167,7 @@ on_host() { # NAME MACHINE BOOT ARG...
 	[[ $output == *'another raft-lock of this host'* ]]
 	kill "$lock"
 	lock_ends_with 143
-	"${apart[@]}" -w "$PATIENCE" a true
+	"${apart[@]}" -w "${PATIENCE:-120}" a true
 }
 
 @test "raft-lock --break: a lock without a lease can be released after its entry was erased" {
@@ -180,7 +180,8 @@ on_host() { # NAME MACHINE BOOT ARG...
 	on_host web2 m2 b2 --slots=2 --until-back kept true
 	raft-lock --break=web2 kept
 	run -124 raft-lock --no-wait kept true
-	raft-lock --break=any kept
+	run -0 raft-lock --break=any kept
+	[[ $output == *'was erased, and names no host' ]]
 	raft-lock --no-wait kept true
 	run -125 raft-lock --break=any leased
 }
