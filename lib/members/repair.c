@@ -133,21 +133,17 @@ write_log(struct node *n, struct rk_error *err)
 	return RK_OK;
 }
 
-/* The other members have what only the history has here. An empty note lets
- * the log open without it. */
+/* The repair ends with less than the history has only if a leader, or a member
+ * that runs, has the rest. */
 static enum rk_code
 accept_end(const struct node *n, rk_index last, struct rk_error *err)
 {
 	const enum rk_code rc = log_begun_check_end(
 		n->dir, n->repair->snapshot.meta.last, last, err);
-	int fd;
 
-	if (rc != RK_CORRUPT)
-		return rc;
-	if (file_open_empty(path_join(n->dir, LOG_BEGUN_NAME).text, &fd, err))
-		return err->code;
-	file_close(fd);
-	return RK_OK;
+	return rc == RK_CORRUPT
+		       ? log_begun_accept_end(n->dir, &n->identity, err)
+		       : rc;
 }
 
 /* Continue with the entries up to `whole`. */
@@ -284,10 +280,10 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 			      err);
 	if (!rc) {
 		r->taken = log_salvage_use_history(r->salvage);
+		rc = log_salvage_expect_history(r->salvage, err);
+	}
+	if (!rc) {
 		s = log_salvage_state(r->salvage);
-		if (log_begun_check_end(n->dir, r->snapshot.meta.last,
-					s.whole.index, err))
-			s.ending = LOG_ENDING_LOST;
 		find_members(n);
 		*err = damage;
 		rc = check_is_repairable(n, &s, err);

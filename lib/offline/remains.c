@@ -101,6 +101,24 @@ is_unchecked(struct source *s, rk_index index)
 	return is_after;
 }
 
+/* The payload of a snapshot may be a link to the history, and outlive that
+ * name.
+ */
+static bool
+open_lines(struct source *s)
+{
+	struct history_files parts = {.count = 0};
+	struct rk_error ignored;
+	enum rk_code rc = source_open_history(s, &ignored);
+
+	if (rc == RK_ABSENT && snapshot_open(s->path, &s->snapshot, FILE_READ,
+					     &parts, &ignored) == RK_OK)
+		rc = archive_open_parts(s->path, &parts, UINT64_MAX,
+					&s->archive, &ignored);
+	parts_close(&parts);
+	return rc == RK_OK;
+}
+
 /* A member that was killed has no checkpoint of its newest lines. A start asks
  * the other members for those; here there are none, so take them as a reader
  * does. Lines that a checkpoint has failed to confirm stay out. */
@@ -116,8 +134,7 @@ use_newest_lines(struct source *s, struct log_salvage *salvage)
 	struct slice text;
 	struct line line;
 
-	if (source_open_history(s, &ignored) == RK_OK &&
-	    is_unchecked(s, missing) &&
+	if (open_lines(s) && is_unchecked(s, missing) &&
 	    archive_seek(&s->archive, from, &c, &ignored) == RK_OK) {
 		while (archive_next(&c, &text, &line, &ignored) == RK_OK &&
 		       text.len > 0)

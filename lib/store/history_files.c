@@ -344,19 +344,19 @@ history_files_complete(const char *dir, const struct beginning *begin,
 	return rc;
 }
 
-/* The last file of the history, and the offset of its first byte. */
+/* The last file of the history, and where it starts. */
 static enum rk_code
-find_last(const char *dir, struct path *last, uint64_t *offset,
+find_last(const char *dir, struct path *path, struct file *last,
 	  struct rk_error *err)
 {
 	struct files files;
 	enum rk_code rc = list(dir, &files, err);
 
-	*last = history_first_path(dir);
-	*offset = 0;
+	*path = history_first_path(dir);
+	*last = (struct file){.index = 1};
 	if (files.count > 0) {
-		*last = path_of(&files, files.count - 1);
-		*offset = files.items[files.count - 1].offset;
+		*path = path_of(&files, files.count - 1);
+		*last = files.items[files.count - 1];
 	}
 	mem_free(files.items);
 	return rc;
@@ -365,26 +365,28 @@ find_last(const char *dir, struct path *last, uint64_t *offset,
 enum rk_code
 history_files_end(const char *dir, uint64_t *end, struct rk_error *err)
 {
-	struct path last;
-	uint64_t offset;
+	struct path path;
+	struct file last;
 	int fd;
 
-	if (find_last(dir, &last, &offset, err) ||
-	    file_open_sized(last.text, FILE_READ, &fd, end, err))
+	if (find_last(dir, &path, &last, err) ||
+	    file_open_sized(path.text, FILE_READ, &fd, end, err))
 		return err->code;
 	file_close(fd);
-	*end += offset;
+	*end += last.offset;
 	return RK_OK;
 }
 
-/* Lines that are torn or damaged are passed over. */
+/* Lines that are torn or damaged are passed over. `*index` stays if all are. */
 static enum rk_code
-read_last_index(const struct history_files *parts, uint64_t end,
+read_last_index(const struct history_files *parts, uint64_t bytes,
 		rk_index *index, struct rk_error *err)
 {
+	uint64_t begin, end;
 	enum rk_code rc;
-	uint64_t begin;
 
+	if (linefile_begin(parts, bytes, &end, err))
+		return err->code;
 	for (; end > 0; end = begin) {
 		if (linefile_begin(parts, end - 1, &begin, err))
 			return err->code;
@@ -392,7 +394,6 @@ read_last_index(const struct history_files *parts, uint64_t end,
 		if (rc != RK_CORRUPT)
 			return rc;
 	}
-	*index = 0;
 	return RK_OK;
 }
 
@@ -401,14 +402,16 @@ history_files_last_index(const char *dir, const char *payload, rk_index *index,
 			 struct rk_error *err)
 {
 	struct history_files parts = {.count = 0};
-	uint64_t offset, bytes;
-	struct path last;
-	enum rk_code rc = find_last(dir, &last, &offset, err);
+	struct path path;
+	struct file last;
+	enum rk_code rc = find_last(dir, &path, &last, err);
+	uint64_t bytes;
 	int fd;
 
-	*index = 0;
+	/* A file is created when the entry before its first one was applied. */
+	*index = last.index > 0 ? last.index - 1 : 0;
 	if (!rc)
-		rc = file_open_sized(last.text, FILE_READ, &fd, &bytes, err);
+		rc = file_open_sized(path.text, FILE_READ, &fd, &bytes, err);
 	if (rc == RK_ABSENT)
 		rc = file_open_sized(payload, FILE_READ, &fd, &bytes, err);
 	if (rc)

@@ -77,6 +77,7 @@ log_begun_read(const char *dir, struct log_begun *b, struct rk_error *err)
 	file_close(fd);
 	if (rc)
 		return rc;
+	b->has_note = has_checksum(data, STATE_AT);
 	b->note = decode_note(data);
 	for (i = 0; i < LOG_CHECKPOINTS; i++, at += CHECKPOINT_BYTES)
 		if (has_checksum(at, CHECKPOINT_BYTES))
@@ -87,24 +88,50 @@ log_begun_read(const char *dir, struct log_begun *b, struct rk_error *err)
 }
 
 enum rk_code
+log_begun_find_end(const char *dir, const struct log_begun *b,
+		   struct log_end snapshot, rk_index *end, struct rk_error *err)
+{
+	*end = 0;
+	if (!b->has_note &&
+	    history_files_last_index(
+		    dir, snapshot_data_path(dir, snapshot).text, end, err))
+		return err->code;
+	if (*end <= snapshot.index)
+		*end = 0;
+	return RK_OK;
+}
+
+enum rk_code
 log_begun_check_end(const char *dir, struct log_end snapshot, rk_index last,
 		    struct rk_error *err)
 {
-	const struct path payload = snapshot_data_path(dir, snapshot);
-	const enum rk_code rc =
-		file_find(path_join(dir, LOG_BEGUN_NAME).text, err);
-	rk_index applied;
+	struct log_begun b;
+	rk_index end;
 
-	if (rc != RK_ABSENT)
-		return rc;
-	if (history_files_last_index(dir, payload.text, &applied, err))
+	if (log_begun_read(dir, &b, err) ||
+	    log_begun_find_end(dir, &b, snapshot, &end, err))
 		return err->code;
-	if (applied <= last || applied <= snapshot.index)
+	if (end <= last)
 		return RK_OK;
-	return error_set(
-		err, RK_CORRUPT,
-		"%s: the log ends before the history, and %s is missing", dir,
-		LOG_BEGUN_NAME);
+	return error_set(err, RK_CORRUPT,
+			 "%s: the log ends before the history, and %s is "
+			 "missing or damaged",
+			 dir, LOG_BEGUN_NAME);
+}
+
+enum rk_code
+log_begun_accept_end(const char *dir, const struct identity *id,
+		     struct rk_error *err)
+{
+	struct log_begun b;
+	bool failed;
+	int fd = -1;
+
+	failed = log_begun_read(dir, &b, err) ||
+		 log_begun_open(dir, id, &b, &fd, err) ||
+		 log_begun_sync(fd, &b.note, err);
+	file_close(fd);
+	return failed ? err->code : RK_OK;
 }
 
 bool

@@ -50,6 +50,7 @@ struct log_begun {
 	struct log_note note;
 	struct log_checkpoint checkpoints[LOG_CHECKPOINTS];
 	char identity[320]; /* Not checked: it has a checksum of its own. */
+	bool has_note; /* It is intact, if only to say that nothing is known. */
 	bool is_unreadable;
 };
 
@@ -58,13 +59,25 @@ struct log_begun {
 RK_CHECKED enum rk_code log_begun_read(const char *dir, struct log_begun *b,
 				       struct rk_error *err);
 
-/* RK_CORRUPT if the file is missing, and the history of DIR has entries after
- * `last`. Then a log that ends at `last` was cut short, although no note says
- * so. Any other failure leaves that open. */
+/* Without a note, only the history shows how far the log has reached. `*end`
+ * is its last entry; or 0 if `b` has a note, or if `snapshot` has that entry.
+ */
+RK_CHECKED enum rk_code log_begun_find_end(const char *dir,
+					   const struct log_begun *b,
+					   struct log_end snapshot,
+					   rk_index *end, struct rk_error *err);
+
+/* RK_CORRUPT if log_begun_find_end() shows that a log which ends at `last` was
+ * cut short. Any other failure leaves that open. */
 RK_CHECKED enum rk_code log_begun_check_end(const char *dir,
 					    struct log_end snapshot,
 					    rk_index last,
 					    struct rk_error *err);
+
+/* Let log_begun_check_end() pass from now on, whatever the history has. */
+RK_CHECKED enum rk_code log_begun_accept_end(const char *dir,
+					     const struct identity *id,
+					     struct rk_error *err);
 
 /* Whether the file was written by the member `id`, in this directory. */
 bool log_begun_is_of(const struct log_begun *b, const struct identity *id);

@@ -515,6 +515,25 @@ log_salvage_use_history(struct log_salvage *s)
 	return count;
 }
 
+enum rk_code
+log_salvage_expect_history(struct log_salvage *s, struct rk_error *err)
+{
+	const struct log_salvaged state = log_salvage_state(s);
+	rk_index end;
+
+	if (log_begun_find_end(s->dir, &s->begun, s->snapshot->meta.last, &end,
+			       err))
+		return err->code;
+	if (end <= state.whole.index)
+		return RK_OK;
+	s->ending = LOG_ENDING_LOST;
+	if (state.had.index < end)
+		s->had = (struct log_end){end, state.had.term};
+	if (s->commit_behind < end)
+		s->commit_behind = end;
+	return RK_OK;
+}
+
 uint64_t
 log_salvage_use_histories(struct log_salvage *s, uint8_t *const *copies,
 			  size_t count)

@@ -69,6 +69,11 @@ bool log_salvage_abstain(struct log_salvage *s, rk_term term);
  * Returns the number of entries taken. */
 uint64_t log_salvage_use_history(struct log_salvage *s);
 
+/* If the note in DIR/log.begun is lost, count the entries that only the history
+ * still has as missing: they are committed. */
+RK_CHECKED enum rk_code log_salvage_expect_history(struct log_salvage *s,
+						   struct rk_error *err);
+
 /* The bytes [*from, *to) of the history are behind the snapshot, and have
  * checkpoints. */
 void log_salvage_history_range(const struct log_salvage *s, uint64_t *from,

@@ -60,36 +60,40 @@ copy_busy_note() { # DIR FILE
 	grep -q 'entries from [0-9]* on may be lost' "$RAFT_CLUSTER_DIR/1.trace"
 }
 
+# Let the log of a member end within the entry with this TEXT.
+cut_log() { # ID TEXT
+	local segment
+	segment=$(grep -laF "$2" "$RAFT_CLUSTER_DIR/$1"/log/*.seg)
+	truncate -s "$(grep -aboF "$2" "$segment" | cut -d: -f1)" "$segment"
+}
+
 @test "log repair: without log.begun, a history that is longer than the log is kept" {
-	local dir=$RAFT_CLUSTER_DIR/1 segment loss
+	local dir=$RAFT_CLUSTER_DIR/1 loss
 	cluster_start 1
 	raft-append --print=none first
 	raft-snapshot take
 	# Without pauses, the log notes late what is committed.
 	xargs -d '\n' -n 1 raft-append --print=none <lines
 	raft-cluster down
-	segment=$(echo "$dir"/log/*.seg)
 	rm "$dir/log.begun"
 	cp -a "$dir" sound
-	for loss in end torn files; do
+	for loss in end torn empty zeros files; do
 		case $loss in
-		end) truncate -s "$(grep -abo 'line 30\.' "$segment" | cut -d: -f1)" "$segment" ;;
-		torn) printf '{"ind' >>"$dir/machine/history.ndjson" ;;
-		files) rm -r "$dir/log" "$dir/machine" ;;
+		end) cut_log 1 'line 30.' ;;
+		torn) printf '{"index":6' >>"$dir/machine/history.ndjson" ;;
+		empty) : >"$dir/log.begun" ;;
+		zeros) truncate -s 512 "$dir/log.begun" ;;
+		files) rm -r "$dir"/{log,log.begun,machine} ;;
 		esac
 		run -9 raft-node serve -D "$dir" --id=1 --cluster="1=$(url_of 1)"
 		[[ $output == *' lost'*'raft-snapshot restore'* ]]
 		grep -qF 'line 60.' "$dir"/snapshot/*.data
-		if [ "$loss" = files ]; then
-			mkdir -p "$dir/machine"
-			ln "$dir"/snapshot/*.data "$dir/machine/history.ndjson"
-		fi
 		raft-snapshot restore "$dir" -D "$loss" --id=1 --cluster="1=$(url_of 1)"
 		raft-dump --raw "$loss" | grep -qF 'line 60.'
 	done
 	rm -r "$dir"
 	cp -a sound "$dir"
-	truncate -s "$(grep -abo 'line 30\.' "$segment" | cut -d: -f1)" "$segment"
+	cut_log 1 'line 30.'
 	sed -i '/line 40\./s/^{/X/' "$dir/machine/history.ndjson"
 	run -9 raft-snapshot restore "$dir" -D holed --id=1 --cluster="1=$(url_of 1)"
 	# The note alone is not needed.
@@ -99,13 +103,39 @@ copy_busy_note() { # DIR FILE
 	raft-dump --raw | grep -qF 'line 60.'
 }
 
-@test "log repair: without log.begun, one of three gets the end of its log from the others" {
-	local segment
+@test "log repair: without log.begun, an empty last file of the history hides no loss" {
+	local dir=$RAFT_CLUSTER_DIR/1 last
+	cluster_start 1
+	raft-append --print=none zero
+	raft-forget --yes --before="$(raft-append first)"
+	raft-snapshot take
+	raft-append --print=none <lines
+	last=$(raft-append last)
+	raft-cluster down
+	set -- "$dir"/history/*
+	: >"$dir/history/$(printf '%020d-%d' $((last + 1)) \
+		$(($(basename "${!#}" .ndjson | cut -d- -f2) + $(wc -c <"${!#}")))).ndjson"
+	cut_log 1 'line 30.'
+	rm "$dir/log.begun"
+	run -9 timeout 60 raft-node serve -D "$dir" --id=1 --cluster="1=$(url_of 1)"
+	grep -qF 'line 60.' "$dir"/history/*
+}
+
+@test "log repair: without log.begun, members wait for one that has the end of their logs" {
+	local id
 	fill_and_stop 3
-	segment=$(echo "$RAFT_CLUSTER_DIR"/1/log/*.seg)
-	rm "$RAFT_CLUSTER_DIR/1/log.begun"
-	truncate -s "$(grep -abo 'line 30\.' "$segment" | cut -d: -f1)" "$segment"
-	raft-cluster restart all
+	for id in 1 2; do
+		rm "$RAFT_CLUSTER_DIR/$id/log.begun"
+		cut_log $id 'line 30.'
+		raft-cluster restart $id
+	done
+	for id in 1 2; do
+		wait_for grep -q 'whole at no member that answers' "$RAFT_CLUSTER_DIR/$id.trace"
+	done
+	# Longer than a member waits for a torn write.
+	run -5 raft-append -t 8s new
+	grep -qF 'line 60.' "$RAFT_CLUSTER_DIR/1/machine/history.ndjson"
+	raft-cluster restart 3
 	all_are_whole
 }
 
