@@ -34,12 +34,14 @@ static const struct release {
 	{"raft-dump",
 	 "last entry-key by type verify head print-head request-timeout "
 	 "cluster-id tls-key"},
+	/* --remove is older than its row. But --re must not delete a group when
+	 * --retry or --resume is meant, so it stays ambiguous. */
 	{"raft-each",
-	 "group latest batch tries drain skip ttl remove endpoints timeout "
+	 "group latest batch tries drain skip ttl endpoints timeout "
 	 "cluster tls cacert cert key token-file quiet verbose help version"},
 	{"raft-each",
 	 "table entry-key jobs failed retry drop request-timeout json null "
-	 "cluster-id tls-key"},
+	 "cluster-id tls-key remove"},
 	{"raft-forget",
 	 "before keep erase force dry-run yes json endpoints timeout cluster "
 	 "tls cacert cert key token-file quiet verbose help version"},

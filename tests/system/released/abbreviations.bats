@@ -50,7 +50,10 @@ abbreviations() {
 	grep -v '^#' "$BATS_TEST_DIRNAME/options.txt" | cut -f 2 | uniq | while read -r program; do
 		$program --complete -- | sed -nE "s/^--([a-z0-9-]+).*/$program\t\1/p"
 	done >today
-	abbreviations >all
+	# The newest release refused --r and --re of raft-each, which would delete a group.
+	abbreviations | sed 's/^r \(remove flag raft-each\)$/rem \1/' >all
+	run -125 raft-each -g g --re
+	[[ $output == *ambiguous*--remove* ]]
 	[ "$(wc -l <all)" -gt 400 ]
 	# A complaint about the value names the option, and nothing is done.
 	bash -s 3<all >wrong <<-'end'
