@@ -123,12 +123,12 @@ note_worker(void *user, const struct rk_entry *entry)
 	struct holder h;
 	size_t i;
 
+	for (i = 0; i < p->count; i++)
+		l->is_live[i] |= p->ranges[i].worker == entry->index;
 	/* Other keys belong to a group whose name begins with this one's. */
 	if (!rk_entry_key(entry, key) || strlen(key) <= skip ||
 	    strchr(key + skip, '/') != NULL)
 		return true;
-	for (i = 0; i < p->count; i++)
-		l->is_live[i] |= p->ranges[i].worker == entry->index;
 	holder_parse(&h, (struct rk_data){entry->data, entry->len});
 	w->count++;
 	w->released += h.team.len == 0;

@@ -194,7 +194,7 @@ static enum rk_code
 set_names(struct worker *w, const char *group, struct rk_error *err)
 {
 	struct worker_lease *l = &w->lease;
-	char random[17];
+	char random[17], *slash;
 
 	if (group != NULL && group[0] == KEY_RESERVED)
 		return error_set(err, RK_USAGE,
@@ -209,7 +209,10 @@ set_names(struct worker *w, const char *group, struct rk_error *err)
 	rk_session_new(random);
 	snprintf(l->key, sizeof l->key, KEY_WORKERS "%s/%s-%d-%.6s", group,
 		 w->host, (int)w->process, random);
-	l->name = strrchr(l->key, '/') + 1;
+	l->name = l->key + strlen(KEY_WORKERS) + strlen(group) + 1;
+	/* With a slash, the key would be that of another group's worker. */
+	while ((slash = strchr(l->name, '/')) != NULL)
+		*slash = '_';
 	return rk_key_check(l->key, err);
 }
 

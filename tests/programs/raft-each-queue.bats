@@ -359,3 +359,16 @@ requests() { # COMMAND [ARG...]
 	wait_for grep -q two out
 	run -1 grep 'another process' trace
 }
+
+@test "raft-each: a worker on a host with a slash in its name does not count as lost" {
+	needs_namespaces
+	cluster_start 1
+	raft-append --print=none -k jobs one
+	timeout 60 unshare --map-root-user --uts python3 -c '
+import os, socket, sys
+socket.sethostname("a/b")
+os.execvp("raft-each", sys.argv[1:])' raft-each -g g -k jobs -j3 --drain -- \
+		sh -c 'raft-dump --latest --format="%k\n" -k "@each/@workers/*" >>workers; sleep 3; echo >>runs'
+	[ "$(wc -l <runs)" -eq 1 ]
+	grep '^@each/@workers/g/a_b-' workers
+}
