@@ -347,12 +347,13 @@ signer_close(struct signer *s)
 }
 
 /* Begin a certificate for the key of a request. The request's signature proves
- * that the sender has the private key. */
+ * that the sender has the private key. Its subject is not copied. */
 static int
 begin_from_request(struct slice request, gnutls_x509_crt_t *crt)
 {
 	const gnutls_datum_t data = datum(request);
 	gnutls_x509_crq_t crq = NULL;
+	gnutls_pubkey_t key = NULL;
 	int rc = gnutls_x509_crq_init(&crq);
 
 	if (rc >= 0)
@@ -362,7 +363,12 @@ begin_from_request(struct slice request, gnutls_x509_crt_t *crt)
 	if (rc >= 0)
 		rc = gnutls_x509_crt_init(crt);
 	if (rc >= 0)
-		rc = gnutls_x509_crt_set_crq(*crt, crq);
+		rc = gnutls_pubkey_init(&key);
+	if (rc >= 0)
+		rc = gnutls_pubkey_import_x509_crq(key, crq, 0);
+	if (rc >= 0)
+		rc = gnutls_x509_crt_set_pubkey(*crt, key);
+	gnutls_pubkey_deinit(key);
 	gnutls_x509_crq_deinit(crq);
 	return rc;
 }
