@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -125,6 +126,21 @@ tls_files_revoked(const struct tls_files *files)
 		       : NULL;
 }
 
+/* A name for `fd` that no earlier file has had: libcurl reuses a connection if
+ * the names of its files are the same. A count is spelled with "./" and "//".
+ */
+static void
+name_anew(int fd, struct bytes *path)
+{
+	static atomic_ulong count;
+	unsigned long n = atomic_fetch_add(&count, 1);
+
+	bytes_append_text(path, "/proc/self/fd/");
+	for (; n > 0; n /= 2)
+		bytes_append_text(path, n % 2 != 0 ? "./" : "//");
+	bytes_printf(path, "%d%c", fd, '\0');
+}
+
 bool
 tls_files_put(struct tls_files *files, char **path, const struct bytes *data)
 {
@@ -133,7 +149,7 @@ tls_files_put(struct tls_files *files, char **path, const struct bytes *data)
 
 	if (fd < 0)
 		return false;
-	bytes_printf(&held, "/proc/self/fd/%d%c", fd, '\0');
+	name_anew(fd, &held);
 	if (write(fd, data->data, data->len) != (ssize_t)data->len ||
 	    !is_readable((char *)held.data)) {
 		bytes_close(&held);

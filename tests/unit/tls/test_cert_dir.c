@@ -441,6 +441,28 @@ list_that_cannot_be_read_is_not_taken_for_none(void **state)
 	tls_files_free(&files);
 }
 
+/* Else libcurl would keep a connection that an earlier list has let in. */
+static void
+copy_in_memory_has_a_new_name(void **state)
+{
+	struct bytes list = {.data = NULL};
+	char names[8][128];
+	size_t i, k;
+
+	(void)state;
+	bytes_append_text(&list, "list");
+	for (i = 0; i < LEN(names); i++) {
+		struct tls_files files = {.held_count = 0};
+
+		assert_true(tls_files_put(&files, &files.revoked, &list));
+		snprintf(names[i], sizeof names[i], "%s", files.revoked);
+		tls_files_free(&files);
+		for (k = 0; k < i; k++)
+			assert_string_not_equal(names[i], names[k]);
+	}
+	bytes_close(&list);
+}
+
 int
 main(void)
 {
@@ -452,6 +474,7 @@ main(void)
 		TEST(expired_certificate_is_none),
 		TEST(revoked_ones_are_listed_and_refused),
 		TEST(list_that_cannot_be_read_is_not_taken_for_none),
+		TEST(copy_in_memory_has_a_new_name),
 		TEST(token_is_known_by_its_hash),
 		TEST(each_of_many_tokens_has_its_last_line),
 		TEST(new_certificate_is_like_the_old_one),
