@@ -7,11 +7,14 @@ load ../../programs/helpers
 SHARE=$BATS_TEST_DIRNAME/../../../cmd/share/raftkit
 OF_WORK='^raftkit_(work|job|queue)_'
 
-# Three members with certificates, and a Prometheus that has the rules.
+# Three members with certificates, of which one can sign, and a Prometheus that has
+# the rules.
 setup() {
 	local port
 	cd "$BATS_TEST_TMPDIR" || return
 	SAFE=1 cluster_start 3 --sign-head=1d
+	cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-1"
+	kill -HUP "$(<"$RAFT_CLUSTER_DIR/1.pid")"
 	port=$(free_port)
 	prometheus=http://127.0.0.1:$port
 	cat >prometheus.yml <<-end
@@ -85,6 +88,11 @@ rule_queries() {
 
 @test "alerts: members have all series that the rules and the board use" {
 	local series
+	# Only a certificate that ends soon has a series.
+	skewed -350 raft-cert client "$RAFT_TLS" laptop
+	mkdir -p "$RAFT_TLS/member-1/issued"
+	cp "$RAFT_TLS"/issued/* "$RAFT_TLS/member-1/issued"
+	kill -HUP "$(<"$RAFT_CLUSTER_DIR/1.pid")"
 	{ board_queries && rule_queries; } | jq -r .query >queries
 	[ "$(wc -l <queries)" -gt 20 ]
 	# How long the disk lasts is not known yet. Backups, jobs and queues are

@@ -97,7 +97,7 @@ setup() {
 	raft-each -g g --pause
 	raft-each -g g --retry
 	raft-append -k jobs 301
-	run -124 timeout 2 raft-each -g g -k jobs --drain -- cat
+	run -124 --separate-stderr timeout 2 raft-each -g g -k jobs --drain -- cat
 	[ -z "$output" ]
 	raft-each -g g --resume
 	"$old/raft-each" -g g -k jobs --drain -- sh -c 'echo "$(cat)" >>"$OUT"'
