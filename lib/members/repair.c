@@ -133,8 +133,8 @@ write_log(struct node *n, struct rk_error *err)
 	return RK_OK;
 }
 
-/* The repair ends with less than the history has only if a leader, or a member
- * that runs, has the rest. */
+/* A repair ends with less than the history has only after it has got all of a
+ * newer log. */
 static enum rk_code
 accept_end(const struct node *n, rk_index last, struct rk_error *err)
 {
@@ -535,7 +535,9 @@ find_debt(const struct node *n, const struct log_salvaged *s,
 	}
 	if (s->ending != LOG_ENDING_KNOWN)
 		*owed = newer(s->had, v->newest);
+	/* The term in `had` may be too low for the entries of the history. */
 	return (has_heard_enough(n, s, v) || gives_up(n, s, v)) &&
+	       v->running.index >= s->applied &&
 	       (s->missing_to == 0 || vote_may_grant(s->had, v->running));
 }
 

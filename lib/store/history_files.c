@@ -377,49 +377,59 @@ history_files_end(const char *dir, uint64_t *end, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Lines that are torn or damaged are passed over. `*index` stays if all are. */
+/* Raise `*index` to that of the last line. A torn line may have lost digits, so
+ * the one before it counts, too. Damaged lines are passed over. */
 static enum rk_code
 read_last_index(const struct history_files *parts, uint64_t bytes,
 		rk_index *index, struct rk_error *err)
 {
 	uint64_t begin, end;
+	rk_index found;
 	enum rk_code rc;
 
-	if (linefile_begin(parts, bytes, &end, err))
-		return err->code;
-	for (; end > 0; end = begin) {
+	for (end = bytes; end > 0; end = begin) {
 		if (linefile_begin(parts, end - 1, &begin, err))
 			return err->code;
-		rc = linefile_index(parts, begin, end, index, err);
-		if (rc != RK_CORRUPT)
+		rc = linefile_index(parts, begin, end, &found, err);
+		if (!rc && found > *index)
+			*index = found;
+		if (rc != RK_CORRUPT && (rc || end < bytes))
 			return rc;
 	}
 	return RK_OK;
+}
+
+/* read_last_index() for a file that may be missing. */
+static enum rk_code
+find_last_index(const char *path, rk_index *index, struct rk_error *err)
+{
+	struct history_files parts = {.count = 0};
+	uint64_t bytes;
+	int fd;
+	enum rk_code rc = file_open_sized(path, FILE_READ, &fd, &bytes, err);
+
+	if (rc)
+		return rc == RK_ABSENT ? RK_OK : rc;
+	parts_add(&parts, fd, 0);
+	rc = read_last_index(&parts, bytes, index, err);
+	parts_close(&parts);
+	return rc ? error_wrap(err, "%s", path) : RK_OK;
 }
 
 enum rk_code
 history_files_last_index(const char *dir, const char *payload, rk_index *index,
 			 struct rk_error *err)
 {
-	struct history_files parts = {.count = 0};
 	struct path path;
 	struct file last;
-	enum rk_code rc = find_last(dir, &path, &last, err);
-	uint64_t bytes;
-	int fd;
 
+	if (find_last(dir, &path, &last, err))
+		return err->code;
 	/* A file is created when the entry before its first one was applied. */
 	*index = last.index > 0 ? last.index - 1 : 0;
-	if (!rc)
-		rc = file_open_sized(path.text, FILE_READ, &fd, &bytes, err);
-	if (rc == RK_ABSENT)
-		rc = file_open_sized(payload, FILE_READ, &fd, &bytes, err);
-	if (rc)
-		return rc == RK_ABSENT ? RK_OK : rc;
-	parts_add(&parts, fd, 0);
-	rc = read_last_index(&parts, bytes, index, err);
-	parts_close(&parts);
-	return rc ? error_wrap(err, "%s: the history", dir) : RK_OK;
+	if (find_last_index(path.text, index, err))
+		return err->code;
+	return find_last_index(payload, index, err);
 }
 
 enum rk_code

@@ -81,8 +81,8 @@ RK_CHECKED enum rk_code history_files_complete(const char *dir,
 RK_CHECKED enum rk_code history_files_end(const char *dir, uint64_t *end,
 					  struct rk_error *err);
 
-/* The last entry of the history or, if that has no files, of the file
- * `payload`. It is not verified. 0: there is none. */
+/* The last entry of the history, or of the file `payload` if that has more.
+ * It is not verified. 0: there is none. */
 RK_CHECKED enum rk_code history_files_last_index(const char *dir,
 						 const char *payload,
 						 rk_index *index,

@@ -111,6 +111,8 @@ log_salvage_state(const struct log_salvage *s)
 		state.whole = (struct log_end){span_last(span), span->term};
 		span = span + 1 < s->spans + s->count ? span + 1 : NULL;
 	}
+	if (s->applied > state.whole.index)
+		state.applied = s->applied;
 	state.may_lack_committed = s->commit > state.whole.index ||
 				   s->commit_behind > state.whole.index;
 	if (!is_before(state.whole, state.had))
@@ -527,6 +529,9 @@ log_salvage_expect_history(struct log_salvage *s, struct rk_error *err)
 	if (end <= state.whole.index)
 		return RK_OK;
 	s->ending = LOG_ENDING_LOST;
+	s->applied = end;
+	if (s->seen < end)
+		s->seen = end;
 	if (state.had.index < end)
 		s->had = (struct log_end){end, state.had.term};
 	if (s->commit_behind < end)

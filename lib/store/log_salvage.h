@@ -42,6 +42,9 @@ struct log_salvaged {
 	/* Log or history may have whole entries up to here. This is unverified,
 	 * and may be too high. */
 	rk_index seen;
+	/* Only the history has the committed entries after `whole` up to here;
+	 * 0: none. See log_salvage_expect_history(). */
+	rk_index applied;
 	/* A record says that the first missing entry is committed, or the last
 	 * record that could say so is lost. */
 	bool may_lack_committed;

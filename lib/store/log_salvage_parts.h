@@ -54,9 +54,10 @@ struct log_salvage {
 	struct hard_state hard_state;
 	bool has_vote;
 	enum log_ending ending;
-	uint64_t batch; /* The last one that was applied. */
-	rk_index first; /* The first entry that was found; 0: none. */
-	rk_index seen;  /* As in struct log_salvaged. */
+	uint64_t batch;   /* The last one that was applied. */
+	rk_index first;   /* The first entry that was found; 0: none. */
+	rk_index seen;    /* As in struct log_salvaged. */
+	rk_index applied; /* From log_salvage_expect_history(); else 0. */
 	bool is_unreadable;
 };
 

@@ -121,22 +121,44 @@ cut_log() { # ID TEXT
 	grep -qF 'line 60.' "$dir"/history/*
 }
 
-@test "log repair: without log.begun, members wait for one that has the end of their logs" {
+# Start members 1 and 2 without log.begun, and with logs that end before the entry
+# with this TEXT. They must wait, and keep their histories.
+both_wait_without() { # TEXT
 	local id
-	fill_and_stop 3
 	for id in 1 2; do
 		rm "$RAFT_CLUSTER_DIR/$id/log.begun"
-		cut_log $id 'line 30.'
+		cut_log $id "$1"
 		raft-cluster restart $id
 	done
 	for id in 1 2; do
-		wait_for grep -q 'whole at no member that answers' "$RAFT_CLUSTER_DIR/$id.trace"
+		wait_for grep -E 'whole at no member|may lack entries after' "$RAFT_CLUSTER_DIR/$id.trace"
 	done
 	# Longer than a member waits for a torn write.
 	run -5 raft-append -t 8s new
-	grep -qF 'line 60.' "$RAFT_CLUSTER_DIR/1/machine/history.ndjson"
+	for id in 1 2; do
+		grep -qF 'line 60.' "$RAFT_CLUSTER_DIR/$id/machine/history.ndjson"
+	done
+}
+
+@test "log repair: without log.begun, members wait for one that has the end of their logs" {
+	fill_and_stop 3
+	both_wait_without 'line 30.'
 	raft-cluster restart 3
 	all_are_whole
+}
+
+@test "log repair: without log.begun, a short log of a later term does not end the wait" {
+	cluster_start 3
+	wait_for raft-member transfer 2
+	head -n 20 lines | raft-append --print=none
+	wait_for raft-member transfer 1
+	raft-status --wait=healthy
+	raft-cluster kill 3
+	tail -n +21 lines | raft-append --print=none
+	wait_for grep -qF 'line 60.' "$RAFT_CLUSTER_DIR/2/machine/history.ndjson"
+	raft-cluster down
+	raft-cluster restart 3
+	both_wait_without 'line 10.'
 }
 
 @test "log repair: members that are all damaged give one another what they lack" {
