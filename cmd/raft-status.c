@@ -174,7 +174,7 @@ static const struct cmd_option options[] = {
 	{OPTION_GROUPS, "groups", NULL,
 	 "show the progress of raft-each groups"},
 	{'t', "wait-timeout", "DUR",
-	 "limit for --wait, or for the whole call (10s)"},
+	 "limit for --wait (10s), or for a member (1s)"},
 	{0, "json", NULL, "print a JSON object per row"},
 	{0, NULL, NULL, NULL},
 };
