@@ -214,13 +214,10 @@ ask() { # DIR KEY-DIR
 }
 
 @test "renewal: the subject of a request is not signed" {
-	local own=$RAFT_CLUSTER_DIR/tls/member-2
-	SAFE=1 cluster_start 1
-	cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-1"
-	raft-cert member "$RAFT_TLS" 2 127.0.0.1
-	openssl req -new -key "$own/key.pem" -subj /O=corp/CN=root -out request
-	jq -n --rawfile request request --rawfile cert "$own/cert.pem" '{$request, $cert}' |
-		curl -sSf --cacert "$own/ca.pem" --cert "$own/cert.pem" --key "$own/key.pem" \
-			--json @- "$(url_of 1 | sed s/^http:/https:/)/v1/certificate" | jq -r .cert >new.pem
-	[ "$(openssl x509 -noout -subject <new.pem)" = "$(openssl x509 -noout -subject <"$own/cert.pem")" ]
+	local own=tls/member-2
+	openssl req -new -key $own/key.pem -subj /O=corp/CN=root -out request
+	jq -n --rawfile request request --rawfile cert $own/cert.pem '{$request, $cert}' |
+		get "$one" /v1/certificate -f --cert $own/cert.pem --key $own/key.pem --json @- |
+		jq -r .cert >new.pem
+	[ "$(openssl x509 -noout -subject <new.pem)" = "$(openssl x509 -noout -subject <$own/cert.pem)" ]
 }
