@@ -101,6 +101,7 @@ take_signals(struct reactor *r)
 	const struct service *s = (const struct service *)r;
 	struct signalfd_siginfo info;
 	struct node *n = r->node;
+	bool reloads = false;
 	struct rk_error traced;
 
 	while (read(r->order_fd, &info, sizeof info) == (ssize_t)sizeof info) {
@@ -108,14 +109,18 @@ take_signals(struct reactor *r)
 			if (n->repair == NULL)
 				snapshot_wanted(n);
 		} else if (info.ssi_signo == SIGHUP) {
-			secure_reload(n, &traced);
-			renew_check_soon(n); /* It may expire sooner. */
-			settings_lines_warn(s->file, &s->trace);
+			reloads = true;
 		} else {
 			if (r->stop_ms == 0)
 				notify_send("STOPPING=1\nSTATUS=Stopping");
 			reactor_stop(r);
 		}
+	}
+	/* Once a pass: the next signal may come before this has ended. */
+	if (reloads) {
+		secure_reload(n, &traced);
+		renew_check_soon(n); /* It may expire sooner. */
+		settings_lines_warn(s->file, &s->trace);
 	}
 }
 

@@ -76,6 +76,21 @@ reads_with() { # ID TOKEN_FILE
 	wait_for grep 'store tokens' "$RAFT_CLUSTER_DIR/1.trace"
 }
 
+@test "tokens: a member answers while reloads follow one another without a pause" {
+	local pid
+	start_with_tokens 1 500
+	pid=$(cat "$RAFT_CLUSTER_DIR/1.pid")
+	kill -HUP "$pid"
+	wait_for reads_with 1 secret
+	python3 -c 'import os, signal, sys, time
+while True:
+    os.kill(int(sys.argv[1]), signal.SIGHUP)
+    time.sleep(0.0002)' "$pid" 2>/dev/null 3>&- &
+	wait_for awk '/certificates again/ { n++ } END { exit n < 10 }' "$RAFT_CLUSTER_DIR/1.trace"
+	raft-append -t "${PATIENCE:-120}" answered
+	kill $!
+}
+
 @test "tokens: a member renews its certificate beside 20,000" {
 	start_with_tokens 3
 	make_renewal_due
