@@ -21,8 +21,8 @@ struct member {
 	unsigned id;
 	struct fake_server *server; /* NULL: it is down. */
 	char url[64];
-	const char *role;
-	unsigned leader;
+	const char *_Atomic role;
+	_Atomic unsigned leader;
 	const char *stream; /* As the leader says: its state. */
 	unsigned lag;
 	const char *disk;
