@@ -90,14 +90,21 @@ crash() { # SEED
 	printf 'fails'
 }
 
+# The programs and the library, as far as they have the bug.
+product() {
+	case $file in
+	cmd/* | lib/records/*) programs ;;
+	esac
+	case $file in
+	lib/*) link "$dir/lib/libraftkit.so.0" so \
+		'-shared -Wl,-soname,libraftkit.so.0' $BUG_LIB_OBJ ;;
+	esac
+}
+
 bats() { # FILE NAME
 	name=$1
 	shift
-	case $file in
-	cmd/*) programs ;;
-	*) link "$dir/lib/libraftkit.so.0" so \
-		'-shared -Wl,-soname,libraftkit.so.0' $BUG_LIB_OBJ ;;
-	esac
+	product
 	LD_LIBRARY_PATH=$(realpath "$dir/lib") PATIENCE=20 fails 180 bats --tap \
 		--print-output-on-failure -f "$*" "tests/programs/$name.bats" ||
 		no 'it passes'
@@ -117,7 +124,7 @@ work() { # SEED KIND FAULT[,CIRCUMSTANCE...] VIOLATION
 	case $with in
 	3a34355c*) sh tests/system/released/build.sh 3a34355c >&2 ;;
 	esac
-	programs
+	product
 	# The faults of a round may all hit workers that are idle.
 	for _ in 1 2 3 4; do
 		LD_LIBRARY_PATH=$(realpath "$dir/lib") B=$BUG_TREE \
