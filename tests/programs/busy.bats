@@ -81,7 +81,8 @@ json_lines() { # COUNT
 	jq -c '{key, data}' lines | cmp - body
 	jq .index lines | cmp - first
 	jq .seq lines | cmp - <(seq 20000)
-	[ "$(post /v1/keys body -H "$JSON" -H 'Idempotency-Key: s/1')" = 200 ]
+	# A very slow member asks for a retry while it still compares.
+	[ "$(post /v1/keys body -H "$JSON" -H 'Idempotency-Key: s/1' --retry 5)" = 200 ]
 	cmp first reply
 	echo '{"data":1}' >>body
 	[ "$(post /v1/keys body -H "$JSON")" = 400 ]
