@@ -186,8 +186,10 @@ update(struct worker *w, struct mirror *m, const char *prefix,
 		m->count = 0;
 		rc = key_calls_list(w->client, u.tree, on_key, &u, err);
 	}
-	if (rc)
-		m->count = m->next = 0;
+	if (rc) {
+		m->count = 0;
+		m->next = 0;
+	}
 	if (m->count > 0)
 		merge(m);
 	return rc;
