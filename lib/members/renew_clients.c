@@ -4,13 +4,16 @@
 
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "core/quorum.h"
 #include "members/certificates.h"
 #include "node/parser.h"
 #include "node/reply.h"
 #include "tls/renewal.h"
+#include "wire/fields.h"
 
 /* Less than a client waits. */
 #define ASK_MS 1500
@@ -26,7 +29,17 @@ struct renewing {
 	struct bytes cert;
 	bool is_new;
 	struct rk_error error;
-	size_t waiting; /* Calls to other members. */
+	size_t waiting; /* Calls to other members, and the job. */
+	/* The members for which a certificate of now is valid, each with 1. */
+	struct quorum_value agreeing[LIMIT_MEMBERS + 1];
+	size_t agreeing_count;
+	bool is_submitted;
+};
+
+/* A call that asks a member for its time. */
+struct time_call {
+	struct renewing *renewing;
+	rk_id id;
 };
 
 static void
@@ -80,7 +93,75 @@ send_signed(struct job *job)
 			   "renewed the certificate of %s", w->facts.who.name);
 		certificates_look_soon(w->node);
 	}
-	finish(w);
+	if (--w->waiting == 0)
+		finish(w);
+}
+
+/* Sign as soon as a majority agrees. */
+static void
+note_agreement(struct renewing *w, rk_id id)
+{
+	struct node *n = w->node;
+
+	w->agreeing[w->agreeing_count++] = (struct quorum_value){id, 1};
+	if (w->is_submitted || n->core == NULL ||
+	    quorum_reached(&core_configuration(n->core)->configuration,
+			   w->agreeing, w->agreeing_count) == 0)
+		return;
+	w->error.code = RK_OK;
+	w->is_submitted = parser_submit(n, &w->job);
+	if (w->is_submitted)
+		w->waiting++;
+	else
+		error_set(&w->error, RK_DENIED, "this member cannot sign now");
+}
+
+static void
+on_time(void *user, struct outbound_call *call,
+	const struct outbound_reply *reply)
+{
+	const struct time_call asked = *(struct time_call *)user;
+	struct renewing *w = asked.renewing;
+	const char *date = reply->outcome == OUTBOUND_OK
+				   ? outbound_reply_header(call, "Date")
+				   : NULL;
+
+	mem_free(user);
+	if (date != NULL &&
+	    field_date_ms(date, strlen(date)) + 1000 * EARLY_S / 2 >=
+		    clock_wall_ms())
+		note_agreement(w, asked.id);
+	if (--w->waiting == 0)
+		finish(w);
+}
+
+/* With a clock that is ahead, the client would trade a valid certificate for
+ * one that the others refuse, and could not ask again. */
+static void
+ask_for_times(struct renewing *w)
+{
+	const struct node *n = w->node;
+	struct time_call *asked;
+	size_t i;
+
+	error_set(&w->error, RK_DENIED,
+		  "no majority confirms the clock of the member that can sign");
+	note_agreement(w, n->self.id);
+	for (i = 0; i < n->addresses.count && !w->is_submitted; i++) {
+		if (n->addresses.members[i].id == n->self.id)
+			continue;
+		asked = mem_alloc(1, sizeof *asked);
+		*asked = (struct time_call){w, n->addresses.members[i].id};
+		w->waiting++;
+		node_ask(n, (struct outbound_request){
+				    .method = "GET",
+				    .url = n->addresses.members[i].url,
+				    .path = "/v1/leader",
+				    .lane = LANE_STATUS,
+				    .deadline_ms = ASK_MS,
+				    .user = asked,
+				    .done = on_time});
+	}
 }
 
 /* ---- without it ---- */
@@ -161,8 +242,8 @@ renew_clients_handle(struct node *n, struct inbound_request *r)
 							 : NULL};
 	if (read_request(w, &err)) {
 		w->error = err;
-	} else if (certificates_can_sign(n) && parser_submit(n, &w->job)) {
-		return;
+	} else if (certificates_can_sign(n)) {
+		ask_for_times(w);
 	} else {
 		error_set(&w->error, RK_DENIED,
 			  "no member that can sign has answered");

@@ -221,3 +221,19 @@ ask() { # DIR KEY-DIR
 		jq -r .cert >new.pem
 	[ "$(openssl x509 -noout -subject <new.pem)" = "$(openssl x509 -noout -subject <$own/cert.pem)" ]
 }
+
+@test "renewal: a host whose clock is ahead does not replace a client's certificate" {
+	raft-cert client tls laptop
+	cp tls/laptop/cert.pem old.pem
+	kill -9 "$(<1.pid)"
+	wait "$(<1.pid)" || true
+	skewed 300 sh -c 'echo $$ >>pids; exec raft-node serve -D 1 --id=1 --tls=tls -l "$0" --require-tls' \
+		"$one" 2>>1.trace 3>&- 4>&- &
+	wait_for curl -sk "https://$one/livez"
+	openssl req -new -key tls/laptop/key.pem -subj /CN=laptop -out request
+	jq -n --rawfile request request --rawfile cert old.pem '{$request, $cert}' >body
+	get "$one" /v1/renewal -k --cert old.pem --key tls/laptop/key.pem --json @body >reply
+	holds '.detail | startswith("no majority confirms the clock")' reply
+	skewed 300 raft-dump -e "$one" --tls=tls/laptop --stale -n 1 || true
+	cmp old.pem tls/laptop/cert.pem
+}
