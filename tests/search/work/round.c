@@ -145,7 +145,7 @@ retry(struct round *r)
 
 /* A pause may fail. A resumption must not, or the jobs would never be done. */
 static void
-pause_groups(struct round *r, bool pauses)
+pause_groups(struct round *r, bool pauses, unsigned most_tries)
 {
 	const struct work *w;
 	struct rk_error ignored;
@@ -158,7 +158,7 @@ pause_groups(struct round *r, bool pauses)
 			(void)!rk_group_pause(r->cluster.quick, group,
 					      &ignored);
 		for (tries = 0;
-		     w->is_paused && !pauses && tries < 100 &&
+		     w->is_paused && !pauses && tries < most_tries &&
 		     rk_group_resume(r->cluster.quick, group, &ignored);
 		     tries++)
 			nap_ms(AGAIN_MS);
@@ -431,7 +431,7 @@ strike(struct round *r, uint64_t n)
 	cluster_note(&r->cluster, "-- %s host%" PRIu64 " %s", f->name, h->id,
 		     s.kind != NULL ? s.kind->name : "");
 	if (n % 3 == 1)
-		pause_groups(r, true);
+		pause_groups(r, true, 1);
 	r->faults += f > faults || s.kind != NULL;
 	if (s.kind != NULL)
 		s.kind->begin(&s);
@@ -452,7 +452,7 @@ strike(struct round *r, uint64_t n)
 	if (f->end != NULL)
 		f->end(r, h);
 	if (n % 3 == 1)
-		pause_groups(r, false);
+		pause_groups(r, false, r->cluster.has_clocks ? 3 : 100);
 	pass(r, NULL, prng_range(&r->prng, 0, 2000));
 }
 
@@ -792,6 +792,10 @@ run(struct round *r)
 		setup_upgrade(&r->cluster, &r->site);
 	}
 	setup_set_clock(&r->cluster, &r->site, false);
+	/* This client has the certificate of the signer. That is not valid
+	 * while its clock is ahead, if it was restarted: see raft-cert(1). */
+	if (r->cluster.has_clocks)
+		pause_groups(r, false, 100);
 	finish(r);
 }
 
