@@ -31,7 +31,7 @@ struct renewing {
 	struct rk_error error;
 	size_t waiting; /* Calls to other members, and the job. */
 	/* The members for which a certificate of now is valid, each with 1. */
-	struct quorum_value agreeing[LIMIT_MEMBERS + 1];
+	struct quorum_value agreeing[LIMIT_MEMBERS * 2 + 1];
 	size_t agreeing_count;
 	bool is_submitted;
 };
@@ -131,8 +131,13 @@ on_time(void *user, struct outbound_call *call,
 	    field_date_ms(date, strlen(date)) + 1000 * EARLY_S / 2 >=
 		    clock_wall_ms())
 		note_agreement(w, asked.id);
-	if (--w->waiting == 0)
-		finish(w);
+	if (--w->waiting != 0)
+		return;
+	if (!w->is_submitted)
+		trace_line(w->node->trace, TRACE_WARNING,
+			   "renew the certificate of %s: %s", w->facts.who.name,
+			   w->error.text);
+	finish(w);
 }
 
 /* With a clock that is ahead, the client would trade a valid certificate for

@@ -234,6 +234,7 @@ ask() { # DIR KEY-DIR
 	jq -n --rawfile request request --rawfile cert old.pem '{$request, $cert}' >body
 	get "$one" /v1/renewal -k --cert old.pem --key tls/laptop/key.pem --json @body >reply
 	holds '.detail | startswith("no majority confirms the clock")' reply
+	grep 'renew the certificate of laptop: no majority' 1.trace
 	skewed 300 raft-dump -e "$one" --tls=tls/laptop --stale -n 1 || true
 	cmp old.pem tls/laptop/cert.pem
 }
