@@ -227,6 +227,7 @@ ask() { # DIR KEY-DIR
 	cp tls/laptop/cert.pem old.pem
 	kill -9 "$(<1.pid)"
 	wait "$(<1.pid)" || true
+	# shellcheck disable=SC2016 # For that shell.
 	skewed 300 sh -c 'echo $$ >>pids; exec raft-node serve -D 1 --id=1 --tls=tls -l "$0" --require-tls' \
 		"$one" 2>>1.trace 3>&- 4>&- &
 	wait_for curl -sk "https://$one/livez"
