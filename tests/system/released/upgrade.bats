@@ -189,6 +189,17 @@ has_recorded() { # ID JSON
 	[ "$(recorded "$1")" = "$2" ]
 }
 
+# Upgrade two members while the third is down. A leader that stays remembers
+# the old version of the other until its next answer; a commit needs one.
+upgrade_two() { # ID ID
+	local id
+	for id; do
+		PATH=$NEW:$PATH raft-cluster restart "$id"
+		"$NEW/raft-status" -t 60s --wait=leader
+	done
+	"$NEW/raft-append" -t 60s --print=none upgraded
+}
+
 @test "upgrade: any two of three write the first key once all were upgraded" {
 	local id
 	PATH=$OLD:$PATH cluster_start 3 --election-timeout-min=5s \
@@ -208,10 +219,7 @@ has_recorded() { # ID JSON
 		--election-timeout-max=9s
 	seq 9 | "$OLD/raft-append" --print=none
 	raft-cluster kill 3
-	for id in 1 2; do
-		PATH=$NEW:$PATH raft-cluster restart "$id"
-		"$NEW/raft-status" -t 60s --wait=leader
-	done
+	upgrade_two 1 2
 	# Only because of the answer do they end before their limit.
 	run -7 timeout 60 "$NEW/raft-append" -t 0 -k jobs one
 	[[ $output == *"$cause use keys"* ]]
@@ -250,10 +258,7 @@ has_recorded() { # ID JSON
 	start_with "$OLD" 2
 	start_with "$OLD" 1 # While an old member leads.
 	raft-cluster kill 1
-	for id in 2 3; do
-		PATH=$NEW:$PATH raft-cluster restart "$id"
-		"$NEW/raft-status" -t 60s --wait=leader
-	done
+	upgrade_two 2 3
 	[[ $(put 2 x) == '409 member 1 has not answered yet; '* ]]
 	start_with "$NEW" 1
 	[[ $(put 2 x) == '200 '* ]]
