@@ -18,6 +18,8 @@
 /* Less than a client waits. */
 #define ASK_MS 1500
 
+#define NO_SIGNER "no member that can sign has answered"
+
 struct renewing {
 	struct job job;
 	struct node *node;
@@ -116,6 +118,18 @@ note_agreement(struct renewing *w, rk_id id)
 		error_set(&w->error, RK_DENIED, "this member cannot sign now");
 }
 
+/* An address may lead to another member, even to this one. */
+static bool
+is_from(const struct outbound_call *call, rk_id id)
+{
+	const char *text = outbound_reply_header(call, "Raft-Node");
+	rk_id sender;
+
+	return text != NULL &&
+	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &sender) &&
+	       sender == id;
+}
+
 static void
 on_time(void *user, struct outbound_call *call,
 	const struct outbound_reply *reply)
@@ -127,7 +141,7 @@ on_time(void *user, struct outbound_call *call,
 				   : NULL;
 
 	mem_free(user);
-	if (date != NULL &&
+	if (date != NULL && is_from(call, asked.id) &&
 	    field_date_ms(date, strlen(date)) + 1000 * EARLY_S / 2 >=
 		    clock_wall_ms())
 		note_agreement(w, asked.id);
@@ -178,15 +192,19 @@ on_answer(void *user, struct outbound_call *call,
 	struct renewing *w = user;
 	struct rk_error ignored;
 	json_t *body = NULL;
-	const char *cert;
+	const char *text;
 
 	(void)call;
 	if (w->request != NULL && reply->outcome == OUTBOUND_OK &&
-	    reply->status == 200 &&
-	    json_read(reply->body, LIMIT_JSON_BYTES, &body, &ignored) ==
-		    RK_OK &&
-	    json_get_text(body, "cert", &cert, &ignored) == RK_OK)
-		succeed(w, cert, strlen(cert));
+	    !json_read(reply->body, LIMIT_JSON_BYTES, &body, &ignored)) {
+		if (reply->status == 200 &&
+		    !json_get_text(body, "cert", &text, &ignored))
+			succeed(w, text, strlen(text));
+		else if (reply->status == 403 &&
+			 !json_get_text(body, "detail", &text, &ignored) &&
+			 strcmp(text, NO_SIGNER) != 0)
+			error_set(&w->error, RK_DENIED, "%s", text);
+	}
 	json_decref(body);
 	if (--w->waiting == 0)
 		finish(w);
@@ -250,8 +268,7 @@ renew_clients_handle(struct node *n, struct inbound_request *r)
 	} else if (certificates_can_sign(n)) {
 		ask_for_times(w);
 	} else {
-		error_set(&w->error, RK_DENIED,
-			  "no member that can sign has answered");
+		error_set(&w->error, RK_DENIED, NO_SIGNER);
 		if (!inbound_is_from_member(r))
 			ask_others(w);
 	}

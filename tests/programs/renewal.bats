@@ -222,20 +222,43 @@ ask() { # DIR KEY-DIR
 	[ "$(openssl x509 -noout -subject <new.pem)" = "$(openssl x509 -noout -subject <$own/cert.pem)" ]
 }
 
-@test "renewal: a host whose clock is ahead does not replace a client's certificate" {
-	raft-cert client tls laptop
-	cp tls/laptop/cert.pem old.pem
+# Restart member 1 at ADDRESS, with its clock DAYS ahead.
+signer_ahead() { # DAYS ADDRESS
 	kill -9 "$(<1.pid)"
 	wait "$(<1.pid)" || true
 	# shellcheck disable=SC2016 # For that shell.
-	skewed 300 sh -c 'echo $$ >>pids; exec raft-node serve -D 1 --id=1 --tls=tls -l "$0" --require-tls' \
-		"$one" 2>>1.trace 3>&- 4>&- &
-	wait_for curl -sk "https://$one/livez"
+	skewed "$1" sh -c 'echo $$ >>pids; exec raft-node serve -D 1 --id=1 --tls=tls -l "$0" --require-tls' \
+		"$2" 2>>1.trace 3>&- 4>&- &
+	wait_for curl -sk "https://$2/livez"
+}
+
+time_is_not_confirmed_at() { # ADDRESS
 	openssl req -new -key tls/laptop/key.pem -subj /CN=laptop -out request
-	jq -n --rawfile request request --rawfile cert old.pem '{$request, $cert}' >body
-	get "$one" /v1/renewal -k --cert old.pem --key tls/laptop/key.pem --json @body >reply
+	jq -n --rawfile request request --rawfile cert tls/laptop/cert.pem '{$request, $cert}' >body
+	get "$1" /v1/renewal -k --cert tls/laptop/cert.pem --key tls/laptop/key.pem --json @body >reply
 	holds '.detail | startswith("no majority confirms the clock")' reply
+}
+
+@test "renewal: a host whose clock is ahead does not replace a client's certificate" {
+	raft-cert client tls laptop
+	cp tls/laptop/cert.pem old.pem
+	signer_ahead 300 "$one"
+	time_is_not_confirmed_at "$one"
 	grep 'renew the certificate of laptop: no majority' 1.trace
 	skewed 300 raft-dump -e "$one" --tls=tls/laptop --stale -n 1 || true
 	cmp old.pem tls/laptop/cert.pem
+}
+
+@test "renewal: a member without the key passes on why the signer refuses" {
+	issue 200 laptop
+	signer_ahead 2 "$one"
+	wait_for time_is_not_confirmed_at "$two"
+}
+
+@test "renewal: a signer does not confirm its own clock at the address of another member" {
+	issue 200 laptop
+	kill -9 "$(<2.pid)"
+	wait "$(<2.pid)" || true
+	signer_ahead 2 "$two"
+	time_is_not_confirmed_at "$two"
 }
