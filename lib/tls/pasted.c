@@ -21,7 +21,7 @@
 #define HEX    DIGITS "abcdef"
 #define ALNUM  DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define BASE64 ALNUM "+/="
-#define BEARER BASE64 "-._~" /* RFC 6750, section 2.1. */
+#define SIGNS  "!#$%&()*+,-./:;<=>?@[]^_{|}~" /* Not quotes or a backslash. */
 
 #define TOKEN_PREFIX "rk_"
 #define PIN_PREFIX   "sha256//"
@@ -138,10 +138,11 @@ find_token(const char *words, char token[RK_TOKEN])
 static bool
 find_other_token(const char *words, char token[RK_TOKEN])
 {
-	const size_t len = strspn(words, BEARER);
+	const size_t len = strspn(words, ALNUM SIGNS);
 	const char *digits = skip_text(words, TOKEN_PREFIX);
 
-	if (len == 0 || len >= RK_TOKEN || len != strcspn(words, "\n") ||
+	if (len == strspn(words, SIGNS) || len >= RK_TOKEN ||
+	    len != strcspn(words, "\n") ||
 	    (digits != NULL && digits + strspn(digits, HEX) >= words + len))
 		return false;
 	snprintf(token, RK_TOKEN, "%.*s", (int)len, words);

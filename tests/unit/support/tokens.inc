@@ -25,6 +25,7 @@ ROW("rk_@@", "{\"name\":\"ann\",\"token\":\"rk_@@\"}\n")
 ROW("rk_@@", "Hello\n\nrk_@@.\n\nbe careful\n")
 
 ROW("c2VjcmV0+/==", "# Ours.\n\"c2VjcmV0+/==\"\nmore text")
+ROW("!p#$%&(a)*,:;<s>?[s]^{w|o}rd", "!p#$%&(a)*,:;<s>?[s]^{w|o}rd\n")
 ROW("rk_mine", "rk_mine # Ours.")
 ROW("ab", "\377\376a\0b\0\r\0\n\0")
 ROW("ab", "\376\377\0a\0b")

@@ -63,7 +63,7 @@ ENDPOINT = re.compile(r"""
 BLANKS = re.compile(
     r"""[ \t\v\f"'`\\\xa0\xad\u200b\ufeff\u2018\u2019\u201c-\u201e]+""")
 TOKEN = re.compile(r"(?<![^\W_])rk_(?:\s*[0-9a-f]){64}(?![^\W_])", re.ASCII)
-OTHER_TOKEN = re.compile(r"(?!rk_[0-9a-f]*$)[\w+/=.~-]+$",
+OTHER_TOKEN = re.compile(r"(?!rk_[0-9a-f]*$)(?=.*[^\W_])[!-~]+$",
                          re.ASCII | re.MULTILINE)
 END_LINE = b'{"end":true}\n'
 LONGEST_WAIT_S = 30  # Of ?wait=.
