@@ -243,7 +243,7 @@ time_is_not_confirmed_at() { # ADDRESS
 	raft-cert client tls laptop
 	cp tls/laptop/cert.pem old.pem
 	signer_ahead 300 "$one"
-	time_is_not_confirmed_at "$one"
+	wait_for time_is_not_confirmed_at "$one"
 	grep 'renew the certificate of laptop: no majority' 1.trace
 	skewed 300 raft-dump -e "$one" --tls=tls/laptop --stale -n 1 || true
 	cmp old.pem tls/laptop/cert.pem
@@ -260,5 +260,5 @@ time_is_not_confirmed_at() { # ADDRESS
 	kill -9 "$(<2.pid)"
 	wait "$(<2.pid)" || true
 	signer_ahead 2 "$two"
-	time_is_not_confirmed_at "$two"
+	wait_for time_is_not_confirmed_at "$two"
 }

@@ -407,7 +407,13 @@ follows_until_expiry() {
 	raft-cert member -q certs 1 localhost 127.0.0.1
 	cp certs/member-1/*.pem certs
 	before=$(cksum certs/cert.pem certs/issued/*)
-	skewed -200 serve
+	ln -s -- -200 days
+	{
+		wait_for grep -s 'not valid yet.*Waiting' trace
+		ln -sfn 0 days
+	} 3>&- &
+	skewed "$PWD/days" serve
+	grep 'not valid yet.*Waiting' trace
 	RAFT_TLS=certs raft-append x
 	[ "$(cksum certs/cert.pem certs/issued/*)" = "$before" ]
 }
@@ -422,8 +428,8 @@ follows_until_expiry() {
 	RAFT_TLS=certs raft-append x
 	# The first certificate was valid then.
 	ln -sfn -- -400 days
-	raft-status --tls=certs
-	raft-status --tls=certs
+	curl -sSf --cacert certs/ca.pem "https://$RAFT_ENDPOINTS/livez"
+	curl -sSf --cacert certs/ca.pem "https://$RAFT_ENDPOINTS/livez"
 	[ "$(cksum certs/cert.pem certs/issued/*)" = "$before" ]
 }
 

@@ -34,3 +34,15 @@ clock_gettime(clockid_t id, struct timespec *t)
 		t->tv_sec += read_days(days) * 86400;
 	return rc;
 }
+
+/* GnuTLS verifies certificates by this one. */
+__attribute__((visibility("default"))) time_t
+time(time_t *out)
+{
+	struct timespec t = {0};
+
+	clock_gettime(CLOCK_REALTIME, &t);
+	if (out != NULL)
+		*out = t.tv_sec;
+	return t.tv_sec;
+}
