@@ -15,6 +15,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "check.h"
 #include "clients.h"
@@ -244,10 +245,31 @@ bring_back(struct world *w)
 	}
 }
 
+/* A change of the members commits only after the entries before it. This is the
+ * time for the round trips that the settings need for the longest backlog. */
+static uint64_t
+backlog_us(const struct world *w)
+{
+	const uint64_t per_trip = strtoull(w->plan.payload, NULL, 10) *
+				  strtoull(w->plan.inflight, NULL, 10);
+	rk_index most = 0;
+	struct core_status s;
+	size_t i;
+
+	for (i = 0; i < w->plan.hosts; i++) {
+		if (!w->hosts[i].node)
+			continue;
+		core_status(w->hosts[i].node->core, &s);
+		if (s.last.index > s.commit + most)
+			most = s.last.index - s.commit;
+	}
+	return most / per_trip * 2 * w->plan.delay_us;
+}
+
 static void
 see_members_restored(struct world *w)
 {
-	uint64_t until = w->now_us + timeouts_us(ALL_TIMEOUTS);
+	uint64_t until = w->now_us + timeouts_us(ALL_TIMEOUTS) + backlog_us(w);
 	uint64_t repaired_us = w->now_us + timeouts_us(REPAIR_TIMEOUTS);
 
 	while (!w->is_restored) {
