@@ -18,7 +18,7 @@ status_handle(struct node *n, struct inbound_request *r)
 void
 status_leader_handle(struct node *n, struct inbound_request *r)
 {
-	if (core_leader(n->core) == 0)
+	if (node_reported_leader(n) == 0)
 		reply_problem(n, r, PROBLEM_NO_LEADER, NULL,
 			      "no leader is known");
 	else

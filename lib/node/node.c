@@ -43,6 +43,17 @@ node_has_live_leader(const struct node *n)
 			n->settings.core.election_timeout_min_ms);
 }
 
+rk_id
+node_reported_leader(const struct node *n)
+{
+	const uint64_t silent_ms = n->now_ms - core_contact_ms(n->core);
+
+	if (!node_is_leader(n) &&
+	    silent_ms > n->settings.core.election_timeout_max_ms)
+		return 0;
+	return core_leader(n->core);
+}
+
 struct node_job {
 	struct job job;
 	struct node *node;

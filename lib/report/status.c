@@ -180,11 +180,13 @@ add_witness(json_t *o, const struct node *n)
 static void
 add_raft(json_t *o, const struct node *n, const struct core_status *s)
 {
+	const rk_id leader = node_reported_leader(n);
+
 	put_text(o, "role", role_of(n, s));
 	put(o, "term", number(s->hard_state.term));
 	put(o, "vote", number(s->hard_state.vote));
-	put(o, "leader", number(s->leader));
-	put_text(o, "leader_url", members_leader_url(n));
+	put(o, "leader", number(leader));
+	put_text(o, "leader_url", leader != 0 ? members_leader_url(n) : NULL);
 	put_text(o, "address", n->url);
 	put(o, "kept", number(history_first(machine_history(n->machine))));
 	put(o, "first", number(s->first));
@@ -485,10 +487,11 @@ static void
 finish(struct survey *s)
 {
 	struct node *n = s->node;
+	const rk_id leader = node_reported_leader(n);
 	json_t *o = json_object();
 
 	put_text(o, "cluster", n->self.cluster);
-	put_known(o, "leader", core_leader(n->core), core_leader(n->core));
+	put_known(o, "leader", leader, leader);
 	put(o, "term", number(core_term(n->core)));
 	put_verdict(o, s->members);
 	put(o, "members", s->members);

@@ -232,7 +232,7 @@ print_raft(struct view *v)
 	const struct core_status *s = &v->core;
 
 	gauge(v, "raftkit_term", s->hard_state.term, "Current term.");
-	gauge(v, "raftkit_leader_id", s->leader,
+	gauge(v, "raftkit_leader_id", node_reported_leader(v->node),
 	      "Member that is known to lead; 0 if none is.");
 	counter(v, "raftkit_leader_changes_total", v->meters->leader_changes,
 		"Times that another leader became known.");

@@ -16,7 +16,7 @@ groups:
   - name: raftkit
     rules:
       # The members that are up are asked whether they know a leader; learners
-      # are not, as they are not told when it is lost. If no member is up, the
+      # are not, as older ones never notice its loss. If no member is up, the
       # cluster is known from the last seven days, so that an outage on a long
       # weekend does not look as if it were over. When a cluster was restored
       # from a snapshot, its members report another cluster, and the old one is
