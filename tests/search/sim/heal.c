@@ -246,7 +246,8 @@ bring_back(struct world *w)
 }
 
 /* A change of the members commits only after the entries before it. This is the
- * time for the round trips that the settings need for the longest backlog. */
+ * time for the round trips that the settings need for the most entries that any
+ * member does not know to be committed. */
 static uint64_t
 backlog_us(const struct world *w)
 {
@@ -269,13 +270,14 @@ backlog_us(const struct world *w)
 static void
 see_members_restored(struct world *w)
 {
-	uint64_t until = w->now_us + timeouts_us(ALL_TIMEOUTS) + backlog_us(w);
+	const uint64_t most_us = timeouts_us(ALL_TIMEOUTS) + backlog_us(w);
+	uint64_t until = w->now_us + most_us;
 	uint64_t repaired_us = w->now_us + timeouts_us(REPAIR_TIMEOUTS);
 
 	while (!w->is_restored) {
 		world_step();
 		if (w->now_us < repaired_us && is_one_repairing(w))
-			until = w->now_us + timeouts_us(ALL_TIMEOUTS);
+			until = w->now_us + most_us;
 		if (w->now_us > until)
 			world_fail("not all hosts become voters again");
 	}
