@@ -5,6 +5,7 @@
 load helpers
 
 # Whether member ID names the LEADER, or with 0 none, wherever it reports one.
+# Without a leader, its list of the members is not current either.
 reports() { # ID LEADER
 	local url path status=200
 	url=$(url_of "$1")
@@ -12,6 +13,8 @@ reports() { # ID LEADER
 	for path in readyz v1/leader; do
 		[ "$(curl -sS -o /dev/null -w '%{http_code}' "$url/$path")" = "$status" ] || return
 	done
+	[ "$(curl -sSi -H 'Raft-Want-Members: 1' "$url/v1/status" |
+		grep -c '^Raft-Current-Members: ')" -eq $(($2 != 0)) ] || return
 	curl -sS "$url/metrics" | grep -x "raftkit_leader_id $2" || return
 	for path in status cluster; do
 		[ "$(curl -sS "$url/v1/$path" | jq '.leader // 0')" = "$2" ] || return
@@ -30,7 +33,9 @@ is_left_behind() {
 }
 
 @test "silent leader: a spared witness does not report it" {
-	eval "$(raft-cluster up -w)"
+	local exports
+	exports=$(raft-cluster up -w)
+	eval "$exports"
 	wait_for is_left_behind
 	wait_for reports_the_leader 3
 	raft-cluster pause 1
