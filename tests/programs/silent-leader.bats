@@ -26,7 +26,7 @@ reports_the_leader() { # ID
 	leader=$(leader_id) && [ "$leader" -gt 0 ] && reports "$1" "$leader"
 }
 
-# Only if its log is old can it not stand for election.
+# A witness cannot stand for election while it lacks committed entries.
 is_left_behind() {
 	raft-append --print=none more &&
 		[ "$(field_of 3 witness_everywhere)" -gt "$(field_of 3 last)" ]

@@ -245,9 +245,8 @@ bring_back(struct world *w)
 	}
 }
 
-/* A change of the members commits only after the entries before it. This is the
- * time for the round trips that the settings need for the most entries that any
- * member does not know to be committed. */
+/* A membership change commits only after the entries before it. Allow for the
+ * round trips to replicate the longest uncommitted tail of any member. */
 static uint64_t
 backlog_us(const struct world *w)
 {
