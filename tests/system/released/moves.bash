@@ -63,6 +63,61 @@ there_and_back() { # FROM TO
 	done
 }
 
+# Append a line with the programs of each version, with a key that a rule keeps.
+append_by_both() { # TEXT
+	local bin
+	for bin in "$OLD" "$NEW"; do
+		echo "$1 $bin" | tee -a lines | "$bin/raft-append" -k audit/a --print=none
+	done
+}
+
+# Member 3, the witness, has an entry that member TO lacks when member FROM dies.
+pass_through_witness() { # FROM TO
+	local from to
+	from=$(dirname "$(readlink "/proc/$(cat "$RAFT_CLUSTER_DIR/$1.pid")/exe")")
+	to=$(dirname "$(readlink "/proc/$(cat "$RAFT_CLUSTER_DIR/$2.pid")/exe")")
+	lead_by "$1"
+	raft-cluster kill "$2"
+	append_by_both "without $2"
+	raft-cluster kill "$1"
+	PATH=$to:$PATH raft-cluster restart "$2"
+	append_by_both "without $1"
+	start_with "$from" "$1"
+}
+
+# Move a cluster with a witness and all features of version 5 from FROM's programs to
+# TO's, in this order of the members, and then move member 1 back.
+move_with_witness() { # FROM TO ID ID ID
+	local exports id bin
+	cd "$BATS_TEST_TMPDIR" || return
+	exports=$(PATH=$1:$PATH raft-cluster up -s --witness \
+		-o "--authors=yes --sign-head=1d --keep='audit/*=forever'")
+	eval "$exports"
+	"$1/raft-append" -k mail --in=1h 'is delayed'
+	append_by_both first
+	start_with "$2" "$3"
+	pass_through_witness 1 2
+	start_with "$2" "$4"
+	pass_through_witness 2 1
+	wait_for "$2/raft-forget" --yes --before="$(raft-append 'the new beginning')"
+	start_with "$2" "$5"
+	append_by_both last
+	start_with "$1" 1
+	for id in 1 2; do
+		lead_by "$id"
+		for bin in "$OLD" "$NEW"; do
+			"$bin/raft-dump" --raw -k 'audit/*' | cmp - lines
+			"$bin/raft-dump" -J -n 1 -k 'audit/*' | holds '.by == "member 1"'
+			[ "$("$bin/raft-dump" --latest --raw -k '@later/*')" = 'is delayed' ]
+		done
+	done
+	raft-cluster down
+	for bin in "$OLD" "$NEW"; do
+		"$bin/raft-dump" --diff "$RAFT_CLUSTER_DIR"/{1,2}
+		"$bin/raft-dump" --check "$RAFT_CLUSTER_DIR/3"
+	done
+}
+
 # Use the programs in OLD with the library of NEW, also in the rest of the test.
 run_with_our_library() {
 	export LD_LIBRARY_PATH=$NEW/../lib PATH=$OLD:$PATH
@@ -79,4 +134,16 @@ run_with_our_library() {
 	raft-bench -N 1000
 	raft-cluster down
 	raft-dump --check "$RAFT_CLUSTER_DIR/1"
+}
+
+# The same, and then with queues, locks, jobs and delayed entries.
+work_with_our_library() {
+	run_with_our_library
+	raft-cluster up -n 2
+	raft-append -k jobs a
+	[ "$(raft-each -g g -k jobs --drain -- cat)" = a ]
+	raft-lock --slots=2 a -- raft-append -k under lock
+	raft-once --every=1d nightly -- true
+	raft-append --cancel "$(raft-append --in=1h never)"
+	raft-status --work -J | holds -s 'map(.name) | contains(["g", "nightly"])'
 }

@@ -6,7 +6,7 @@ RELEASED = $(patsubst %,tests/system/released/%,$(if $(SANITIZE),,abi.sh) interf
 
 # These run the released programs, which they build from this repository's history.
 MIXED = $(patsubst %,tests/system/released/%.bats,upgrade encrypt programs workers witness \
-	authors rights version-5-mixed keep restore downgrade)
+	authors rights version-5-mixed version-6-mixed keep restore downgrade)
 
 check-released check-mixed:
 	@sh tests/tools/deps.sh build test released
