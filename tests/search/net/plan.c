@@ -19,6 +19,10 @@
 
 #define YEAR_S (366 * 86400)
 
+/* So many circumstances draw from the same generator as the rest of the plan.
+ * One more would change the plans of the seeds that tests/search/bugs names. */
+#define SHARED_DRAWS (WITH_3A34355C + 1)
+
 #define RECIPES "cmd/share/doc/raftkit/examples/machine/"
 
 static const struct {
@@ -36,6 +40,7 @@ static const struct {
 	[WITH_9A102BE] = {"9a102be", 30},
 	[WITH_458E4B4] = {"458e4b4", 30},
 	[WITH_3A34355C] = {"3a34355c", 25},
+	[WITH_AB0CB360] = {"ab0cb360", 25},
 };
 _Static_assert(LEN(circumstances) == WITH_COUNT, "name every circumstance");
 
@@ -58,6 +63,8 @@ static const char *const conflicts[][2] = {
 	{"9a102be", "nginx"}, /* HTTP/1.0 */
 	{"458e4b4", "rules"},
 	{"458e4b4", "delays"},
+	/* Five members: a witness, one of this version, and three releases. */
+	{"9a102be", "ab0cb360"},
 };
 
 static void
@@ -107,27 +114,34 @@ find_conflict(const struct plan *p)
 	return NULL;
 }
 
-/* Of two that conflict, either may come first. */
+static void
+pick_circumstance(struct plan *p, size_t i, struct prng *prng)
+{
+	p->with[i] = prng_range(prng, 0, 100) < circumstances[i].percent;
+	if (find_conflict(p) != NULL)
+		p->with[i] = false;
+}
+
 static void
 pick_circumstances(struct plan *p, struct prng *prng)
 {
-	const size_t first = prng_range(prng, 0, WITH_COUNT);
-	size_t n, i;
+	/* Of two that conflict, either may come first. */
+	const size_t first = prng_range(prng, 0, SHARED_DRAWS);
+	struct prng own;
+	size_t i;
 
-	for (n = 0; n < WITH_COUNT; n++) {
-		i = (first + n) % WITH_COUNT;
-		p->with[i] =
-			prng_range(prng, 0, 100) < circumstances[i].percent;
-		if (find_conflict(p) != NULL)
-			p->with[i] = false;
-	}
+	for (i = 0; i < SHARED_DRAWS; i++)
+		pick_circumstance(p, (first + i) % SHARED_DRAWS, prng);
+	prng_init(&own, ~p->seed);
+	for (i = SHARED_DRAWS; i < WITH_COUNT; i++)
+		pick_circumstance(p, i, &own);
 }
 
 static uint64_t
 count_releases(const struct plan *p)
 {
 	return (uint64_t)p->with[WITH_9A102BE] + p->with[WITH_458E4B4] +
-	       p->with[WITH_3A34355C];
+	       p->with[WITH_3A34355C] + p->with[WITH_AB0CB360];
 }
 
 /* All but the nemeses and the circumstances. */

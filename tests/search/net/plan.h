@@ -18,8 +18,9 @@ enum with {
 	WITH_9A102BE, /* A member of that release. */
 	WITH_458E4B4,
 	WITH_3A34355C,
+	WITH_AB0CB360,
 };
-#define WITH_COUNT (WITH_3A34355C + 1)
+#define WITH_COUNT (WITH_AB0CB360 + 1)
 
 struct plan {
 	uint64_t seed;

@@ -26,7 +26,7 @@ net: all $(NET_BIN)
 
 # What members of released versions run.
 released:
-	@for commit in 9a102be 458e4b4 3a34355c; do \
+	@for commit in 9a102be 458e4b4 3a34355c ab0cb360; do \
 		sh tests/system/released/build.sh $$commit >/dev/null || exit; done
 
 # COUNT= histories from SEED= on, none of which begins after LIMIT= seconds.

@@ -11,6 +11,7 @@ enum circumstance {
 	WITH_9A102BE,
 	WITH_458E4B4,
 	WITH_3A34355C,
+	WITH_AB0CB360,
 	WITH_WITNESS,
 	WITH_NGINX,   /* Hosts reach the members only through it. */
 	WITH_CERTS,   /* Each work has a certificate for its own keys. */
