@@ -1,26 +1,17 @@
 #!/usr/bin/env bats
 
-# What commits 458e4b4 and 3a34355c offered: interface.txt has a fact on each line, and
-# each must still be true; there may be more. Of replies, only the names of the fields
-# are compared. exits.txt has exit statuses. interface-5.txt and exits-5.txt have those
-# of a cluster with a witness, jobs, a queue and locks.
+# What commits 458e4b4, 3a34355c and ab0cb360 offered: interface.txt has a fact on each
+# line, and each must still be true; there may be more. Of replies, only the names of the
+# fields are compared. exits.txt has exit statuses. interface-5.txt and exits-5.txt have
+# those of a cluster with a witness, jobs, a queue and locks. interface-6.txt and
+# exits-6.txt have what ab0cb360 added; python.bats checks the facts about Python.
 
 load ../../programs/helpers
+load facts
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	unset RAFT_TLS
-}
-
-# Print the facts of these KINDS that standard input lacks, and fail if there are
-# any.
-has_all() { # KINDS [FILE]
-	local -x LC_ALL=C
-	grep -E "^($1) " "$BATS_TEST_DIRNAME/${2:-interface.txt}" | sort >was
-	[ -s was ]
-	sort -u | comm -23 was - >missing
-	cat missing
-	[ ! -s missing ]
 }
 
 # The options in a program's --help, with their arguments as they stand there.
@@ -46,6 +37,19 @@ options_of() { # PROGRAM
 	raft-node serve --print-config | sed -E 's/ *= *(.*[^ ])? *# default$/ = \1/
 		s/ *= *$/ =/; s/^/setting /' >>facts
 	has_all 'option|command|setting' <facts
+	{
+		raft-setup --complete - | sed 's/^/option raft-setup /'
+		raft-setup --complete '' | sed 's/^/command raft-setup /'
+		raft-setup --complete authority '' | sed 's/^/command raft-setup authority /'
+	} >>facts
+	has_all 'option|command|setting' interface-6.txt <facts
+}
+
+@test "interface: all alerts, units and shared files have their names" {
+	local cmd=$BATS_TEST_DIRNAME/../../../cmd
+	sed -n 's/^ *- alert: /alert /p' "$cmd/share/raftkit/alerts.yml" >facts
+	find "$cmd" ! -type d -printf 'file %P\n' >>facts
+	has_all 'alert|file' interface-6.txt <facts
 }
 
 # Ask the leader, which has certificates.
@@ -133,26 +137,6 @@ say_headers() {
 	has_all 'route|field|header|metric' <facts
 }
 
-# Run the commands of FILE, and fail if any has another exit status.
-exit_as_they_did() { # FILE
-	local wanted command got tries differs=
-	while read -r wanted command <&8; do
-		[[ $wanted == [0-9]* ]] || continue
-		# On a busy machine a member may lag for a moment.
-		for tries in 1 2 3; do
-			got=0
-			timeout 60 bash -c "$command" </dev/null >said 2>&1 || got=$?
-			[ "$got" -ne "$wanted" ] || continue 2
-			sleep 1
-		done
-		printf 'exits %s, not %s, %d times: %s\n' "$got" "$wanted" \
-			"$tries" "$command"
-		tail -n 3 said
-		differs=1
-	done 8<"$BATS_TEST_DIRNAME/$1"
-	[ -z "$differs" ]
-}
-
 @test "interface: exit statuses are as they were" {
 	SAFE=1 cluster_start 3 "$STEADY"
 	raft-status --wait=healthy
@@ -164,10 +148,10 @@ exit_as_they_did() { # FILE
 	exit_as_they_did exits.txt
 }
 
-# The names of the fields that each command of interface-5.txt prints.
-say_json() {
+# The names of the fields that each command of FILE prints.
+say_json() { # FILE
 	local command
-	sed -n 's/^json \(.*\): .*/\1/p' "$BATS_TEST_DIRNAME/interface-5.txt" | uniq |
+	sed -n 's/^json \(.*\): .*/\1/p' "$BATS_TEST_DIRNAME/$1" | uniq |
 		while read -r command; do
 			RAFT_TIMEOUT='' bash -c "$command" </dev/null |
 				jq -r --arg command "$command" '"json \($command): \(keys[])"'
@@ -199,7 +183,7 @@ say_work_routes() {
 	leader=$(raft-status --leader)
 	leader=https://${leader#*://}
 	{
-		say_json
+		say_json interface-5.txt
 		say_work_routes
 		ask GET /v1/keys/q -D - -o /dev/null | say_header_names
 		ask GET /metrics | cat - raftkit-work-*.prom | say_metric_names
@@ -211,4 +195,63 @@ say_work_routes() {
 		say_route GET /v1/log/1
 	} >facts
 	has_all '[a-z]+' interface-5.txt <facts
+}
+
+# A worker of the group g registers, and claims a job.
+say_claim_routes() {
+	local worker selection
+	raft-append --print=none -k q 'to be claimed'
+	selection=$(raft-dump --latest -k @each-selection/g --format=%i)
+	worker=$(ask PUT '/v1/keys/@each/@workers/g/w?reserved=1&ttl=1h' \
+		-d 'host1 1 ok team=1')
+	say_route POST "/v1/claims/g?name=w&worker=$worker&selection=$selection&take=1" -d ''
+	say_route GET /v1/work
+}
+
+say_routes_of_version_6() {
+	say_route GET /v1/status
+	say_route GET /v1/cluster
+	say_route POST /v1/access -d '{"revoked":"","tokens":""}'
+	say_route POST /v1/invitations -d '{"any_member":true}'
+	say_route POST /v1/renewal -d '{}'
+	say_route POST /v1/forget -d "{\"erase\":[$(raft-append x)]}"
+	say_route DELETE "/v1/keys?if=a=$(raft-append -k a x)" -H 'Accept: application/json'
+}
+
+say_headers_of_version_6() {
+	# Only a long reply is a stream, whose last line marks its end.
+	seq 20000 | raft-append --print=none
+	{
+		ask GET /v1/log -H 'Raft-End: 1' -H 'Raft-Want-Members: 1' -D - -o stream
+		ask GET '/v1/keys/q?wait=1ms&ticket=1' -D - -o /dev/null \
+			-H "If-None-Match: \"$(raft-append -k q x)\""
+		ask PUT '/v1/keys/@once/@running/j?reserved=1&if=0&ttl=1h&job=0-0-1' \
+			-d 'host1 1' -D - -o /dev/null
+	} | say_header_names
+	echo "line Raft-End $(tail -n 1 stream)"
+}
+
+@test "interface: all that tells of claims, pauses, invitations and backups is there" {
+	SAFE=1 WITNESSED=1 cluster_start 3 "$STEADY"
+	raft-status --wait=healthy
+	lead_by 1
+	cp -r "$RAFT_TLS"/{ca-key.pem,issued} "$RAFT_TLS/member-1" # So that it can invite.
+	tar -xOf "$BATS_TEST_DIRNAME/version-6.tar.xz" ./machine.snap >backup
+	exit_as_they_did exits-6.txt
+	raft-member welcome ann | raft-cert join ann
+	raft-status --metrics=.
+	leader=$(url_of 3)
+	leader=https://${leader#*://}
+	say_route GET /v1/log/1 | sed 's/$/ # the witness/' >facts
+	leader=$(url_of 1)
+	leader=https://${leader#*://}
+	{
+		say_json interface-6.txt
+		say_claim_routes
+		say_routes_of_version_6
+		say_headers_of_version_6
+		ask GET /metrics | cat - raftkit-work-*.prom | say_metric_names
+		raft-lock l -- env | sed -nE 's/^(RAFT_[A-Z_]+)=.*/variable raft-lock \1/p'
+	} >>facts
+	has_all 'route|field|header|line|json|metric|variable' interface-6.txt <facts
 }

@@ -1,8 +1,9 @@
 # suite.mk - what was released goes on working: data, library, members, programs
 
 # These have samples of the released versions, and are part of `make check'.
-RELEASED = $(patsubst %,tests/system/released/%,$(if $(SANITIZE),,abi.sh) interface.bats \
-	abbreviations.bats format.bats format-2.bats version-5.bats kept.bats wrong_sums.bats)
+RELEASED = $(patsubst %,tests/system/released/%,$(if $(SANITIZE),,abi.sh python.bats) \
+	interface.bats abbreviations.bats format.bats format-2.bats version-5.bats \
+	version-6.bats setup.bats kept.bats wrong_sums.bats)
 
 # These run the released programs, which they build from this repository's history.
 MIXED = $(patsubst %,tests/system/released/%.bats,upgrade encrypt programs workers witness \

@@ -17,72 +17,12 @@
 
 # shellcheck disable=SC2016 # The command's own shell expands them.
 
-load ../../programs/helpers
+load sample
 
 FORMAT='%i %t %y %T %s %k [%u] %x\n'
 
 setup() {
-	cd "$BATS_TEST_TMPDIR" || return
-	tar -xf "$BATS_TEST_DIRNAME/version-5.tar.xz"
-	unset RAFT_TLS RAFT_ENDPOINTS
-	export RAFT_CONFIG=$PWD/client.conf TZ=UTC
-	pids=()
-}
-
-teardown() {
-	[ "${#pids[@]}" -gt 0 ] || return 0
-	kill -9 "${pids[@]}" || true
-	wait "${pids[@]}" 2>/dev/null || true
-	[ -n "$BATS_TEST_COMPLETED" ] || tail -n 15 ./*.trace
-}
-
-address_of() { # ID
-	printf '127.0.0.1:%d\n' $((30550 + $1))
-}
-
-start() { # NAME OPTION...
-	[ "${#pids[@]}" -gt 0 ] || lock_ports
-	raft-node serve "${@:2}" 2>>"$1.trace" 3>&- &
-	pids+=("$!")
-}
-
-# Start these members of c.
-serve() { # ID...
-	local id
-	for id; do
-		# shellcheck disable=SC2086 # Several options.
-		start "$id" --config="$id.conf" $STEADY
-	done
-}
-
-stop_all() {
-	kill "${pids[@]}"
-	wait "${pids[@]}"
-	pids=()
-}
-
-# Whether COMMAND prints the JSON objects of expected/NAME, perhaps with more fields,
-# and exits with STATUS.
-prints_as_it_did() { # NAME STATUS COMMAND [ARG...]
-	run "-$2" --separate-stderr "${@:3}"
-	# Whether the job `nightly' is overdue depends on the day.
-	holds -s --slurpfile was "expected/$1" 'length > 0 and length == ($was | length) and
-		([., $was] | transpose | all(.[0] * (.[1] |
-			if .name == "nightly" then del(.ok, .overdue) else . end) == .[0]))' <<<"$output"
-}
-
-as() { # CLIENT COMMAND [ARG...]
-	RAFT_TLS=tls/$1 "${@:2}"
-}
-
-# Print the status of a request to member ID, and write the file `body'.
-status_of() { # ID PATH [CURL-OPTION...]
-	curl -sS -o body -w '%{http_code}' --cacert tls/ca.pem "${@:3}" \
-		"https://$(address_of "$1")$2"
-}
-
-status_for_boss() { # ID PATH [CURL-OPTION...]
-	status_of "$@" --cert tls/boss/cert.pem --key tls/boss/key.pem
+	unpack version-5
 }
 
 # Exit status 3 means: as it was signed, but the first entries are forgotten.
@@ -248,10 +188,6 @@ drain() {
 }
 
 @test "version 5: a machine goes on with its saved state" {
-	start machine -D machine/1 --id=1 --members="1=$(address_of 1)" \
-		--save='word save %f' --load='word load %f' -- perl "$PWD/kv.pl" word
-	RAFT_CONFIG=/dev/null RAFT_ENDPOINTS=$(address_of 1)
-	export RAFT_ENDPOINTS
-	wait_for raft-status --wait=healthy
+	serve_machine machine/1
 	[ "$(raft-append 'get motd' 'get a' 'get b' | xargs)" = 'hello 1 2' ]
 }
