@@ -4,16 +4,15 @@
 # Only the runs of the newest commit count: the others say nothing of its code.
 set -eu
 
-here=$(dirname "$0")
 jq -rs '
+def words: gsub("[-_]"; " ");
 def sum(f): map(f // 0) | add // 0;
-def totals(f): map(f // {} | to_entries[]) | group_by(.key) |
+def totals(f): map(f // {} | to_entries[] | .key |= words) | group_by(.key) |
 	map({key: .[0].key, value: map(.value) | add}) | from_entries;
 def figure: if . != floor then tostring else tostring | explode | reverse |
 	[range(0; length; 3) as $i | .[$i:$i + 3]] | map(reverse | implode) |
 	reverse | join(",") end;
 def hours: . / 360 | round / 10 | if . > 100 then round else . end;
-def words: gsub("[-_]"; " ");
 def rows: to_entries | sort_by(-.value) |
 	map("| \(.key | words) | \(.value | figure) |");
 
@@ -28,12 +27,14 @@ last.commit as $commit | map(select(.commit == $commit)) as $all |
 "\($all | length | figure) runs, \($all | sum(.seconds) | hours) hours of machine time, " +
 "\($all | sum(.counts.cluster_ms) / 1000 | hours | figure) simulated cluster-hours; " +
 "\($all | map(select(.failures > 0)) | length) runs failed.",
+"Besides, \($all | sum(.counts | .last_write_given_up, .only_copy_lost, .of_another_cluster)) " +
+"simulated losses were of the kinds that tests/README.md accepts.",
 ($all | map(select(.kind == "damage").counts) | select(length > 0) |
 	sum(.mended) as $mended | sum(.mendable) as $of | "",
 	"\($mended | figure) of \($of | figure) clusters with damaged " +
 	"disks mended themselves, \(100 * $mended / $of | floor) %.",
 	"An entry also counts as lost there if the test has destroyed all its copies;",
-	"[known](../damage/known) has those cases."),
+	"tests/search/damage/known has those cases."),
 "",
 "## What was run",
 "",
@@ -49,7 +50,7 @@ last.commit as $commit | map(select(.commit == $commit)) as $all |
 "",
 "| fault | times |",
 "|---|---|",
-($all | totals(.faults) | rows[]),
+($all | map(select(.kind != "bugs")) | totals(.faults) | rows[]),
 (if $all | any(.failures > 0) then
 "",
 "## Runs that failed",
@@ -58,4 +59,4 @@ last.commit as $commit | map(select(.commit == $commit)) as $all |
 "|---|---|",
 ($all[] | select(.failures > 0) |
 	"| \(.kind | words) | \(.seed) |")
-else empty end)' "${LEDGER:-$here/ledger.jsonl}"
+else empty end)' "${LEDGER:-build/soak/ledger.jsonl}"

@@ -19,7 +19,8 @@ if [ $# -eq 0 ]; then
 	once='install arm'
 fi
 slice=${SLICE:-60}
-ledger=${LEDGER:-$here/ledger.jsonl}
+ledger=${LEDGER:-build/soak/ledger.jsonl}
+mkdir -p "$(dirname "$ledger")"
 commit=$(git -C "$here" rev-parse --short HEAD)
 [ -z "$(git -C "$here" status --porcelain)" ] || commit=$commit+
 end=$(($(date +%s) + minutes * 60))

@@ -2,6 +2,8 @@
 #
 #   make soak MINUTES=150    add to the ledger; SUITES= names some of them
 #   make scoreboard          make the page from the ledger
+#
+# Both are in build/soak.
 
 # What the suites need, so that several can run at a time.
 suites: postgresql-deps
@@ -15,8 +17,10 @@ suites-now: all tools net released work damage $B/tests/sim-run $(CRASH_MEM) \
 soak: suites
 	@$(MAKE) --no-print-directory fuzz sanitize
 	@B=$B sh tests/search/soak/soak.sh $(or $(MINUTES),10) $(SUITES)
+	@$(MAKE) --no-print-directory scoreboard
 
 scoreboard:
-	@sh tests/search/soak/page.sh >tests/search/soak/SCOREBOARD.md
+	@sh tests/search/soak/page.sh >build/soak/SCOREBOARD.md
+	@echo build/soak/SCOREBOARD.md
 
 .PHONY: suites suites-now soak scoreboard
