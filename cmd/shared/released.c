@@ -26,6 +26,7 @@ static const struct release {
 	{"raft-bench", "readers assert request-timeout cluster-id tls-key"},
 	{"raft-cert", "scope for json quiet verbose help version"},
 	{"raft-cert", "keys endpoints offline"},
+	{"raft-cert", "address"},
 	{"raft-dump",
 	 "follow index all raw stale since until check diff meta stats "
 	 "endpoints timeout cluster json null format quiet verbose help "
@@ -42,6 +43,7 @@ static const struct release {
 	{"raft-each",
 	 "table entry-key jobs failed retry drop request-timeout json null "
 	 "cluster-id tls-key remove"},
+	{"raft-each", "newline backoff grace new-key pause resume"},
 	{"raft-forget",
 	 "before keep erase force dry-run yes json endpoints timeout cluster "
 	 "tls cacert cert key token-file quiet verbose help version"},
@@ -52,11 +54,13 @@ static const struct release {
 	{"raft-lock",
 	 "max-wait after slots until-back release request-timeout cluster-id "
 	 "tls-key"},
+	{"raft-lock", "break"},
 	{"raft-member",
 	 "dry-run voter learner endpoints timeout cluster json quiet verbose "
 	 "help version"},
 	{"raft-member", "tls cacert cert key token-file"},
 	{"raft-member", "request-timeout cluster-id tls-key"},
+	{"raft-member", "scope keys"},
 	{"raft-node",
 	 "data-dir id listen cluster join dev insecure ready-fd config "
 	 "print-config record cluster-name election-timeout-min "
@@ -73,6 +77,7 @@ static const struct release {
 	{"raft-node",
 	 "members tls-key socket-dir local-users authors sign-head witness "
 	 "witness-space"},
+	{"raft-node", "max-request-memory torn-wait"},
 	{"raft-node skip",
 	 "endpoints timeout cluster tls cacert cert key token-file quiet "
 	 "verbose help version"},
@@ -88,6 +93,7 @@ static const struct release {
 	 "json quiet verbose help version"},
 	{"raft-snapshot", "stale tls cacert cert key token-file"},
 	{"raft-snapshot", "members request-timeout cluster-id tls-key"},
+	{"raft-snapshot", "continues"},
 	{"raft-status",
 	 "watch wait leader is-leader check endpoints timeout cluster json "
 	 "quiet verbose help version"},
