@@ -43,6 +43,27 @@ shell_quote() { # TEXT
 	esac
 }
 
+# Sets $text to the lines of FILE.
+read_file() { # FILE
+	text=''
+	while IFS= read -r line || [ "$line" ]; do
+		text=${text:+$text$newline}$line
+	done <"$1"
+}
+
+# Sets $arguments to the words of TEXT, without their quotes, one on each line.
+split_arguments() { # TEXT
+	arguments=''
+	case $1 in
+	*[\'\"\\]*) arguments=$(printf '%s\n' "$1" | xargs -r printf '%s\n') ;;
+	*)
+		for word in $1; do
+			arguments=${arguments:+$arguments$newline}$word
+		done
+		;;
+	esac
+}
+
 # ---- the directory ----
 
 # The usual case of check_owner, without starting a process.
@@ -79,6 +100,7 @@ check_owner() {
 make_directory() {
 	if [ ! -d "$dir" ]; then
 		mkdir -m 700 "$dir" || exit 2
+		is_new=1
 	fi
 	check_owner
 }
@@ -105,14 +127,21 @@ choose_ports() {
 }
 
 create_cluster() {
-	[ -z "$(ls -A "$dir")" ] || die 2 "$dir: must be new or empty, or contain a cluster"
-	chmod go= "$dir"
+	set --
+	if [ -z "$is_new" ]; then
+		[ -z "$(ls -A "$dir")" ] || die 2 "$dir: must be new or empty, or contain a cluster"
+		chmod go= "$dir"
+	fi
 	printf '%s\n' "$options$program" >"$dir/options"
 	pwd >"$dir/from"
 	if [ "$witness" ]; then
 		: >"$dir/$count.witness"
 	fi
 	choose_ports
+	for id in $ids; do
+		set -- "$@" "$dir/$id.ready"
+	done
+	mkfifo "$@"
 	if [ "$encrypt" ]; then
 		raft-cert new -q "$dir/tls"
 		for id in $ids; do
@@ -227,9 +256,10 @@ start_member() { # ID
 
 # Start those that are not running. If one fails, $failed is its id.
 start_members() { # IDS
-	work_dir=$(cat "$dir/from" 2>/dev/null || pwd)
-	# xargs removes the quotes, and prints one argument on each line.
-	arguments=$(xargs -r printf '%s\n' <"$dir/options")
+	read_file "$dir/from" 2>/dev/null || text=$PWD
+	work_dir=$text
+	read_file "$dir/options"
+	split_arguments "$text"
 	progress='' failed=''
 	if [ -t 2 ]; then
 		# It waits for ever, and shows progress if the start is slow.
@@ -462,14 +492,18 @@ parse_options() { # ARG...
 }
 
 # The other programs are in the same directory as this script.
-bin=$(readlink -f "$0")
-bin=${bin%/*}
-case :$PATH: in
-*":$bin:"*) ;;
-*) PATH=$bin:$PATH ;;
-esac
+is_in_path() { # FILE
+	case $1:$PATH: in
+	/*":${1%/*}:"*) ;;
+	*) return 1 ;;
+	esac
+}
+if [ -L "$0" ] || ! is_in_path "$0"; then
+	self=$(readlink -f "$0")
+	is_in_path "$self" || PATH=${self%/*}:$PATH
+fi
 
-verb='' count=3 options='' program='' encrypt='' witness='' is_temporary=''
+verb='' count=3 options='' program='' encrypt='' witness='' is_temporary='' is_new=''
 inherited_tls=${RAFT_TLS-}
 # The variables to clear, so that clients do not use the settings of another cluster.
 inherited="${RAFT_CLUSTER:+RAFT_CLUSTER} ${RAFT_TOKEN_FILE:+RAFT_TOKEN_FILE}"
@@ -515,7 +549,7 @@ if [ "$verb" = up ] && [ "$last_option" = -- ]; then
 	set --
 fi
 if [ "$options$program" ]; then
-	printf '%s\n' "$options$program" | xargs true ||
+	split_arguments "$options$program" ||
 		die 2 'the options have an unmatched quote, or an argument has a newline: use a script'
 fi
 
