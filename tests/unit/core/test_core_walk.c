@@ -274,7 +274,7 @@ walks_keep_every_promise(void **state)
 	uint64_t i;
 
 	(void)state;
-	for (i = 0; i < 12; i++) {
+	for (i = 0; i < unit_rounds(12); i++) {
 		printf("# walk SEED=%" PRIu64 "\n", seed + i);
 		fflush(stdout);
 		walk(seed + i, steps);

@@ -203,7 +203,7 @@ sums_follow_a_change_anywhere(void **state)
 
 		sums_begin(&sums, &begin);
 		sums_add(&sums, text, size);
-		for (k = 0; k < CHANGES; k++) {
+		for (k = 0; k < unit_rounds(CHANGES); k++) {
 			from = prng_range(&p, 0, size);
 			room = sums_block_end(begin.offset + from) -
 			       (begin.offset + from);
@@ -314,11 +314,11 @@ static void
 a_history_has_the_same_lines_but_for_the_data(void **state)
 {
 	struct prng p;
-	int i;
+	unsigned i;
 
 	(void)state;
 	prng_init(&p, unit_seed());
-	for (i = 0; i < HISTORIES; i++)
+	for (i = 0; i < unit_rounds(HISTORIES); i++)
 		erase_some(&p, prng_range(&p, 3, 300));
 }
 

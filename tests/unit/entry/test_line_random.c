@@ -189,11 +189,11 @@ any_entry_comes_back(void **state)
 {
 	struct prng random;
 	struct sample s;
-	int round;
+	unsigned round;
 
 	(void)state;
 	prng_init(&random, unit_seed());
-	for (round = 0; round < 20000; round++) {
+	for (round = 0; round < unit_rounds(20000); round++) {
 		sample_new(&s, prng_range(&random, 0, 100), &random);
 		assert_comes_back(&s);
 		bytes_close(&s.data);
@@ -210,11 +210,11 @@ any_data_is_encoded_alike_among_many(void **state)
 	struct prng random;
 	struct sample s;
 	uint32_t size;
-	int round;
+	unsigned round;
 
 	(void)state;
 	prng_init(&random, unit_seed());
-	for (round = 0; round < 20000; round++) {
+	for (round = 0; round < unit_rounds(20000); round++) {
 		sample_new(&s, prng_range(&random, 0, 70), &random);
 		s.entry.repeat = 0;
 		if (s.entry.type == RK_ENTRY_DELETE)
@@ -418,11 +418,11 @@ line_is_found_behind_any_other(void **state)
 	struct bytes lines[2] = {{.data = NULL}};
 	struct prng random;
 	struct sample s;
-	int round;
+	unsigned round;
 
 	(void)state;
 	prng_init(&random, unit_seed());
-	for (round = 0; round < 20000; round++) {
+	for (round = 0; round < unit_rounds(20000); round++) {
 		struct bytes *before = &lines[round % 2];
 		struct bytes *text = &lines[(round + 1) % 2];
 
@@ -460,7 +460,7 @@ damaged_line_is_refused_or_another_canonical_one(void **state)
 
 	(void)state;
 	prng_init(&random, unit_seed());
-	for (round = 0; round < 200000; round++) {
+	for (round = 0; round < unit_rounds(200000); round++) {
 		if (round % 20 == 0) {
 			sample_new(&s, prng_range(&random, 0, 40), &random);
 			line.len = 0;

@@ -50,7 +50,7 @@ every_day_to_9999_is_written_and_read(void **state)
 	uint64_t day;
 
 	(void)state;
-	for (day = 0; day <= LAST_MS / DAY_MS; day++)
+	for (day = 0; day <= LAST_MS / DAY_MS; day += unit_stride())
 		assert_right(day * DAY_MS + day % DAY_MS);
 	assert_right(0);
 	assert_right(LAST_MS);

@@ -366,7 +366,7 @@ search_skips_no_entry_of_any_type(void **state)
 		append(f, 97, f->last < ENTRIES / 2 ? 3 : 1000000);
 		append(f, 1, 1000000);
 	}
-	for (round = 0; round < 5 * WALK_ROUNDS; round++) {
+	for (round = 0; round < unit_rounds(5 * WALK_ROUNDS); round++) {
 		k = &f->known[98 * (1 + pick(f, f->last / 98))];
 		if (round % 50 == 20)
 			lose_summaries(f);

@@ -146,14 +146,14 @@ any_range_reads_as_its_lines(void **state)
 	struct history *h = open_with(dir, 1, 30000);
 	struct prng prng;
 	rk_index from;
-	int i;
+	unsigned i;
 
 	(void)state;
 	prng_init(&prng, unit_seed());
 	reads_as(h, 1, 30000, 100000);
 	reads_as(h, 29999, 30000, 1);
 	reads_as(h, 1, 50, 1);
-	for (i = 0; i < 300; i++) {
+	for (i = 0; i < unit_rounds(300); i++) {
 		from = prng_range(&prng, 1, 30000);
 		reads_as(h, from, prng_range(&prng, from + 1, 30001),
 			 (size_t)prng_range(&prng, 1, 200000));

@@ -143,7 +143,7 @@ nothing_is_left_out(struct fixture *f)
 		if (all.last_ms < f->times[i])
 			all.last_ms = f->times[i];
 	}
-	for (i = 0; i < 200; i++) {
+	for (i = 0; i < unit_rounds(200); i++) {
 		wanted.first_ms = f->times[prng_range(&f->prng, 1, LINES + 1)];
 		wanted.last_ms =
 			wanted.first_ms + prng_range(&f->prng, 0, 3000000);

@@ -424,7 +424,7 @@ walk(struct http *h, unsigned sessions)
 	http_open(h);
 	for (i = 0; i < CLIENTS; i++)
 		begin(&w, &w.walkers[i]);
-	while (w.sessions < sessions)
+	while (w.sessions < CLIENTS + unit_rounds(sessions - CLIENTS))
 		step(&w);
 	for (i = 0; i < CLIENTS; i++)
 		http_hang_up(&w.walkers[i].c);

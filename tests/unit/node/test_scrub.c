@@ -332,13 +332,20 @@ steps(struct fixture *f, unsigned count)
 }
 
 static void
-write_byte(struct fixture *f, uint64_t offset, char byte)
+write_at(struct fixture *f, uint64_t offset, const void *data, size_t len)
 {
 	struct history_files parts =
 		sample_all_parts(machine_history(f->node.machine));
 
-	assert_int_equal(pwrite(parts.items[0].fd, &byte, 1, (off_t)offset), 1);
+	assert_int_equal(pwrite(parts.items[0].fd, data, len, (off_t)offset),
+			 len);
 	parts_close(&parts);
+}
+
+static void
+write_byte(struct fixture *f, uint64_t offset, char byte)
+{
+	write_at(f, offset, &byte, 1);
 }
 
 static void
@@ -410,8 +417,10 @@ lost_piece_does_not_keep_others_from_being_mended(void **state)
 static void
 clear(struct fixture *f, uint64_t from, uint64_t to)
 {
-	for (; from < to; from++)
-		write_byte(f, from, 0);
+	void *zeros = mem_alloc(1, to - from);
+
+	write_at(f, from, zeros, to - from);
+	mem_free(zeros);
 }
 
 static void

@@ -98,7 +98,7 @@ any_bit_of_the_history_may_be_flipped(void **state)
 	make(&m, &wanted);
 	path = sample_path(m.dir, "machine/history.ndjson");
 	file = sample_read(path);
-	for (at = 0; at < file.len; at++) {
+	for (at = 0; at < file.len; at += unit_stride()) {
 		if (is_in_mark(&file, at))
 			continue;
 		bit = (uint8_t)(1U << at % 3);
@@ -160,7 +160,7 @@ log_may_be_damaged_where_the_history_has_the_entries(void **state)
 	last = memmem(file.data, file.len, "{\"index\":10,", 12);
 	end = (size_t)(last - file.data) + 20;
 	file.len = end + 4096;
-	for (at = 0; at < end; at += 7) {
+	for (at = 0; at < end; at += 7 * unit_stride()) {
 		file.data[at] ^= 1;
 		sample_write(path, file.data, file.len);
 		gives(&m, &wanted, at);

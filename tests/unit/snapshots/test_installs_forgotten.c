@@ -408,9 +408,9 @@ static void
 member_has_the_log_that_it_keeps_whatever_comes(void **state)
 {
 	struct walk *w = *state;
-	int i;
+	unsigned i;
 
-	for (i = 0; i < WALKS; i++, w->seed++)
+	for (i = 0; i < unit_rounds(WALKS); i++, w->seed++)
 		walk(w);
 }
 

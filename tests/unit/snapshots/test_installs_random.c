@@ -263,7 +263,7 @@ static void
 member_has_the_log_and_gets_level_whatever_comes(void **state)
 {
 	struct walk w = {.f = *state, .seed = unit_seed()};
-	int i;
+	unsigned i;
 
 	for (i = 0; i < SNAPSHOTS; i++) {
 		member_append_some(&w.f->source, APART, 0);
@@ -271,7 +271,7 @@ member_has_the_log_and_gets_level_whatever_comes(void **state)
 		member_snapshot(&w.f->source, 1);
 		taker_save(w.f, &w.sent[i]);
 	}
-	for (i = 0; i < WALKS; i++, w.seed++)
+	for (i = 0; i < unit_rounds(WALKS); i++, w.seed++)
 		walk(&w);
 	for (i = 0; i < SNAPSHOTS; i++)
 		bytes_close(&w.sent[i].bytes);

@@ -78,7 +78,7 @@ expect_next(struct taker *f, rk_index index, size_t count)
 		pass(f);
 		core_status(f->node->core, &now);
 	} while (now.snapshot.last.index == before.snapshot.last.index &&
-		 patience-- > 0);
+		 now.snapshot.last.index != index && patience-- > 0);
 	assert_int_equal(now.snapshot.last.index, index);
 	assert_int_equal(snapshot_list(f->dir, &headers, &found, &err), RK_OK);
 	assert_int_equal(found, count);

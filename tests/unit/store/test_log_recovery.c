@@ -99,7 +99,7 @@ d1_last_batch_cut_short_at_any_byte_is_cut(void **state)
 	struct bytes torn = {0};
 	uint64_t at;
 
-	for (at = c->from; at < c->to; at++) {
+	for (at = c->from; at < c->to; at += unit_stride()) {
 		torn.len = 0;
 		bytes_append(&torn, c->after.data, (size_t)at);
 		store_write_file(c->path, &torn);
@@ -118,7 +118,7 @@ d1_last_batch_zero_from_any_byte_is_cut(void **state)
 	struct crash *c = *state;
 	uint64_t at;
 
-	for (at = c->from; at < c->to - 8; at += 3) {
+	for (at = c->from; at < c->to - 8; at += 3 * unit_stride()) {
 		memcpy(c->before.data + c->from, c->after.data + c->from,
 		       at - c->from);
 		store_write_file(c->path, &c->before);
@@ -191,10 +191,10 @@ d1_any_sectors_of_the_last_batch_may_be_missing(void **state)
 	struct prng prng;
 	uint64_t sector;
 	bool all;
-	int i;
+	unsigned i;
 
 	prng_init(&prng, unit_seed());
-	for (i = 0; i < 200; i++) {
+	for (i = 0; i < unit_rounds(200); i++) {
 		torn.len = 0;
 		bytes_append(&torn, c->before.data, c->before.len);
 		all = true;

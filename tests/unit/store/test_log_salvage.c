@@ -262,7 +262,7 @@ history_makes_up_for_any_byte(void **state)
 	end = l->f.log->at;
 	store_close_log(&l->f);
 	store_newest(&l->f, path, sizeof path);
-	for (at = 0; at < end; at += 7) {
+	for (at = 0; at < end; at += 7 * unit_stride()) {
 		store_flip(path, at, 4);
 		salvage(l);
 		log_salvage_use_history(l->salvage);
@@ -778,7 +778,7 @@ random_damage_is_repaired_with_the_right_entries(void **state)
 	size_t life, i;
 
 	prng_init(&prng, unit_seed());
-	for (life = 0; life < LIVES; life++) {
+	for (life = 0; life < unit_rounds(LIVES); life++) {
 		store_renew(&l->f);
 		store_reopen(&l->f);
 		l->now = (struct model){.last = 0};

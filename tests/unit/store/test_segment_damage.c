@@ -174,7 +174,7 @@ f9_every_flipped_byte_is_noticed_or_harmless(void **state)
 		sure = (sure + RECORD_ALIGN - 1) / RECORD_ALIGN * RECORD_ALIGN;
 		if (strcmp(d->names[i], d->newest) == 0)
 			sure = (size_t)d->proven;
-		for (at = 0; at < data.len; at++) {
+		for (at = 0; at < data.len; at += unit_stride()) {
 			store_flip(path, at, (uint8_t)(1U << at % 8));
 			rc = look(d->f.dir, &found, &err);
 			store_flip(path, at, (uint8_t)(1U << at % 8));

@@ -48,6 +48,12 @@ __wrap_read_index_is_done(const struct node *n, uint64_t round, rk_index *index)
 	return !alone_is_doubted && __real_read_index_is_done(n, round, index);
 }
 
+static bool
+is_writing(const struct alone *f)
+{
+	return f->node->disk.durable != f->node->disk.seq;
+}
+
 void
 alone_pass(struct alone *f)
 {
@@ -55,6 +61,8 @@ alone_pass(struct alone *f)
 	server_begin(f->node);
 	if (!f->disk_hangs)
 		server_collect(f->node);
+	/* The clock is simulated, so only other threads need real time. */
+	f->http.step_ms = is_writing(f) && !f->disk_hangs ? HTTP_STEP_MS : 1;
 	http_step(&f->http, &f->clients[0]);
 	http_step(&f->http, &f->clients[1]);
 	server_end(f->node);
@@ -66,7 +74,7 @@ alone_pass(struct alone *f)
 void
 alone_hurry(struct alone *f)
 {
-	if (f->node->disk.durable == f->node->disk.seq)
+	if (!is_writing(f))
 		alone_now_ms += ALONE_STEP_MS;
 	alone_pass(f);
 }

@@ -83,6 +83,7 @@ http_init(struct http *h)
 			     .handle = on_request,
 			     .route = route},
 		.body_limit = 4U << 20,
+		.step_ms = HTTP_STEP_MS,
 	};
 	h->settings.context = h;
 }
@@ -216,8 +217,8 @@ http_step(struct http *h, struct http_client *c)
 	};
 	int wait_ms = inbound_timeout_ms(h->in);
 
-	if (wait_ms < 0 || wait_ms > 10)
-		wait_ms = 10;
+	if (wait_ms < 0 || wait_ms > h->step_ms)
+		wait_ms = h->step_ms;
 	(void)poll(fds, LEN(fds), wait_ms);
 	/* No more often than a member does. */
 	if (fds[0].revents != 0 || inbound_timeout_ms(h->in) == 0)

@@ -12,12 +12,14 @@
 #include "http/inbound.h"
 #include "tls_client.h"
 
+#define HTTP_STEP_MS  10
 #define HTTP_HELD_MAX 8
 
 #define HTTP_HOST      "Host: localhost\r\n"
 #define HTTP_GET(path) "GET " path " HTTP/1.1\r\n" HTTP_HOST "\r\n"
 
 struct http {
+	int step_ms;                      /* The longest wait of http_step(). */
 	struct inbound_settings settings; /* Changed before http_open(). */
 	struct inbound *in;
 	size_t body_limit;

@@ -3,14 +3,25 @@
 #include "unit.h"
 
 #include <inttypes.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/prng.h"
 
+#define SAMPLE_ONE_IN 8U
+
+static bool is_sampled;
+static struct prng sampling;
+
 int
 unit_run(const char *group, const struct CMUnitTest *tests, size_t count)
 {
+	const char *sample = getenv("SAMPLE");
+
+	is_sampled = sample != NULL && sample[0] != '\0';
+	if (is_sampled)
+		prng_init(&sampling, strtoull(sample, NULL, 10));
 	cmocka_set_message_output(CM_OUTPUT_TAP);
 	cmocka_set_test_filter(getenv("ONLY"));
 	cmocka_set_skip_filter(getenv("EXCEPT"));
@@ -27,4 +38,17 @@ unit_seed(void)
 	printf("# SEED=%" PRIu64 "\n", seed);
 	fflush(stdout);
 	return seed;
+}
+
+size_t
+unit_stride(void)
+{
+	return is_sampled ? (size_t)prng_range(&sampling, 1, 2 * SAMPLE_ONE_IN)
+			  : 1;
+}
+
+unsigned
+unit_rounds(unsigned all)
+{
+	return is_sampled ? (all + SAMPLE_ONE_IN - 1) / SAMPLE_ONE_IN : all;
 }

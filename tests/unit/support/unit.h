@@ -20,4 +20,10 @@ int unit_run(const char *group, const struct CMUnitTest *tests, size_t count);
  * failed can be had again. */
 uint64_t unit_seed(void);
 
+/* For long enumerations, of which a run with the seed $SAMPLE takes an eighth:
+ * how far to go on to the next case, and how many of `all` random rounds to
+ * run. */
+size_t unit_stride(void);
+unsigned unit_rounds(unsigned all);
+
 #endif /* UNIT_UNIT_H */
