@@ -7,6 +7,7 @@
 #   make demo            install what is missing, build, show the main job
 #   make lint            what scripts can hold of the style
 #   make check-released  data, members and programs of earlier versions
+#   make check-previous  the tests of the last release, unchanged
 #   make check-sim, check-bugs, check-crash, check-net, check-work, check-damage,
 #        check-spec, check-fuzz, check-page, check-alerts, check-install,
 #        check-distro, check-arm, check-sanitize, check-memory, check-threads,
@@ -212,11 +213,12 @@ $B/raftkit.pc:
 		'Libs: -L$${libdir} -lraftkit' \
 		'Libs.private: $(strip $(LINKED_LIBS)) -pthread' >$@
 
+PARALLEL = $(if $(findstring jobserver,$(MAKEFLAGS)),,-j$$(nproc))
+
 # Installing packages changes what pkg-config says, hence the second make.
 check demo:
 	@sh tests/tools/deps.sh build $(if $(filter check,$@),test)
-	@$(MAKE) --no-print-directory \
-		$(if $(findstring jobserver,$(MAKEFLAGS)),,-j$$(nproc)) $@-now
+	@$(MAKE) --no-print-directory $(PARALLEL) $@-now
 
 demo-now: all
 	@sh tests/demo.sh

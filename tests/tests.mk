@@ -13,14 +13,12 @@ SCENARIOS := $(wildcard tests/scenario/*.txt)
 BATS := $(wildcard tests/programs/*.bats tests/programs/library/*.bats)
 # These take longest, and mostly wait for timers or the disk. So they begin first, and
 # what computes runs beside them.
-LONGEST = $(foreach name,raft-each operations-recover access cluster-full \
-	operations-members cluster-transfer cluster-stress operations session \
-	cluster-wiped cluster-membership backup-download revoke tls \
-	time-limits raft-once raft-lock raft-bench interface install,\
-	$(filter %/$(name).bats,$(TESTS))) \
-	$(foreach name,keep_older leases append_keyed delivery log_salvage \
-	server_recover_fault log_fault snapshot_fault segment_damage scrub,\
-	$(filter %/test_$(name),$(TESTS)))
+LONGEST = $(foreach name,raft-each cluster-full cluster-transfer cluster-stress \
+	operations-recover machine-faults raft-bench raft-each-queue raft-lock interface \
+	cluster-membership raft-node-check session log-repair progress torn-write \
+	raft-once time-limits lock-waiters,$(filter %/$(name).bats,$(TESTS))) \
+	$(foreach name,keep_older keep_keys outbound_name,$(filter %/test_$(name),$(TESTS))) \
+	$(filter %/http-abuse,$(TESTS))
 
 # Unit tests and tools take from archives what they need: so they reach what is
 # hidden, and link in a third of the time. Other objects may follow an archive.
@@ -85,21 +83,30 @@ export RAFT_CONFIG := /dev/null
 export RAFT_SOCKET_DIR :=
 # What makes programs that link the library.
 export RAFTKIT_CC = $(CC) $(SANITIZE:%=-fsanitize=%)
-# Everything that tests prints TAP; prove adds it up.
-check-now: TESTS = $(BATS) $(RELEASED) $(SCENARIOS) $(UNIT_BIN)
-TURNS :=
-check-now: private export TURNS = $(abspath $B)/tests/turns
+# Everything that tests prints TAP, and this adds it up.
+RUN_TESTS = python3 -B $(CURDIR)/tests/tools/run_tests.py
+
+# `make check' takes a sample of long enumerations, with the seed SAMPLE.
+check-now: SAMPLE := $(if $(FULL),,$(or $(SAMPLE),$(shell echo $$$$)))
+check-now: TESTS = $(BATS) $(RELEASED) $(UNIT_BIN) $(SCENARIOS)
 check-unit: TESTS = $(UNIT_BIN)
 check-scenario: TESTS = $(SCENARIOS)
 check-cmd: TESTS = $(BATS)
 check-cluster: TESTS = $(filter tests/programs/cluster-%,$(BATS))
-check-now check-unit check-scenario check-cluster: tools
-check-cmd: $(if $(filter-out tests/programs/library/%,$(BATS)),tools)
+check-now: tools
+check-unit: $(UNIT_BIN)
+check-scenario check-cluster: $(TOOL_BIN)
+check-cmd: $(if $(filter-out tests/programs/library/%,$(BATS)),$(TOOL_BIN))
 check-now check-unit check-scenario check-cmd check-cluster: all
-	$(if $(TURNS),@rm -rf $(TURNS) && mkdir $(TURNS))
-	$(if $(strip $(TESTS)),@prove --jobs $(JOBS) \
-		--exec 'sh tests/tools/run-test.sh' $(LONGEST) \
-		$(filter-out $(LONGEST),$(TESTS)),@echo 'no tests')
+	$(if $(SAMPLE),@echo 'SAMPLE=$(SAMPLE) repeats the sampled cases; FULL=1 runs them all.')
+	@SAMPLE=$(SAMPLE) $(RUN_TESTS) --jobs $(JOBS) $(LONGEST) \
+		$(filter-out $(LONGEST),$(TESTS))
+
+# For clangd and other tools that need the compiler's arguments.
+build/compile_commands.json: always
+	@mkdir -p $(@D)
+	@$(MAKE) -nB all tools | jq -Rn '[inputs | select(test(" -c -o .*[.]c$$")) | '\
+	'{directory: env.PWD, command: ., file: split(" ")[-1]}]' >$@
 
 # Reads the objects, too: what the core calls, and who calls what is banned.
 lint: all

@@ -249,13 +249,13 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	for id in 1 2; do
 		while read -r -a client; do
 			try "$id" "${client[@]}"
-		done < <(clients)
+		done < <(clients | sample 3)
 	done
 	# Only root can act as another user.
 	if [ "$(id -u)" -eq 0 ]; then
 		id=$(follower_id)
 		try "$(leader_id)" stranger socket append no 403
-		for scope in append read none; do
+		for scope in $(printf '%s\n' append read none | sample 1); do
 			sed -i "s/local-users=[a-z]*/local-users=$scope/" \
 				"$RAFT_CLUSTER_DIR/options"
 			[ "$scope" = append ] || raft-cluster restart "$id"
@@ -263,7 +263,7 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 			try "$id" stranger socket "$scope" no 403
 		done
 	fi
-	[ "$(wc -l <all)" -gt 2000 ]
+	[ "$(wc -l <all)" -gt "$(rounds 2000 500)" ]
 	awk '$1 !~ "^(" $2 ")$" { print; wrong = 1 } END { exit wrong }' all
 }
 

@@ -23,7 +23,7 @@ fill() {
 
 # Save to a pipe, and run COMMAND while the pipe is full. Sets $status.
 save_slowly() { # COMMAND [ARG...]
-	raft-snapshot save -o - 2>said | {
+	raft-snapshot save -t "${SAVE_TIMEOUT:-$RAFT_TIMEOUT}" -o - 2>said | {
 		head -c 100000
 		if "$@" >&2; then
 			touch ran
@@ -133,7 +133,7 @@ erase_forgotten() { # INDEX
 	fill
 	secret=$(raft-append -k name secret)
 	raft-append later
-	save_slowly erase_forgotten "$secret"
+	SAVE_TIMEOUT=10s save_slowly erase_forgotten "$secret"
 	fails grep 'no file has the erased data' "$RAFT_CLUSTER_DIR/1.trace"
 	raft-cluster restart 1
 	wait_for grep 'no file has the erased data' "$RAFT_CLUSTER_DIR/1.trace"

@@ -78,7 +78,7 @@ json_lines() { # COUNT
 	[ "$(post /v1/keys body -H "$JSON" -H 'Idempotency-Key: s/1')" = 200 ]
 	mv reply first
 	curl -fsS "$(url_of 1)/v1/keys" >lines
-	jq -c '{key, data}' lines | cmp - body
+	command jq -c '{key, data}' lines | cmp - body
 	jq .index lines | cmp - first
 	jq .seq lines | cmp - <(seq 20000)
 	# A very slow member asks for a retry while it still compares.
@@ -122,7 +122,7 @@ json_lines() { # COUNT
 	json_lines 1000 >body
 	[ "$(as_some /v1/keys -H "$JSON" --data-binary @body)" = 200 ]
 	[ "$(as_some /v1/keys)" = 200 ]
-	jq -c '{key, data}' reply | cmp - body
+	command jq -c '{key, data}' reply | cmp - body
 	echo '{"key":"other/1","data":"y"}' >>body
 	[ "$(as_some /v1/keys -H "$JSON" --data-binary @body)" = 403 ]
 	[ "$(as_some '/v1/keys?key=other/1' -H "$JSON" -d 'not JSON')" = 403 ]

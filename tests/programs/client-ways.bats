@@ -9,7 +9,7 @@ setup() {
 }
 
 teardown() {
-	[ ! -s pids ] || xargs kill -9 <pids 2>/dev/null || true
+	kill_listed pids
 	cluster_stop
 }
 

@@ -9,14 +9,15 @@ setup() {
 }
 
 teardown() {
-	[ ! -s pids ] || xargs kill -9 <pids 2>/dev/null || true
+	kill_listed pids
 }
 
 # Start member ID; end it with `stop ID`.
 start() { # ID OPTION...
 	raft-node serve -D "$1" --id="$1" "${@:2}" >>"$1.trace" 2>&1 3>&- 4>&- &
 	echo $! >"$1.pid"
-	echo $! >>pids
+	# A pid of another namespace would name a stranger in teardown.
+	[ $$ -eq 1 ] || echo $! >>pids
 }
 
 stop() { # ID

@@ -78,7 +78,7 @@ reaper() {
 
 @test "churn: members are replaced under load and kill -9, nothing is lost" {
 	local base id new old appender reaper
-	base=$(shuf -n 1 -i 20000-31900)
+	base=$(shuf -n 1 -i 20000-32000)
 	for id in $(seq 10); do
 		echo "http://127.0.0.1:$((base + id))" \
 			>"$BATS_TEST_TMPDIR/url-$id"

@@ -254,7 +254,7 @@ has_less_free() { # ID MEGABYTES
 members_restart_on_full_disks() { # MEGABYTES
 	local id
 	start_full "$1"
-	for _ in 1 2 3; do
+	for _ in $(seq "$(rounds 3 1)"); do
 		id=$(leader_id)
 		raft-cluster kill "$id"
 		reads_all

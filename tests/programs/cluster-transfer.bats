@@ -247,8 +247,8 @@ is_over() {
 	setup
 	start_without_one
 	cp -a "$RAFT_CLUSTER_DIR/$last" "$BATS_TEST_TMPDIR/behind"
-	for point in ${POINTS:-pwritev:20 fsync:1 fsync:2 rename:1 fsync:3 \
-		rename:2 fsync:4 link:1 ftruncate:2 fdatasync:2}; do
+	for point in ${POINTS:-$(printf '%s\n' pwritev:20 fsync:{1..4} rename:{1,2} \
+		link:1 ftruncate:2 fdatasync:2 | sample 4)}; do
 		# New leaders, so that nobody counts on what it had before.
 		raft-cluster kill all
 		rm -rf "${RAFT_CLUSTER_DIR:?}/$last"
@@ -267,5 +267,5 @@ is_over() {
 			cmp - "$BATS_TEST_TMPDIR/lines"
 	done
 	# Most of the calls come, whatever a start has made of their numbers.
-	[ "$deaths" -ge 7 ]
+	[ "$deaths" -ge "$(rounds 7 1)" ]
 }

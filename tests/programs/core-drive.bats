@@ -155,7 +155,7 @@ accepts() {
 	append=$(jq -c '.send[0].message' <<<"$answer")
 	say '{"core":1,"event":"persisted"}'
 	say '{"core":1,"event":"propose","sizes":[3,9],"token":5}'
-	[ "$(jq -c .persist.append <<<"$answer")" = \
+	[ "$(command jq -c .persist.append <<<"$answer")" = \
 		'{"from":2,"to":4,"terms":[1,1],"sizes":[3,9]}' ]
 	say "{\"core\":2,\"event\":\"receive\",\"message\":$append}"
 	[ "$(jq -c .persist.append.terms <<<"$answer")" = '[1]' ]

@@ -27,14 +27,14 @@ other_drive() {
 
 # What member ID says of itself, and what its replayed core does.
 told() { # ID
-	status_at "$1" | jq -cS '[.role,.term,.vote,.leader,
+	status_at "$1" | jq -c '[.role,.term,.vote,.leader,
 		.commit,.applied,.first,.last,.last_term,.snapshot.index // 0,
 		[.streams[] | [.id,.state,.match]]]'
 }
 
 replayed() { # ID
 	printf '{"core":%s,"status":true}\n' "$1" | cat "$record" - |
-		"$program" | tail -n 1 | jq -cS '[.role,.term,.vote,.leader,
+		"$program" | tail -n 1 | jq -c '[.role,.term,.vote,.leader,
 		.commit,.applied,.first_index,.last_index,.last_term,
 		.snapshot.index,[.streams[] | [.peer,.state,.match]]]'
 }

@@ -14,8 +14,8 @@ setup() {
 # between two requests.
 ask() { # URL NAME REQUEST
 	local request=${3//KEY/$2} line headers
-	line=${request%%|*}
-	headers=${request#"$line"}
+	IFS='|' read -r line _ <<<"$request"
+	headers=${request:${#line}}
 	exec 5<>"/dev/tcp/127.0.0.1/${1##*:}"
 	printf '%b HTTP/1.1%b\r\n%s\r\n%s\r\n%s\r\n\r\n%s' \
 		"$line" "${headers//|/\\r\\n}" 'Host: localhost' \
@@ -50,7 +50,7 @@ ask_as() { # DIR CURL-OPTION...
 }
 
 @test "forwarded: a follower answers to any request as the leader does" {
-	local leader follower long status request count=0
+	local leader follower long status got request count=0
 	begin
 	long=$(printf %07950d 0)
 	while read -r status request; do
@@ -58,8 +58,9 @@ ask_as() { # DIR CURL-OPTION...
 		raft-append --print=none -k "l-$count" first
 		raft-append --print=none -k "f-$count" first
 		ask "$leader" "l-$count" "$request" >of_leader
-		printf '%s: %s\n' "${request:0:70}" "$(head -n 1 of_leader)"
-		[ "$(head -n 1 of_leader)" = "$status" ]
+		read -r got <of_leader
+		printf '%s: %s\n' "${request:0:70}" "$got"
+		[ "$got" = "$status" ]
 		ask "$follower" "f-$count" "$request" | diff of_leader -
 	done <<-EOF
 		400 PUT /v1/keys/KEY|If-Match:

@@ -192,14 +192,14 @@ check_forged() { # STATUS SCRIPT
 # The data of a head as the jq FILTER leaves them, signed by member 1.
 sign_again() { # DATA FILTER
 	local text
-	text=$(jq -c "del(.signature) | $2" <<<"$1")
+	text=$(command jq -c "del(.signature) | $2" <<<"$1")
 	printf '%s,"signature":"%s"}' "${text%?}" "$(printf %s "${text%?}" |
 		openssl dgst -sha256 -sign "$F/cluster/tls/member-1/key.pem" | base64 -w 0)"
 }
 
 # Append a head to the export.
 append_head() { # DATA
-	jq -cs --arg data "$1" 'map(select(.key == "@head"))[0] +
+	command jq -cs --arg data "$1" 'map(select(.key == "@head"))[0] +
 		(last | {index: (.index + 1), term, time, $data})' export.ndjson >line
 	cat line >>export.ndjson
 }

@@ -3,9 +3,25 @@
 # `load helpers` first. Everything is below $BATS_TEST_TMPDIR, so that tests
 # run beside each other; what a test starts, teardown ends by its own pid.
 
+# To tell where a test has failed, bats notes the stack before each command, which takes
+# longer than most commands do. Have it do that once, after the failure.
+if declare -F bats_{capture_stack_trace,check_status_from_trap} >/dev/null; then
+	bats_debug_trap() {
+		trap - DEBUG
+	}
+	# Nor need it start date(1) for a time that it does not print.
+	[ -n "${BATS_ENABLE_TIMING-}" ] || get_mills_since_epoch() { :; }
+	bats_error_trap() {
+		bats_check_status_from_trap
+		[ -n "${BATS_DEBUG_LAST_STACK_TRACE_IS_VALID-}" ] || bats_capture_stack_trace
+		BATS_DEBUG_LAST_STACK_TRACE_IS_VALID=1
+	}
+fi
+
 bats_require_minimum_version 1.5.0
 
 . "${BASH_SOURCE[0]%/*}/assert.bash"
+. "${BASH_SOURCE[0]%/*}/signals.bash"
 
 PATH=${RAFTKIT_BIN:-${BASH_SOURCE[0]%/*}/../../build/plain/bin}:$PATH
 export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/cluster
@@ -18,18 +34,9 @@ export RAFT_TIMEOUT=${PATIENCE:-120}s
 # machine is.
 export STEADY='--election-timeout-min=5s --election-timeout-max=6s'
 
-# To tell where a test has failed, bats notes the stack before each command, which takes
-# longer than most commands do. Have it do that once, after the failure.
-if declare -F bats_{capture_stack_trace,check_status_from_trap} >/dev/null; then
-	bats_debug_trap() {
-		trap - DEBUG
-	}
-	bats_error_trap() {
-		bats_check_status_from_trap
-		[ -n "${BATS_DEBUG_LAST_STACK_TRACE_IS_VALID-}" ] || bats_capture_stack_trace
-		BATS_DEBUG_LAST_STACK_TRACE_IS_VALID=1
-	}
-fi
+# gojq starts in a tenth of the time of jq 1.6. It sorts the fields of objects, so use
+# `command jq' where their order matters.
+[ -z "${SAMPLE-}" ] || jq() { gojq "$@"; }
 
 # Start a cluster of COUNT members, raft-node's OPTIONS added, and set
 # RAFT_ENDPOINTS. Member 2 has its data in $RAFT_CLUSTER_DIR/2. With SAFE=1 in the
@@ -43,10 +50,16 @@ cluster_start() { # COUNT [OPTION...]
 
 # End it at once; if the test fails, show what its members said.
 cluster_stop() {
-	local trace
+	local file pid trace
 	[ -e "$RAFT_CLUSTER_DIR/members" ] || return 0
+	# After a test that has passed, nothing has to wait for their end.
+	if [ -n "$BATS_TEST_COMPLETED" ]; then
+		for file in "$RAFT_CLUSTER_DIR"/*.pid; do
+			{ read -r pid <"$file" && kill -9 "$pid"; } 2>/dev/null || true
+		done
+		return 0
+	fi
 	raft-cluster kill all
-	[ -z "$BATS_TEST_COMPLETED" ] || return 0
 	for trace in "$RAFT_CLUSTER_DIR"/*.trace; do
 		printf '%s:\n' "${trace##*/}"
 		tail -n 15 "$trace"
@@ -55,6 +68,24 @@ cluster_stop() {
 
 teardown() {
 	cluster_stop
+}
+
+# Print all lines of standard input; in a run with the seed $SAMPLE only COUNT of them,
+# in their order. This is for long lists of cases that do not depend on one another.
+sample() { # COUNT
+	awk -v left="$1" -v seed="${SAMPLE-}" '{ line[NR] = $0 } END {
+		srand(seed)
+		for (i = 1; i <= NR; i++)
+			if (seed == "" || rand() * (NR - i + 1) < left) {
+				print line[i]
+				left--
+			}
+	}'
+}
+
+# How often to repeat something random: ALL times, or FEW in a run with $SAMPLE.
+rounds() { # ALL FEW
+	if [ -n "${SAMPLE-}" ]; then echo "$2"; else echo "$1"; fi
 }
 
 # Try COMMAND until it succeeds; fail after two minutes, which no test takes that
@@ -196,16 +227,18 @@ is_kind() { # ID KIND
 	[ "$(kind_of "$1")" = "$2" ]
 }
 
-# A port of 127.0.0.1 on which nobody listens, and nobody will: it was not given out
-# before, and belongs to no member that is down.
+# A port of 127.0.0.1 on which nobody listens, and nobody will: this test has not got it
+# before, and it belongs to no member that is down.
 free_port() {
-	local port
-	while port=$((20000 + RANDOM % 12000)); do
-		! grep -qsw "$port" "$BATS_FILE_TMPDIR/ports" "$RAFT_CLUSTER_DIR/members" ||
+	local port first=20000 count=12000 given=$BATS_FILE_TMPDIR/ports${BATS_TEST_NUMBER-}
+	# See tests/tools/ports/shuf.
+	[ -z "${TEST_PORTS-}" ] || first=$((TEST_PORTS + 200)) count=100
+	while port=$((first + RANDOM % count)); do
+		! grep -qsw "$port" "$given" "$RAFT_CLUSTER_DIR/members" ||
 			continue
 		[ -n "$(ss -Hltn "sport = :$port")" ] || break
 	done
-	printf '%s\n' "$port" >>"$BATS_FILE_TMPDIR/ports"
+	printf '%s\n' "$port" >>"$given"
 	printf '%s\n' "$port"
 }
 

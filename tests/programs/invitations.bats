@@ -11,7 +11,7 @@ setup() {
 }
 
 teardown() {
-	xargs kill -9 <pids 2>/dev/null || true
+	kill_listed pids
 	[ -n "$BATS_TEST_COMPLETED" ] || tail ./*.trace
 }
 

@@ -82,7 +82,7 @@ is_outvoted() { # ID WRONG
 @test "clocks: raft-forget with a clock that is ahead cannot name a time to come" {
 	cluster_start 3
 	seq 100 | raft-append --print=none
-	run -7 skewed 365 raft-forget --yes --before=yesterday
+	run -7 skewed 365 raft-forget -t 10s --yes --before=yesterday
 	[[ $output == *'in the future by the clocks of the members'* ]]
 	[ "$(raft-dump --raw | wc -l)" -eq 100 ]
 }

@@ -140,7 +140,7 @@ header() { # NAME
 
 @test "keys: reads and writes take lists of any entity tags" {
 	local url read write header
-	for url in "$one" "$two" "$three"; do
+	for url in $(printf '%s\n' "$one" "$two" "$three" | sample 1); do
 		# The status of a read and of a write; @ is the newest entry.
 		while read -r read write header; do
 			put old "$url/a"

@@ -9,7 +9,7 @@ setup() {
 }
 
 teardown() {
-	[ ! -s pids ] || xargs kill -9 <pids 2>/dev/null || true
+	kill_listed pids
 }
 
 # One member; its URL goes to $url.
@@ -20,7 +20,8 @@ serve() { # OPTION...
 	raft-node serve -D d --id=1 --new-cluster --ready-fd=3 "$@" \
 		3>ready 2>>trace 4>&- &
 	node=$!
-	echo "$node" >>pids
+	# A pid of another namespace would name a stranger in teardown.
+	[ $$ -eq 1 ] || echo "$node" >>pids
 	read -r _ url <ready
 }
 

@@ -24,9 +24,12 @@ teardown() {
 start() { # COMMAND [ARG...]
 	"${UNSHARE[@]}" "$@" 3>&- &
 	outer=$!
-	wait_for pgrep -P "$outer"
-	first=$(pgrep -P "$outer")
+	wait_for has_begun
 	wait_for has_forked
+}
+
+has_begun() {
+	first=$(pgrep -P "$outer")
 }
 
 has_forked() {

@@ -22,7 +22,7 @@ setup() {
 }
 
 teardown() {
-	[ ! -s pids ] || xargs kill <pids 2>/dev/null || true
+	kill_listed pids
 	cluster_stop
 }
 

@@ -328,8 +328,8 @@ requests() { # COMMAND [ARG...]
 	holds -s 'length == 500 and all(.key == "jobs" and .status == 1) and .[7].data == "8"' out
 	[ "$(requests raft-each -g g --retry)" -le 50 ]
 	prints_nothing raft-each -g g --failed -J
-	each -j2 --drain -- sh -c 'tr "\0" - | awk 1 >>done'
-	sort -n 'done' | cmp - <(echo bin-ary; seq 499)
+	each -j2 --drain -- grep -a '' >>'done'
+	tr '\0' - <'done' | sort -n | cmp - <(echo bin-ary; seq 499)
 	seq 500 | add
 	each --drain --batch=500 -- false 2>/dev/null
 	[ "$(requests raft-each -g g --drop)" -le 50 ]

@@ -227,20 +227,21 @@ finish_after_kills() {
 }
 
 @test "raft-each: killed at any moment, no entry is left out" {
-	local most
+	local most kills jobs
+	kills=$(rounds 12 3) jobs=$(rounds 1000 250)
 	cluster_start 3
-	seq 1000 | raft-append --print=none
-	for _ in {1..12}; do
+	seq "$jobs" | raft-append --print=none
+	for _ in $(seq "$kills"); do
 		start_worker -g a --ttl=3s -- sh -c 'echo "$(cat)" >>"$OUT"'
 		sleep "0.$((RANDOM % 9))"
 		kill -9 "$worker"
 		wait "$worker" || true
 	done
 	finish_after_kills
-	all_done 1000
+	all_done "$jobs"
 	# Of each worker that was killed, at most the last range comes again.
 	most=$(sort "$OUT" | uniq -c | sort -rn | awk 'NR == 1 { print $1 }')
-	[ "$most" -le 13 ]
+	[ "$most" -le $((kills + 1)) ]
 }
 
 # What it sends: to get its key, the group's entry and the next entries, to take

@@ -107,7 +107,7 @@ on_host() { # NAME MACHINE BOOT ARG...
 }
 
 @test "raft-lock --until-back: the lock stays however the command ends, until its time is up" {
-	run -125 raft-lock --release a
+	run -125 raft-lock -t 1s --release a
 	cluster_start 1
 	run -3 raft-lock --until-back failed -- sh -c 'exit 3'
 	[[ $output == *'the lock is kept'* ]]

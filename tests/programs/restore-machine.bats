@@ -164,14 +164,14 @@ start_with_plain_member() {
 	while [ ! -e enough ] && raft-append --print=none 1 1 1; do :; done 3>&- &
 	other=$!
 	wait_for has_forgotten 1
-	for n in {1..20}; do
+	for n in $(seq "$(rounds 20 5)"); do
 		raft-snapshot save -q -o "backup$n"
 		raft-snapshot restore "backup$n" -D "new$n" --id=1 --members=1=127.0.0.1:7401
 		[ -s "new$n/state" ]
 	done
 	touch enough
 	wait "$other"
-	restore_from backup20
+	restore_from "backup$n"
 	[ "$(raft-append 0)" -gt 0 ]
 }
 

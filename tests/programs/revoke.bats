@@ -11,7 +11,7 @@ setup() {
 }
 
 teardown() {
-	[ ! -e pids ] || xargs kill -9 <pids
+	kill_listed pids
 	cluster_stop
 }
 

@@ -10,7 +10,7 @@ setup() {
 }
 
 teardown() {
-	[ ! -s pids ] || xargs kill -9 <pids || true
+	kill_listed pids
 	cluster_stop
 }
 

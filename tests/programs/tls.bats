@@ -9,7 +9,7 @@ setup() {
 }
 
 teardown() {
-	[ ! -s pids ] || xargs kill -9 <pids 2>/dev/null || true
+	kill_listed pids
 	cluster_stop
 }
 
@@ -193,7 +193,7 @@ follows_until_expiry() {
 			*) [ "$status" = '403 ' ] ;;
 			esac
 		done
-	done <requests
+	done < <(sample 6 <requests)
 	# shellcheck disable=SC2030,SC2031 # For this test.
 	export RAFT_TLS=others
 	for command in "append x" dump status "member list" "member transfer" \
@@ -211,6 +211,7 @@ follows_until_expiry() {
 }
 
 @test "tls: an authority that only the host trusts does not count" {
+	needs_namespaces
 	raft-cert new -q certs
 	serve
 	raft-cert new -q own

@@ -7,7 +7,7 @@ load helpers
 
 # Ask a member, and print what a jq filter makes of the answer.
 work() { # FILTER
-	curl -fsS "${RAFT_ENDPOINTS%%,*}/v1/work" | jq -c "$1"
+	curl -fsS "${RAFT_ENDPOINTS%%,*}/v1/work" | command jq -c "$1"
 }
 
 work_is() { # FILTER VALUE

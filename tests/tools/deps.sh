@@ -17,7 +17,8 @@ is_there() { # WHAT
 		[ -e "$1" ]
 		;;
 	cc) command -v "${CC:-cc}" ;;
-	*) command -v "$1" ;;
+	# Tests also look where a user's PATH does not.
+	*) command -v "$1" || [ -x "/usr/sbin/$1" ] || [ -x "/sbin/$1" ] ;;
 	esac >/dev/null 2>&1
 }
 

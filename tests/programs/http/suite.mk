@@ -11,6 +11,6 @@ check-now: TESTS += $(HTTP_BIN)
 
 check-http: TESTS = $(HTTP_BIN)
 check-http: all tools
-	@prove --exec 'sh tests/tools/run-test.sh' $(TESTS)
+	@$(RUN_TESTS) $(TESTS)
 
 .PHONY: check-http

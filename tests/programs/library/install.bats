@@ -87,7 +87,7 @@ setup() {
 	# shellcheck disable=SC2016 # For that shell.
 	unshare --map-root-user --mount bash -euxc '
 		mkdir etc
-		cp -a /etc/{alternatives,ld.so.cache,ld.so.conf*} etc
+		cp -RP /etc/{alternatives,ld.so.cache,ld.so.conf*} etc
 		mount --bind -o ro /usr /usr
 		mount --bind etc /etc
 		mount -t tmpfs none /usr/local

@@ -33,7 +33,7 @@ NO_LEAK_CHECK = $(CMD_BIN:$B/bin/%=$B/asan/%)
 $(NO_LEAK_CHECK):
 	@mkdir -p $(@D) && echo detect_leaks=0 >$@
 check-library-now: $(CMD_BIN) $(CMD_SH) $(LIBRARY_BIN) $(PRELOADED) $(NO_LEAK_CHECK)
-	@$(FIXED_ADDRESSES) prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' \
+	@$(FIXED_ADDRESSES) $(RUN_TESTS) --jobs $(JOBS) \
 		$(filter-out %/install.bats,$(wildcard tests/programs/library/*.bats))
 
 .PHONY: check-library check-library-now

@@ -41,8 +41,7 @@ check-crash:
 	@$(MAKE) --no-print-directory check-crash-now
 
 check-crash-now: all $(CRASH_MEM) $B/tests/crash-drive $B/tests/crash-kill.so
-	@$(if $(SOME),env -u SEED) prove --jobs 4 --comments \
-		--exec 'sh tests/tools/run-test.sh' \
+	@$(if $(SOME),env -u SEED) $(RUN_TESTS) --jobs 4 --comments \
 		$(call some,$(CRASH_MEM) $(CRASH_SH))
 
 check-crash-%: $B/tests/crash-%

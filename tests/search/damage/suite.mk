@@ -29,7 +29,7 @@ check-damage:
 	@$(MAKE) --no-print-directory check-damage-now
 
 check-damage-now: damage
-	@prove --comments --exec 'sh tests/tools/run-test.sh' tests/search/damage/run.sh \
+	@$(RUN_TESTS) --comments tests/search/damage/run.sh \
 		$(if $(ONLY),,tests/search/damage/alone.bats)
 
 -include $(wildcard $B/tests/search/damage/lib/*/*.d)

@@ -35,7 +35,7 @@ check-net:
 	@$(MAKE) --no-print-directory check-net-now
 
 check-net-now: net released
-	@prove --comments --exec 'sh tests/tools/run-test.sh' \
+	@$(RUN_TESTS) --comments \
 		$(NET_TESTS) tests/search/net/run.sh
 
 .PHONY: net released check-net check-net-now

@@ -29,7 +29,7 @@ sanitize-now check-sanitize-now: all $(TOOL_BIN) $B/tests/sim-run \
 	$(filter $(UNIT_BIN),$(SANITIZED))
 check-sanitize-now:
 	@echo '# SEED=$(SEED)'
-	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(SANITIZED)
+	@$(RUN_TESTS) --jobs $(JOBS) $(SANITIZED)
 
 # The memory sanitizer over the unit tests of core, store and codec that use no library
 # (what those write, it does not see); memcheck of valgrind over those that do. SOME=
@@ -50,10 +50,10 @@ check-memory:
 
 check-memory-now: $(patsubst %,$B/tests/test_%,$(call some,$(MEMORY_TESTS)))
 	@echo '# SEED=$(SEED)'
-	@STEPS=200 prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $^
+	@STEPS=200 $(RUN_TESTS) --jobs $(JOBS) $^
 
 check-memcheck-now: $(patsubst %,$B/tests/test_%,$(call some,$(MEMCHECK_TESTS)))
-	@prove --jobs $(JOBS) --exec 'sh tests/search/sanitize/memcheck.sh' $^
+	@$(RUN_TESTS) --jobs $(JOBS) --exec 'sh tests/search/sanitize/memcheck.sh' $^
 
 # The thread sanitizer over what has threads. A sample leaves out the files that
 # take minutes.
@@ -76,7 +76,7 @@ check-threads-now: export TSAN_OPTIONS = \
 check-threads-now: all $(THREAD_BIN) $(PRELOADED) $B/tests/client-use
 	@echo '# SEED=$(SEED)'
 	@rm -rf $(RACES) && mkdir $(RACES)
-	@$(FIXED_ADDRESSES) prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' \
+	@$(FIXED_ADDRESSES) $(RUN_TESTS) --jobs $(JOBS) \
 		$(THREAD_BIN) $(filter %.bats,$(THREAD_TESTS)); \
 		rc=$$?; grep -rh '' $(RACES); rmdir $(RACES) && exit $$rc
 

@@ -6,7 +6,7 @@ check-spec:
 	@$(MAKE) --no-print-directory check-spec-now
 
 check-spec-now: all tools $B/tests/sim-run
-	@prove --comments --exec 'sh tests/tools/run-test.sh' \
+	@$(RUN_TESTS) --comments \
 		tests/search/spec/test_rules.py tests/search/spec/run.sh
 
 .PHONY: check-spec check-spec-now

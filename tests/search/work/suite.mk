@@ -23,7 +23,7 @@ check-work:
 	@$(MAKE) --no-print-directory check-work-now
 
 check-work-now: work released
-	@prove --comments --exec 'sh tests/tools/run-test.sh' \
+	@$(RUN_TESTS) --comments \
 		$B/tests/work-test_judge tests/search/work/run.sh
 
 .PHONY: work check-work check-work-now

@@ -9,6 +9,6 @@ check-alerts:
 
 check-alerts-now: export PATH := $(PATH):$(abspath build/debian/prometheus/usr/bin)
 check-alerts-now: all
-	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(ALERTS)
+	@$(RUN_TESTS) --jobs $(JOBS) $(ALERTS)
 
 .PHONY: check-alerts check-alerts-now

@@ -7,7 +7,7 @@ TRIPLET_arm64 = aarch64-linux-gnu
 check-arm:
 	@sh tests/tools/deps.sh build test arm
 	@$(MAKE) --no-print-directory -j$(ARM_JOBS) all $(ARCHES:%=cross-%)
-	@ARCHES='$(ARCHES)' prove --jobs $(ARM_JOBS) --exec 'sh tests/tools/run-test.sh' \
+	@ARCHES='$(ARCHES)' $(RUN_TESTS) --jobs $(ARM_JOBS) \
 		tests/system/arm/mixed.bats \
 		$(foreach arch,$(ARCHES),$(EMULATED_TESTS:%=build/$(arch)/qemu/%))
 

@@ -4,6 +4,6 @@ check-containers:
 	@sh tests/system/containers/podman.sh build/containers \
 		sh tests/system/containers/image.sh
 	@unshare --net sh tests/system/containers/podman.sh build/containers \
-		prove --exec 'sh tests/tools/run-test.sh' tests/system/containers/compose.bats
+		$(RUN_TESTS) tests/system/containers/compose.bats
 
 .PHONY: check-containers

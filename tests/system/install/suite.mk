@@ -14,7 +14,7 @@ check-install-now:
 	@only=$$(sed -n 's/^@test "\(.*\)" {$$/\1/p' $(INSTALL_BATS) | grep -v minute | \
 		xargs -d '\n' sh tests/tools/sample.sh '$(SEED)' '$(SOME)' | paste -sd '|') && \
 		ONLY_TESTS=$(if $(SOME),"$$only|three commands") \
-		prove --exec 'sh tests/tools/run-test.sh' $(INSTALL_BATS)
+		$(RUN_TESTS) $(INSTALL_BATS)
 	@cat build/install/system
 
 .PHONY: check-install check-install-now

@@ -148,7 +148,7 @@ open_load_begin() {
 		host{1,2,3}:7500)"
 	# shellcheck disable=SC2016 # For the shell there.
 	on client 'i=0; while [ ! -e /mnt/enough ]; do
-			echo $((++i)); sleep 0.002
+			printf "%d\n" $((++i)) $((++i)) $((++i)) $((++i)); sleep 0.02
 		done | tee /srv/lines | raft-append --print=none &
 		load=$!'
 }

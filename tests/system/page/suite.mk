@@ -4,6 +4,6 @@ check-page:
 	@$(MAKE) --no-print-directory check-page-now
 
 check-page-now: all
-	@prove --exec 'sh tests/tools/run-test.sh' tests/system/page/page.bats
+	@$(RUN_TESTS) tests/system/page/page.bats
 
 .PHONY: check-page check-page-now

@@ -14,8 +14,8 @@ check-postgresql: postgresql-deps
 
 check-postgresql-now: export PG_ROOT = $(abspath $(wildcard $(PG_TREE)))
 check-postgresql-now: all
-	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(POSTGRESQL)
-	$(if $(PATRONI_SOURCE),@prove --verbose --jobs 4 \
+	@$(RUN_TESTS) --jobs $(JOBS) $(POSTGRESQL)
+	$(if $(PATRONI_SOURCE),@$(RUN_TESTS) --jobs 4 \
 		--exec 'sh tests/system/postgresql/features.sh' $(FEATURES))
 
 .PHONY: postgresql-deps check-postgresql check-postgresql-now

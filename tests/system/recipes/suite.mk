@@ -8,6 +8,6 @@ check-recipes:
 
 # The hosts have a network of their own; the test itself may have to install a program.
 check-recipes-now: all
-	@KEEP_NETWORK=1 prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(RECIPES)
+	@KEEP_NETWORK=1 $(RUN_TESTS) --jobs $(JOBS) --may-skip '^there is no .* here' $(RECIPES)
 
 .PHONY: check-recipes check-recipes-now

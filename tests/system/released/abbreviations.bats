@@ -56,7 +56,8 @@ abbreviations() {
 	[[ $output == *ambiguous*--remove* ]]
 	[ "$(wc -l <all)" -gt 400 ]
 	# A complaint about the value names the option, and nothing is done.
-	bash -s 3<all >wrong <<-'end'
+	sample 100 <all >some
+	bash -s 3<some >wrong <<-'end'
 		while read -r -u 3 short names kind program; do
 			case $kind in
 			flag) said=$($program "--$short=x" --version 2>&1) ;;

@@ -11,10 +11,13 @@ library=${RAFTKIT_BIN:-build/plain/bin}/../lib/libraftkit.so.0
 released=$(mktemp)
 trap 'rm "$released"' EXIT
 number=0 failed=0
-echo 1..4
 readelf -S "$library" | grep -qF .debug_info ||
 	echo '# abi: the library was built without -g, so only names are compared'
-for commit in 9a102be 458e4b4 3a34355c ab0cb360; do
+# Each release has all that those before it had.
+set -- ab0cb360
+[ -n "${SAMPLE-}" ] || set -- 9a102be 458e4b4 3a34355c "$@"
+echo "1..$#"
+for commit; do
 	number=$((number + 1))
 	xz -dc "$here/$commit.abi.xz" >"$released"
 	if said=$(abidiff --no-added-syms "$released" "$library" 2>&1); then

@@ -14,7 +14,7 @@ mkdir -p build
 exec 9>"$tree.lock"
 flock 9 # Another test may be building it.
 if [ ! -e "$tree/done" ]; then
-	git cat-file -e "$commit^{commit}" || {
+	git -c safe.directory='*' cat-file -e "$commit^{commit}" || {
 		printf 'build.sh: commit %s is not in this clone; %s\n' \
 			"$commit" 'to have all history: git fetch --unshallow' >&2
 		exit 1
@@ -22,7 +22,7 @@ if [ ! -e "$tree/done" ]; then
 	sh tests/tools/deps.sh released >&2
 	rm -rf "$tree"
 	mkdir -p "$tree"
-	git archive "$commit" Makefile lib cmd tests/tests.mk |
+	git -c safe.directory='*' archive "$commit" Makefile lib cmd tests/tests.mk |
 		tar -x -C "$tree"
 	# Nothing of the make that runs this test; quick to build, not to run.
 	env -i PATH="$PATH" HOME="$HOME" make -s -j2 -C "$tree" COMMIT="$commit" \

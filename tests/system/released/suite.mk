@@ -16,6 +16,6 @@ check-released check-mixed:
 check-released-now: TESTS = $(MIXED) $(RELEASED)
 check-mixed-now: TESTS = $(MIXED)
 check-released-now check-mixed-now: all
-	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(TESTS)
+	@$(RUN_TESTS) --jobs $(JOBS) $(TESTS)
 
 .PHONY: check-released check-released-now check-mixed check-mixed-now

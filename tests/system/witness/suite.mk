@@ -6,6 +6,6 @@ check-witness:
 	@$(MAKE) --no-print-directory check-witness-now
 
 check-witness-now: all
-	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(WITNESS)
+	@$(RUN_TESTS) --jobs $(JOBS) $(WITNESS)
 
 .PHONY: check-witness check-witness-now

@@ -18,7 +18,7 @@ coverage:
 COVERAGE_CRASH = $B/tests/crash-faults $B/tests/crash-flips
 
 coverage-now: $(UNIT_BIN) $B/tests/core-drive $(REPLAY_BIN) $(COVERAGE_CRASH)
-	@prove -Q --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' \
+	@$(RUN_TESTS) --jobs $(JOBS) \
 		$(UNIT_BIN) $(SCENARIOS) $(COVERAGE_CRASH)
 	@for replay in $(REPLAY_BIN); do \
 		"$$replay" tests/search/fuzz/corpus/"$${replay##*/replay_}"/* || exit; \

@@ -9,5 +9,6 @@ check() {
 }
 
 check cmd/python/raftkit cmd/share/doc/raftkit/examples/client/*.py
+check tests/tools/*.py
 # Patroni has no type information.
 check --ignore-missing-imports --allow-subclassing-any cmd/share/raftkit/patroni/*.py

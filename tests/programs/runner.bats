@@ -1,0 +1,93 @@
+#!/usr/bin/env bats
+#
+# run_tests.py and the helpers that keep test files apart.
+
+# shellcheck disable=SC2016 # For the shell of the inner test.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	unset CI ONLY EXCEPT ONLY_TESTS
+}
+
+# Run each SCRIPT as a test file, with the options in $OPTIONS.
+run_scripts() { # STATUS SCRIPT...
+	local script files=()
+	for script in "${@:2}"; do
+		files+=("$((${#files[@]} + 1)).sh")
+		printf '%s\n' "$script" >"${files[-1]}"
+	done
+	# shellcheck disable=SC2086 # Options are words.
+	KEEP_NETWORK=1 run "-$1" python3 -B "$BATS_TEST_DIRNAME/../tools/run_tests.py" \
+		--jobs 8 ${OPTIONS-} "${files[@]}"
+}
+
+@test "runner: a file that passes gets one line, and skips are counted by reason" {
+	run_scripts 0 'printf "%s\n" 1..3 "ok 1 a" "# note" "ok 2 b # skip no disk" \
+		"ok 3 - c # SKIP no disk"; echo Killed >&2'
+	[ "${#lines[@]}" -eq 3 ]
+	[[ ${lines[0]} == 'ok '*[0-9]' s  1.sh' ]]
+	[ "${lines[1]}" = 'skipped 2: no disk' ]
+	[ "${lines[2]}" = '1 passed, 0 failed, 2 skipped' ]
+}
+
+@test "runner: a file fails unless it runs its whole plan and exits 0" {
+	run_scripts 1 'echo 1..1; echo "not ok 1 a # skip"; echo why >&2' : 'echo ok 1' \
+		'echo 1..2; echo ok 1' 'echo 1..1; echo ok 1; exit 1' \
+		'echo "# SEED=7"; echo 1..0; kill -9 $$' 'echo 1..0; echo "Bail out!"' 'echo 1..0'
+	[ "$(grep -c '^FAILED' <<<"$output")" -eq 8 ]
+	[[ $output == *'1.sh: why'* ]]
+	[[ $output == *'6.sh: # SEED=7'* ]]
+	[ "${lines[-1]}" = '3 passed, 8 failed, 0 skipped' ]
+}
+
+@test "runner: a file that hangs fails, and what a file leaves running is killed" {
+	TEST_SECONDS=0.2 run_scripts 1 'sleep 600'
+	[[ $output == *'failed: 1.sh: test 1 has not ended within TEST_SECONDS'* ]]
+	run_scripts 0 'exec 9>lock; flock 9; sleep 600 & echo 1..1; echo ok 1'
+	flock -w 100 lock true
+}
+
+@test "runner: in CI, an unexpected skip fails for root only" {
+	local skips='echo 1..1; echo "ok 1 a # skip no disk"'
+	CI=true run_scripts $((EUID == 0)) "$skips"
+	CI=true OPTIONS=--may-skip=disk run_scripts 0 "$skips"
+}
+
+@test "runner: a test may fail only if it is listed with a reason" {
+	printf '%s\n' 'a: one' '	its message has changed' 'a: two' >list
+	OPTIONS=--may-fail=list run_scripts 0 'echo 1..1; echo "not ok 1 a: one"; exit 1'
+	OPTIONS=--may-fail=list run_scripts 1 'echo 1..1; echo "not ok 1 a: two"; exit 1'
+}
+
+@test "runner: in a shared network, the clusters of a file keep to its own ports" {
+	local first url script='raft-cluster run -n 1 -- sh -c "echo $TEST_PORTS \$RAFT_ENDPOINTS" >>got
+		until [ "$(wc -l <got)" -eq 2 ]; do sleep 0.1; done; echo 1..1; echo ok 1'
+	TEST_SECONDS=120 run_scripts 0 "$script" "$script"
+	[ "$(cut -d ' ' -f 1 got | sort -u | wc -l)" -eq 2 ]
+	while read -r first url; do
+		((first < ${url##*:} && ${url##*:} < first + 200))
+	done <got
+}
+
+@test "kill: it reaches a daemon of this test file, but not one of another" {
+	local daemon='echo $$ >"$0"; exec sleep 120'
+	setsid -f flock -F own.lock sh -c "$daemon" own 3>&-
+	BATS_FILE_TMPDIR=/other setsid -f flock -F other.lock sh -c "$daemon" other 3>&-
+	wait_for test -s own -a -s other
+	fails kill -9 "$(<other)"
+	kill_listed other
+	wait_for kill "$(<own)"
+	flock -w 100 own.lock true
+	fails flock -n other.lock true
+	builtin kill "$(<other)"
+}
+
+@test "sample: a seed chooses the same lines again, and without one all are kept" {
+	seq 100 | SAMPLE='' sample 5 | cmp - <(seq 100)
+	seq 100 | SAMPLE=1 sample 5 >chosen
+	[ "$(wc -l <chosen)" -eq 5 ]
+	seq 100 | SAMPLE=1 sample 5 | cmp - chosen
+	seq 100 | SAMPLE=2 sample 5 | fails cmp - chosen
+}
