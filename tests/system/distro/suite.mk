@@ -1,11 +1,31 @@
-# suite.mk - what depends on libraries, with those of another Debian
+# suite.mk - tests on a fresh Debian
+#
+#   make check-distro          the packages, and what depends on libraries
+#   make check-distro WHO=...  all of `make check', as root, user or container. It takes
+#                              the last commit: FROM=clone (shallow), or FROM=dist
 SUITE ?= trixie
+FROM = clone
+DISTRO_SOURCES = build/distro/$(SUITE)-$(WHO)
+ON_DISTRO = sh tests/tools/deps.sh system && sh tests/system/distro/run.sh $(SUITE)
+
+check-distro: distro-$(or $(WHO),packages)
 
 # The packages are installed there, and only there. What was built for them is tested.
-check-distro:
-	@sh tests/tools/deps.sh system
-	@sh tests/system/distro/run.sh $(SUITE) sh -c 'sh tests/tools/deps.sh build test deb && \
-		prove tests/system/distro/packages.bats && make check-libraries B=$D/build/plain'
+distro-packages:
+	@$(ON_DISTRO) sh -c 'sh tests/tools/deps.sh build test deb && \
+		KEEP_NETWORK=1 $(RUN_TESTS) tests/system/distro/packages.bats && \
+		make check-libraries B=$D/build/plain'
+
+distro-root distro-user distro-container: distro-from-$(FROM)
+	@$(ON_DISTRO) sh tests/system/distro/check.sh $(WHO) $(DISTRO_SOURCES)
+
+distro-from-clone:
+	@rm -rf $(DISTRO_SOURCES)
+	@$(GIT) clone -q --depth 1 file://$(CURDIR) $(DISTRO_SOURCES)
+
+distro-from-dist: dist
+	@rm -rf $(DISTRO_SOURCES) && mkdir -p $(DISTRO_SOURCES)
+	@tar -x -C $(DISTRO_SOURCES) --strip-components=1 -f build/$(DIST).tar.gz
 
 # HTTP, certificates, names, and clusters whose members are killed.
 DEPENDENT_TESTS = $(HTTP_BIN) $(filter %_cert_dir %_client %_query,$(UNIT_BIN)) \
@@ -19,6 +39,7 @@ check-libraries:
 	@sh tests/tools/deps.sh build test
 	@$(MAKE) --no-print-directory -j$$(nproc) all $(TOOL_BIN) \
 		$(filter $B/%,$(DEPENDENT_TESTS))
-	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(DEPENDENT_TESTS)
+	@$(RUN_TESTS) --jobs $(JOBS) $(DEPENDENT_TESTS)
 
-.PHONY: check-distro check-libraries
+.PHONY: check-distro check-libraries distro-packages distro-root distro-user \
+	distro-container distro-from-clone distro-from-dist

@@ -1,0 +1,33 @@
+#!/bin/sh
+# check.sh - `make check' as a new user runs it, on the system that run.sh has made
+#
+# usage: check.sh root|user|container SOURCES
+#
+# The user has no sudo. The container is a chroot, which forbids user namespaces, with
+# the default capabilities of Docker.
+set -eu
+
+as=$1 sources=$2
+capabilities=-all$(printf ',+%s' audit_write chown dac_override fowner fsetid kill \
+	mknod net_bind_service net_raw setfcap setgid setpcap setuid sys_chroot)
+
+cp -a "$sources" /srv/raftkit
+cd /srv/raftkit
+sh tests/tools/deps.sh build test
+case $as in
+root) set -- ;;
+user)
+	useradd --create-home --uid "$TEST_UID" tester
+	chown -R tester: .
+	set -- setpriv --reuid=tester --regid=tester --init-groups \
+		env HOME=/home/tester PATH=/usr/local/bin:/usr/bin:/bin
+	;;
+container)
+	mount -o remount,noexec,size=64m /dev/shm
+	mount --rbind / /mnt
+	# Skips are expected.
+	set -- chroot /mnt setpriv --bounding-set="$capabilities" env -C "$PWD" -u CI
+	;;
+esac
+# shellcheck disable=SC2016 # For that shell.
+unshare --net sh -c 'ip link set lo up && exec "$@"' - "$@" make -s check
