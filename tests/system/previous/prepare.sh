@@ -1,0 +1,31 @@
+#!/bin/sh
+# prepare.sh - make TREE a checkout of COMMIT that has the product from BUILD
+#
+# usage: prepare.sh COMMIT BUILD TREE
+#
+# Tests, manual, examples and headers stay those of COMMIT: they stand for the scripts
+# and programs that users have written.
+set -eu
+
+commit=$1 build=$2 tree=$3
+there=$tree/build/plain
+released=$(sh tests/system/released/build.sh "$commit")
+
+rm -rf "$tree"
+mkdir -p "$there/lib" "$there/tests"
+git -c safe.directory='*' archive "$commit" | tar -x -C "$tree"
+for part in python lib share/raftkit share/bash-completion share/fish share/zsh; do
+	rm -r "$tree/cmd/$part"
+	cp -R "cmd/$part" "$tree/cmd/$part"
+done
+cp -R "$build/bin" "$build/raftkit.pc" "$there"
+cp -P "$build"/lib/libraftkit.* "$there/lib"
+cp "$build/tests/core-drive" "$there/tests" # It contains the core.
+
+# Tools that call hidden functions are linked with the objects of the release.
+# shellcheck disable=SC2016 # For make.
+echo 'for-bats: $(TOOL_BIN) $(LIBRARY_BIN) $(HTTP_BIN)' |
+	env -i PATH="$PATH" make -s -j"$(nproc)" -C "$tree" -f Makefile -f - for-bats \
+		-o build/plain/lib/libraftkit.so.0 -o build/plain/tests/core-drive \
+		LIB_OBJ="\$(wildcard ${released%/bin}/lib/*/*.o)" CFLAGS=-w
+cmp "$build/lib/libraftkit.so.0" "$there/lib/libraftkit.so.0"
