@@ -111,8 +111,12 @@ skewed() { # DAYS COMMAND [ARG...]
 
 # Skip the test where nobody may make namespaces, as in most containers.
 needs_namespaces() {
-	unshare --map-root-user --net true 2>/dev/null ||
+	unshare --map-root-user --net --pid --fork --mount-proc true 2>/dev/null ||
 		skip 'this system allows no namespaces of its own'
+}
+
+needs_strace() {
+	strace -qq -o /dev/null true 2>/dev/null || skip 'ptrace is not permitted here'
 }
 
 # Run COMMAND, which changes nothing until its -t is over and then has to exit

@@ -17,8 +17,10 @@ sh tests/tools/deps.sh build test
 case $as in
 root) set -- ;;
 user)
-	useradd --create-home --uid "$TEST_UID" tester
-	chown -R tester: .
+	echo "tester:x:$TEST_UID:$TEST_UID::/home/tester:/bin/sh" >>/etc/passwd
+	echo "tester:x:$TEST_UID:" >>/etc/group
+	mkdir /home/tester
+	chown -R tester: . /home/tester
 	set -- setpriv --reuid=tester --regid=tester --init-groups \
 		env HOME=/home/tester PATH=/usr/local/bin:/usr/bin:/bin
 	;;

@@ -15,7 +15,7 @@ check-postgresql: postgresql-deps
 check-postgresql-now: export PG_ROOT = $(abspath $(wildcard $(PG_TREE)))
 check-postgresql-now: all
 	@$(RUN_TESTS) --jobs $(JOBS) $(POSTGRESQL)
-	$(if $(PATRONI_SOURCE),@$(RUN_TESTS) --jobs 4 \
+	$(if $(PATRONI_SOURCE),@$(RUN_TESTS) --jobs 4 --comments --may-skip 'by Patroni' \
 		--exec 'sh tests/system/postgresql/features.sh' $(FEATURES))
 
 .PHONY: postgresql-deps check-postgresql check-postgresql-now
