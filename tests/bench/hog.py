@@ -6,7 +6,8 @@ usage: hog.py URL get COUNT PATH SECONDS   ask, and read only the status
        hog.py URL hello COUNT              begin all handshakes, then finish them
 
 Prints how often each HTTP status came. 0 stands for no reply. With https, the
-certificates are those in $HOG_TLS, or else in $RAFT_TLS.
+certificates are those in $HOG_TLS, or else in $RAFT_TLS. $HOG_MB replaces the
+16 MB.
 """
 
 import collections
@@ -19,7 +20,7 @@ import sys
 import time
 import urllib.parse
 
-BODY_BYTES = 16_000_000
+BODY_BYTES = int(os.environ.get("HOG_MB", "16")) * 1_000_000
 PATIENCE_S = 120
 JSON = "application/x-ndjson"
 TEXT = "text/plain"

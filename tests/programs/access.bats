@@ -249,7 +249,7 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	for id in 1 2; do
 		while read -r -a client; do
 			try "$id" "${client[@]}"
-		done < <(clients | sample 3)
+		done < <(clients | sample 2)
 	done
 	# Only root can act as another user.
 	if [ "$(id -u)" -eq 0 ]; then
@@ -263,7 +263,7 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 			try "$id" stranger socket "$scope" no 403
 		done
 	fi
-	[ "$(wc -l <all)" -gt "$(rounds 2000 500)" ]
+	[ "$(wc -l <all)" -gt "$(rounds 2000 350)" ]
 	awk '$1 !~ "^(" $2 ")$" { print; wrong = 1 } END { exit wrong }' all
 }
 

@@ -62,6 +62,8 @@ json_lines() { # COUNT
 }
 
 @test "busy: no pass of the reactor does most of a large request" {
+	local -x HOG_MB
+	HOG_MB=$(rounds 16 8)
 	METERED=$PWD LD_PRELOAD=$RAFTKIT_TESTS/metered.so \
 		ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 \
 		cluster_start 1 --sync=off --disk-timeout=5m
@@ -91,21 +93,24 @@ json_lines() { # COUNT
 }
 
 @test "busy: a large retry beside its first attempt adds nothing to the log" {
+	local -x HOG_MB
+	HOG_MB=$(rounds 16 5) # An entry for each.
 	cluster_start 1 --sync=off --disk-timeout=5m
 	[ "$(hog post 3 '/v1/log?split=lines' controls)" = '200 4' ]
-	[ "$(field_of 1 last)" -lt 32 ]
+	[ "$(field_of 1 last)" -lt $((2 * HOG_MB)) ]
 }
 
 @test "busy: a large repeat that differs in its last entry is refused" {
-	local path
+	local path count
+	count=$(rounds 20000 10000)
 	cluster_start 1 --sync=off
 	for path in log keys; do
-		json_lines 20000 >body
+		json_lines "$count" >body
 		sed 1d body >rest
 		[ "$(post /v1/$path rest -H "$JSON" -H "Idempotency-Key: $path/2")" = 200 ]
 		sed -i '$s/"0/"1/' body
 		[ "$(post /v1/$path body -H "$JSON" -H "Idempotency-Key: $path/1")" = 422 ]
-		holds '.detail | startswith("number 20000 of")' reply
+		holds ".detail | startswith(\"number $count of\")" reply
 	done
 }
 

@@ -1,11 +1,11 @@
 #!/usr/bin/env bats
 # Every member of a cluster is replaced while it works, and members die.
 #
-# CHURN_ROUNDS, at most 5, says how many; by default all.
+# CHURN_ROUNDS, at most 5, says how many; by default all, or 2 with $SAMPLE.
 
 load helpers
 
-ROUNDS=${CHURN_ROUNDS:-5}
+ROUNDS=${CHURN_ROUNDS:-$(rounds 5 2)}
 
 member_url() { # ID
 	cat "$BATS_TEST_TMPDIR/url-$1"
@@ -109,6 +109,7 @@ reaper() {
 		sleep 0.5
 		crash "$old" || true
 	done
+	wait_for test -s "$BATS_TEST_TMPDIR/killed"
 	touch "$BATS_TEST_TMPDIR/stop"
 	wait "$reaper" || true
 	wait "$appender"

@@ -66,8 +66,9 @@ applied_at_least() { # INDEX
 }
 
 @test "failover: all killed at once while appending, acknowledged lines stay" {
+	count=$(rounds 3 2)
 	cluster_start 3
-	for round in 1 2 3; do
+	for round in $(seq "$count"); do
 		seq -f "$round-%.0f" 200000 | raft-append --print=index \
 			>"$BATS_TEST_TMPDIR/out$round" 2>&1 3>&- &
 		append=$!
@@ -81,7 +82,7 @@ applied_at_least() { # INDEX
 	raft-status --wait=healthy
 	raft-dump --raw >"$BATS_TEST_TMPDIR/all"
 	down_with "$BATS_TEST_TMPDIR/all"
-	for round in 1 2 3; do
+	for round in $(seq "$count"); do
 		acknowledged=$(grep -c '^[0-9]*$' "$BATS_TEST_TMPDIR/out$round")
 		grep "^$round-" "$BATS_TEST_TMPDIR/all" >"$BATS_TEST_TMPDIR/got"
 		got=$(wc -l <"$BATS_TEST_TMPDIR/got")

@@ -335,7 +335,7 @@ members_restart_on_full_disks() { # MEGABYTES
 	raft-cluster up
 	head -c 60000000 "$BATS_FILE_TMPDIR/in" | raft-append --print=none
 	fill_up "$id"
-	for _ in 1 2 3; do
+	for _ in $(seq "$(rounds 3 2)"); do
 		raft-cluster kill "$id"
 		fill_up "$id"
 		raft-cluster up
@@ -354,7 +354,7 @@ members_restart_on_full_disks() { # MEGABYTES
 	leader=$(leader_id)
 	id=$((leader % 3 + 1))
 	raft-cluster kill "$id"
-	head -c 60000000 "$BATS_FILE_TMPDIR/in" | raft-append --print=none
+	head -n "$(rounds 60000 36000)" "$BATS_FILE_TMPDIR/in" | raft-append --print=none
 	fill_up "$id"
 	truncate -s -3M "$RAFT_CLUSTER_DIR/$id"/filler*
 	raft-cluster up

@@ -62,14 +62,15 @@ header_of() { # NAME URL
 }
 
 @test "reads: many large ones that are due at once leave time for other work" {
+	count=$(rounds 300 100)
 	cluster_start 1
 	url=$(url_of 1)
 	next=$(($(raft-append one) + 1))
 	before=$(reads_answered "$url")
-	yes "url = $url/v1/log?from=$next&wait=120&raw" | head -n 300 >urls
+	yes "url = $url/v1/log?from=$next&wait=120&raw" | head -n "$count" >urls
 	curl -sS -v -Z --parallel-max 300 --parallel-immediate -K urls \
 		2>sent 3>&- | wc -c >bytes 3>&- &
-	wait_for are_sent 300
+	wait_for are_sent "$count"
 	[ "$(reads_answered "$url")" -eq "$before" ]
 	# The member has the second request when it answers the first.
 	exec 5<>"/dev/tcp/127.0.0.1/${url##*:}"
@@ -78,8 +79,8 @@ header_of() { # NAME URL
 	answered=$(count_reads <&5)
 	wait "$!"
 	echo "$((answered - before)) were answered before the metrics"
-	[ "$((answered - before))" -lt 300 ]
-	[ "$(cat bytes)" -eq $((300 * 1000001)) ]
+	[ "$((answered - before))" -lt "$count" ]
+	[ "$(cat bytes)" -eq $((count * 1000001)) ]
 }
 
 @test "reads: each level says what it is, and how old it may be" {
@@ -194,7 +195,7 @@ header_of() { # NAME URL
 @test "reads: from=-1 is the last line, wherever it is asked for" {
 	cluster_start 3 "$STEADY"
 	follower=$(a_follower)/v1/log
-	for i in $(seq 30); do
+	for i in $(seq "$(rounds 30 10)"); do
 		raft-append --print=none "$i"
 		last=$(curl -sS "$follower?raw&from=-1")
 		# A configuration may stand there, too.
@@ -222,7 +223,8 @@ disturb() {
 	disturb >"$BATS_TEST_TMPDIR/disturb" 2>&1 3>&- &
 	disturb=$!
 	reads=0
-	for i in $(seq 30); do
+	count=$(rounds 30 15)
+	for i in $(seq "$count"); do
 		raft-append --print=none "$i"
 		# One member may be the one that is stopped.
 		while read -r _ url; do
@@ -237,7 +239,7 @@ disturb() {
 	touch "$BATS_TEST_TMPDIR/enough"
 	wait "$disturb"
 	echo "$reads reads"
-	[ "$reads" -ge 30 ]
+	[ "$reads" -ge "$count" ]
 }
 
 @test "reads: who follows a member that is alone is not sent elsewhere" {

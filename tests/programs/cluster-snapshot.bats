@@ -15,21 +15,22 @@ received_part() { # ID
 }
 
 @test "snapshot: a member that missed compacted entries catches up by one" {
-	local i
+	local i count
+	count=$(rounds 80000 20000)
 	cluster_start 3 --snapshot-logs-since-last=5000 --trailing-entries=100 \
 		"$STEADY"
 	raft-cluster kill 3
-	for i in 0 1 2 3; do
-		append_numbers $((i * 20000 + 1)) $((i * 20000 + 20000))
+	for ((i = 0; i < count; i += 20000)); do
+		append_numbers $((i + 1)) $((i + 20000))
 	done
 	wait_for compacted_by 1 1000
 	wait_for compacted_by 2 1000 # One of them leads.
 	raft-cluster restart 3
-	wait_for applied_by 3 80000
-	append_numbers 80001 80010
-	wait_for applied_by 3 80010
+	wait_for applied_by 3 "$count"
+	append_numbers $((count + 1)) $((count + 10))
+	wait_for applied_by 3 $((count + 10))
 	grep -q 'installed the snapshot' "$RAFT_CLUSTER_DIR/3.trace"
-	seq 80010 >"$BATS_TEST_TMPDIR/numbers"
+	seq $((count + 10)) >"$BATS_TEST_TMPDIR/numbers"
 	down_with "$BATS_TEST_TMPDIR/numbers"
 }
 
@@ -130,11 +131,11 @@ is_gone() { # FILE
 }
 
 @test "F12: who has no snapshot that reaches its log is given one" {
-	local id secret
+	local id secret last
 	cluster_start 3 --snapshot-logs-since-last=0 --trailing-entries=50 \
 		"$STEADY"
 	# More than a segment, so that there is one to remove.
-	seq -f '%0999.0f' 75000 >"$BATS_TEST_TMPDIR/lines"
+	seq -f '%0999.0f' "$(rounds 75000 68000)" >"$BATS_TEST_TMPDIR/lines"
 	raft-append --print=none <"$BATS_TEST_TMPDIR/lines"
 	raft-snapshot take -e "$(url_of 1)"
 	wait_for is_gone "$RAFT_CLUSTER_DIR/1/log/00000000000000000001.seg"
@@ -155,14 +156,18 @@ is_gone() { # FILE
 	# It is who it was: no new directory, and a vote.
 	raft-status --wait=healthy
 	raft-cluster kill 2
-	raft-append --print=none 'with its vote'
+	last=$(raft-append 'with its vote')
 	raft-cluster up
 	raft-status --wait=healthy
 	# Its own snapshots go on with the list of what is erased.
 	id=$(raft-snapshot take -e "$(url_of 1)")
 	holds '.erased | length == 1' "$RAFT_CLUSTER_DIR/1/snapshot/$id.json"
 	printf '%s\n' meanwhile 'with its vote' >>"$BATS_TEST_TMPDIR/lines"
-	down_with "$BATS_TEST_TMPDIR/lines"
+	for id in 1 2 3; do
+		wait_for applied_by "$id" "$last"
+	done
+	raft-cluster down
+	members_hold "$BATS_TEST_TMPDIR/lines"
 	for id in "$RAFT_CLUSTER_DIR"/1/snapshot/*.data; do
 		printf '\377' | dd of="$id" bs=1 conv=notrunc status=none seek=10
 	done

@@ -36,7 +36,7 @@ metric() { # ID NAME
 			END { print n + 0 }'
 }
 
-# Append 70 MB while a member does not take part; the leader stays small.
+# Append more than the leader may grow by, while a member does not take part.
 grows_little() { # HOW
 	local leader before after
 	# A sanitizer would keep what is freed.
@@ -44,10 +44,10 @@ grows_little() { # HOW
 	cluster_start 3 "$STEADY"
 	leader=$(leader_id)
 	# What is kept of the newest lines, whoever is up, comes first.
-	lines 20000 | raft-append --print=none
+	lines "$(rounds 20000 10000)" | raft-append --print=none
 	before=$(resident_kib "$leader")
 	raft-cluster "$1" "$(follower_id)"
-	lines 70000 | raft-append --print=none
+	lines "$(rounds 70000 45000)" | raft-append --print=none
 	after=$(resident_kib "$leader")
 	echo "leader: $before KiB before, $after KiB after"
 	[ "$(leader_id)" -eq "$leader" ]
@@ -74,8 +74,9 @@ both_have() { # INDEX
 	leader=$(leader_id)
 	raft-append --print=none first
 	before=$(metric "$leader" raftkit_stream_rejections_total)
-	lines 20000 | raft-append --print=none
-	wait_for both_have 20000
+	count=$(rounds 20000 10000)
+	lines "$count" | raft-append --print=none
+	wait_for both_have "$count"
 	after=$(metric "$leader" raftkit_stream_rejections_total)
 	echo "rejected: $((after - before))"
 	# Each one has the stream begin again behind what is proven.
@@ -270,7 +271,7 @@ more_waits_than() { # COUNT
 	follower=$(follower_id)
 	raft-cluster kill "$follower"
 	# More than is kept in memory, so that it is read from the disk.
-	yes "$(printf '%0999d' 0)" | head -n 40000 >"$BATS_TEST_TMPDIR/in"
+	lines "$(rounds 40000 30000)" >"$BATS_TEST_TMPDIR/in"
 	raft-append --print=none <"$BATS_TEST_TMPDIR/in"
 	segment=$(find "$RAFT_CLUSTER_DIR/$leader/log" -name '*.seg' |
 		sort | head -n 1)
@@ -309,7 +310,10 @@ move_to_small_disk() { # ID [PART]
 
 # Use up what the small disk has left.
 fill_up() {
-	dd if=/dev/zero of="$BATS_TEST_TMPDIR/small/filler" bs=64k \
+	local small=$BATS_TEST_TMPDIR/small
+	# To allocate most of it is quicker than to write it.
+	fallocate -l $(($(stat -f -c '%a * %S' "$small") - 2 ** 21)) "$small/filler" || true
+	dd if=/dev/zero of="$small/filler" bs=64k oflag=append conv=notrunc \
 		2>"$BATS_TEST_TMPDIR/dd" || true
 }
 

@@ -7,7 +7,7 @@ load helpers
 COUNT=8000
 
 setup() {
-	seq -f "%01000.0f" $COUNT >"$BATS_TEST_TMPDIR/lines"
+	seq -f "%01000.0f" "$COUNT" >"$BATS_TEST_TMPDIR/lines"
 }
 
 # A cluster of three of which one, $last, has nothing of the lines, and can
@@ -188,9 +188,12 @@ two_need_what_one_reads() {
 
 @test "snapshot: two members that need it share one reader" {
 	local id leader behind=0
+	COUNT=$(rounds 8000 2000)
+	setup
 	# It takes long enough that both need it at a time.
 	cluster_start 5 --snapshot-logs-since-last=1000 --trailing-entries=10 \
-		--snapshot-rate=512KiB --snapshot-max-chunk-size=64KiB "$STEADY"
+		--snapshot-rate="$(rounds 512 128)KiB" --snapshot-max-chunk-size=64KiB \
+		"$STEADY"
 	leader=$(leader_id)
 	for id in 1 2 3 4 5; do
 		if [ $id != "$leader" ] && [ $behind -lt 2 ]; then
@@ -205,7 +208,7 @@ two_need_what_one_reads() {
 	wait_for two_need_what_one_reads
 	while streams_are 2 snapshotting; do
 		[ "$(readers)" -le 1 ]
-		sleep 0.2
+		sleep "$(rounds 0.2 0.5)"
 	done
 	wait_for streams_are 4 line-rate
 	wait_for nothing_is_read

@@ -184,7 +184,7 @@ wipe_first_of_three() { # [OPTION...]
 		wait_for is_kind "$id" voter
 	done
 	while [ "$(field_of 1 last)" -lt "$last" ]; do
-		curl -fsS -d x "$(url_of 1)/v1/log"
+		raft-append --print=none -e "$(url_of 1)" x
 	done
 	# One more than the others have of the first term, without a majority.
 	end KILL 5

@@ -24,7 +24,7 @@ setup() {
 	END
 	cat >"$HOME/.zshrc" <<-'END'
 		fpath=(${XDG_DATA_DIRS%%:*}/zsh/site-functions $fpath)
-		autoload -Uz compinit && compinit -u -D
+		autoload -Uz compinit && compinit -u -d $BATS_FILE_TMPDIR/zcompdump
 		show() { print -r -- "$BUFFER" >>$LINES_FILE; BUFFER=; }
 		zle -N show && bindkey '^T' show && bindkey '^I' complete-word
 	END
