@@ -69,7 +69,7 @@ setup() {
 	holds '.requests == 20 and .reply_bytes > 50000' <<<"$output"
 	[ "$(raft-dump --raw | wc -l)" -eq 1000 ]
 	# So long a reply has no Content-Length.
-	raft-bench -N 1000 -s 1K -q
+	raft-bench -N 1000 -s 1K --batch=100 -q
 	run -0 raft-bench --read=range --batch=1000 -N 5000 -J
 	holds '.requests == 5 and .errors == 0 and .reply_bytes > 500000' \
 		<<<"$output"
@@ -108,7 +108,8 @@ setup() {
 
 @test "raft-bench: --follow counts what reaches each reader" {
 	cluster_start 3 "$STEADY"
-	run -0 --separate-stderr raft-bench --follow=5 --any -c 4 -r 500 -d 2s -J
+	run -0 --separate-stderr raft-bench --follow=5 --any -c 4 -r 500 -J \
+		-d "$(rounds 2 1)s"
 	[ -z "$stderr" ]
 	holds '.entries * 5 == .followers.expected and
 		.followers.entries == .followers.expected and
@@ -232,7 +233,7 @@ setup() {
 @test "raft-bench: --floor measures the machine beside it, leaves nothing" {
 	cluster_start 3 "$STEADY"
 	mkdir floor
-	run -0 --separate-stderr raft-bench -d 2s -c 4 --floor=floor -J \
+	run -0 --separate-stderr raft-bench -d "$(rounds 2 1)s" -c 4 --floor=floor -J \
 		--check='ratio>0.001'
 	holds '.ratio > 0 and .floor.rate > 0 and .floor.errors == 0 and
 		.floor.directory == "floor" and .floor.round_trip_p50_us > 0 and
@@ -286,12 +287,14 @@ setup() {
 }
 
 @test "raft-bench: large entries arrive whole over TLS" {
+	local writes reads
+	writes=$(rounds 4 2) reads=$(rounds 20 3)
 	SAFE=1 cluster_start 1 --require-tls --max-entry-bytes=8M
-	run -0 raft-bench -N 4 -c 2 -s 8M -J
-	holds '.entries == 4 and .errors == 0' <<<"$output"
+	run -0 raft-bench -N "$writes" -c 2 -s 8M -J
+	holds ".entries == $writes and .errors == 0" <<<"$output"
 	[ "$(raft-dump --raw | uniq | wc -c)" -eq $((8 * 1024 * 1024 + 1)) ]
-	run -0 raft-bench --read -N 20 -J
-	holds '.requests == 20 and .errors == 0 and .reply_bytes > 8000000' \
+	run -0 raft-bench --read -N "$reads" -J
+	holds ".requests == $reads and .errors == 0 and .reply_bytes > 8000000" \
 		<<<"$output"
 }
 

@@ -168,7 +168,7 @@ says_the_same() { # DIR
 	cluster_start 1 --trailing-entries=100 --snapshot-logs-since-last=2000
 	own=$RAFT_CLUSTER_DIR/1
 	# More than a segment.
-	seq -f '%01000.0f' 80000 >input
+	seq -f '%01000.0f' "$(rounds 80000 68000)" >input
 	raft-append --print=none -w 1000 <input 3>&- &
 	appender=$!
 	while kill -0 "$appender" 2>/dev/null; do

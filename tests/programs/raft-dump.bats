@@ -38,7 +38,7 @@ comes_back() { # FILE
 }
 
 in_hex() {
-	od -An -v -tx1 | tr -d ' \n'
+	basenc --base16 -w 0 | tr A-F a-f
 }
 
 from_json() {
@@ -304,8 +304,9 @@ flip() { # BYTE FILE
 	# The hint's command works.
 	run -0 raft-dump --raw -i ":$((index - 1))" copy
 	# The history has the entry, too.
-	run -0 raft-dump --raw copy
-	[[ $(raft-dump --raw "$dir") == "$output"* && ${#lines[@]} -gt 5 ]]
+	raft-dump --raw copy >seen 2>&1
+	raft-dump --raw "$dir" | cmp -n "$(stat -c %s seen)" - seen
+	[ "$(grep -ac . seen)" -gt 5 ]
 	rm copy/machine/history.ndjson
 	run -9 --separate-stderr raft-dump --raw copy
 	[ -n "$output" ]

@@ -72,7 +72,7 @@ WAIT='until [ -e go ]; do sleep 0.05; done'
 
 @test "queue: a single worker keeps the order although it returns jobs" {
 	seq 300 | add
-	each --drain -- sh -c 'n=$(cat); echo "$n" >>out; [ $((n % 100)) -ne 50 ] || sleep 2'
+	each --drain -- sh -c 'read -r n; echo "$n" >>out; [ $((n % 100)) -ne 50 ] || sleep 2'
 	seq 300 | cmp - out
 }
 
@@ -80,11 +80,14 @@ WAIT='until [ -e go ]; do sleep 0.05; done'
 	local lease step
 	each --drain -- false # Of workers that create a group, only one succeeds.
 	seq 200 | add
-	each -j16 --drain -- sh -c 'awk 1 >>out'
+	each -j16 --drain -- sh -c 'read -r n; echo "$n" >>out'
 	sort -n out | cmp - <(seq 200)
 	curl -fsS "$(url_of 1)/metrics" >metrics
 	grep 'v1/claims.*"200"' metrics
-	run -1 grep -E '"(409|412)"' metrics
+	# A worker that leaves does not wait for a renewal that it has sent. If the deletion
+	# of its key comes first, that renewal fails. Its writes have other routes.
+	grep -vF 'method="POST",path="/v1/keys/{key}",status="412"' metrics >others
+	run -1 grep -E '"(409|412)"' others
 
 	first=$(raft-append -k jobs a b c | head -n 1)
 	lease=$(curl -fsS -d x "$(url_of 1)/v1/keys/@each/@workers/g/w?reserved=1")
@@ -151,7 +154,7 @@ WAIT='until [ -e go ]; do sleep 0.05; done'
 }
 
 @test "queue: with the defaults, a broken worker sets aside at most a tenth" {
-	start_worker -- sh -c 'awk 1 >>out; sleep 0.01'
+	start_worker -- sh -c 'read -r n; echo "$n" >>out; sleep 0.01'
 	wait_for queue '.workers | length == 1'
 	start_worker -- false
 	wait_for queue '.workers | length == 2'
@@ -322,15 +325,18 @@ requests() { # COMMAND [ARG...]
 }
 
 @test "queue: --failed, --retry and --drop need few requests, and change each job once" {
-	{ seq 499; printf 'bin\0ary\n'; } | add
+	local count
+	count=$(rounds 500 300) # One request changes up to 256 jobs.
+	{ seq $((count - 1)); printf 'bin\0ary\n'; } | add
 	each --drain --batch=500 -- false 2>/dev/null
 	[ "$(requests raft-each -g g --failed -J)" -le 50 ]
-	holds -s 'length == 500 and all(.key == "jobs" and .status == 1) and .[7].data == "8"' out
+	holds -s "length == $count" out
+	holds -s 'all(.key == "jobs" and .status == 1) and .[7].data == "8"' out
 	[ "$(requests raft-each -g g --retry)" -le 50 ]
 	prints_nothing raft-each -g g --failed -J
 	each -j2 --drain -- grep -a '' >>'done'
-	tr '\0' - <'done' | sort -n | cmp - <(echo bin-ary; seq 499)
-	seq 500 | add
+	tr '\0' - <'done' | sort -n | cmp - <(echo bin-ary; seq $((count - 1)))
+	seq "$count" | add
 	each --drain --batch=500 -- false 2>/dev/null
 	[ "$(requests raft-each -g g --drop)" -le 50 ]
 	prints_nothing raft-dump --latest -k 'g/failed/*'

@@ -45,11 +45,13 @@ finish_after_kills() {
 }
 
 @test "raft-each: a worker does each entry once, in order, and goes on behind it" {
+	local count
+	count=$(rounds 300 100)
 	cluster_start 3
-	seq 300 | raft-append --print=none
+	seq "$count" | raft-append --print=none
 	raft-append -k other no
 	raft-each --drain -g all -- sh -c 'read -r x; echo "$x" >>"$OUT"'
-	cmp "$OUT" <(seq 300; echo no)
+	cmp "$OUT" <(seq "$count"; echo no)
 	: >"$OUT"
 	raft-append 301
 	raft-each --drain -g all -- sh -c 'cat >>"$OUT"'
@@ -232,7 +234,7 @@ finish_after_kills() {
 	cluster_start 3
 	seq "$jobs" | raft-append --print=none
 	for _ in $(seq "$kills"); do
-		start_worker -g a --ttl=3s -- sh -c 'echo "$(cat)" >>"$OUT"'
+		start_worker -g a --ttl=3s -- sh -c 'read -r x; echo "$x" >>"$OUT"'
 		sleep "0.$((RANDOM % 9))"
 		kill -9 "$worker"
 		wait "$worker" || true
@@ -256,7 +258,7 @@ finish_after_kills() {
 			ASAN_OPTIONS=detect_leaks=0 strace -qqq -o /dev/null -e trace="$call" -e signal=none \
 				-e inject="$call:signal=KILL:when=$n" \
 				raft-each --drain -g a -- \
-				sh -c 'echo "$(cat)" >>"$OUT"' || status=$?
+				sh -c 'read -r x; echo "$x" >>"$OUT"' || status=$?
 			[ "$status" -ne 0 ] || break
 		done
 		most=$((most > n ? most : n))
@@ -381,7 +383,7 @@ finish_after_kills() {
 	local before
 	cluster_start 1
 	seq 100 | raft-append --print=none
-	raft-each --drain -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
+	raft-each --drain -g a -- sh -c 'read -r x; echo "$x" >>"$OUT"'
 	# How far the group has come are entries, too.
 	before=$(seq 101 200 | raft-append | sed -n 50p)
 	run -0 raft-forget --yes --before="$before"
@@ -391,7 +393,7 @@ finish_after_kills() {
 	run -0 raft-forget --yes --force --before="$before"
 	run -3 raft-each --drain -g a -- sh -c 'cat >>"$OUT"'
 	[[ $output == *"were forgotten"* ]]
-	raft-each --drain --skip -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
+	raft-each --drain --skip -g a -- sh -c 'read -r x; echo "$x" >>"$OUT"'
 	tail -n 1 "$OUT" | grep -x 200
 }
 

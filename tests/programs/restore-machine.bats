@@ -161,7 +161,8 @@ start_with_plain_member() {
 
 @test "restore: backups beside --keep have a state that fits" {
 	start_counting 1 --keep=1s
-	while [ ! -e enough ] && raft-append --print=none 1 1 1; do :; done 3>&- &
+	while [ ! -e enough ] && printf '1\n1\n1\n'; do sleep 0.02; done 3>&- |
+		raft-append --print=none 3>&- &
 	other=$!
 	wait_for has_forgotten 1
 	for n in $(seq "$(rounds 20 5)"); do

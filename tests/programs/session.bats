@@ -331,9 +331,10 @@ last" ]
 }
 
 @test "session: raft-append --resume outlives all there is to kill" {
-	local i append before
+	local i append before count
+	count=$(rounds 100000 50000)
 	cluster_start 3 --snapshot-logs-since-last=2000 --trailing-entries=0
-	seq 100000 >input
+	seq "$count" >input
 	acknowledged() {
 		grep -s '^acknowledged [1-9]' ck || true
 	}
@@ -356,7 +357,7 @@ last" ]
 		wait $append || [ $? -eq 137 ]
 	done
 	raft-append --resume=ck --print=none <input
-	grep -q '^acknowledged 100000$' ck
+	grep -q "^acknowledged $count\$" ck
 	raft-dump --raw | cmp - input
 	wait_for compgen -G "$RAFT_CLUSTER_DIR/1/snapshot/*.json"
 	down_with input

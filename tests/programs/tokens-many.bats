@@ -12,11 +12,12 @@ teardown() {
 	cluster_stop
 }
 
-# Give member 1 the authority's key, and by default 20,000 tokens: 3 MB.
+# Give member 1 the authority's key, and by default 20,000 tokens: 3 MB. A sample
+# has fewer, but still more than 1 MiB.
 start_with_tokens() { # MEMBERS [TOKENS]
 	SAFE=1 cluster_start "$1"
 	cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-1"
-	seq "${2:-20000}" | awk '{ printf "%064x append host-%d\n", $1, $1 }' >>"$RAFT_TLS/tokens"
+	seq "${2:-$(rounds 20000 8000)}" | awk '{ printf "%064x append host-%d\n", $1, $1 }' >>"$RAFT_TLS/tokens"
 	raft-cert token "$RAFT_TLS" last >secret
 	cp "$RAFT_TLS/tokens" "$RAFT_TLS/member-1"
 }
@@ -42,7 +43,7 @@ reads_with() { # ID TOKEN_FILE
 
 @test "tokens: a long list reaches a member that was down, and a revocation counts at once" {
 	local id
-	start_with_tokens 3 3000
+	start_with_tokens 3 "$(rounds 3000 1000)"
 	raft-cluster kill 3
 	raft-cert token --offline "$RAFT_TLS" bob >issued
 	run -6 raft-cert send "$RAFT_TLS"

@@ -30,7 +30,7 @@ costs_little() { # RAFT-BENCH-OPTION...
 	lead_by 1
 	wait_for costs_little -N 200
 	wait_for costs_little -N 2000 -c 64
-	wait_for costs_little -N 20000 -c 8 --batch=500
+	wait_for costs_little -N "$(rounds 20000 8000)" -c 8 --batch=500
 	run_census 0 raft-status --wait=healthy
 	[ "$(field_of 1 lag)" = 0 ]
 

@@ -105,9 +105,9 @@ damage_is_read_for_nobody(void **state)
 	uint64_t at, damaged, block;
 	unsigned refused = 0;
 	rk_index from;
-	int i, k;
+	unsigned i, k;
 
-	for (i = 0; i < 100; i++) {
+	for (i = 0; i < unit_rounds(100); i++) {
 		/* All was read before, and was right. */
 		for (from = 1; from < LINES; from += 400)
 			assert_true(reads(f, from, LINES + 1, 65536));
@@ -135,9 +135,9 @@ single_entry_costs_few_bytes_and_is_verified_each_time(void **state)
 {
 	struct fixture *f = *state;
 	rk_index index;
-	int i;
+	unsigned i;
 
-	for (i = 0; i < 200; i++) {
+	for (i = 0; i < unit_rounds(200); i++) {
 		/* Start anew before a block becomes hot. */
 		if (i % 20 == 0)
 			checked_reset(&f->h->checked);

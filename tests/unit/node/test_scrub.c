@@ -246,7 +246,8 @@ setup(void **state)
 	f->ready = (struct pollfd){.fd = eventfd(0, EFD_NONBLOCK),
 				   .events = POLLIN};
 	assert_int_equal(janitor_open(f->ready.fd, &n->janitor, &err), RK_OK);
-	n->settings.scrub_ms = 1000000;
+	/* A sample has fewer steps to reach all pieces. */
+	n->settings.scrub_ms = unit_rounds(1000000);
 	n->now_ms = 1;
 	n->self.id = 1;
 	n->self.cluster = "cluster";
@@ -405,7 +406,7 @@ lost_piece_does_not_keep_others_from_being_mended(void **state)
 	damage(f, 5);
 	damage(f, 2 * BLOCK + 5);
 	world.damaged = 5;
-	steps(f, 300);
+	steps(f, 40 + unit_rounds(260));
 	assert_int_equal(scrub_repaired(n), 1);
 	assert_non_null(strstr(scrub_trouble(n), "between bytes 0 and"));
 	world.damaged = 0;
@@ -518,7 +519,7 @@ disk_that_is_asked_twice_counts_once(void **state)
 	assert_int_equal(f->lines.data[f->ends[20] + 2], 'i');
 	damage(f, f->ends[20] + 2);
 	world.damaged = f->ends[20] + 2;
-	steps(f, 300);
+	steps(f, unit_rounds(300));
 	assert_non_null(scrub_trouble(&f->node));
 	assert_int_equal(scrub_repaired(&f->node), 0);
 	assert_int_equal(history_beginning(h)->crc32c, b.crc32c);

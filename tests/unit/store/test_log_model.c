@@ -257,12 +257,12 @@ static void
 log_reads_as_it_was_written(void **state)
 {
 	struct life *l = mem_alloc(1, sizeof *l);
-	int life;
+	unsigned life;
 	int day;
 
 	(void)state;
 	prng_init(&l->prng, unit_seed());
-	for (life = 0; life < LIVES; life++) {
+	for (life = 0; life < unit_rounds(LIVES); life++) {
 		store_init(&l->f);
 		l->f.options.sync = false;
 		l->f.options.segment_bytes = 4096ULL
