@@ -97,7 +97,7 @@ check_forged() { # STATUS SCRIPT
 }
 
 @test "head: a large erasure is whole for every reader, and has the hashes of its entries" {
-	local id
+	local id count
 	SAFE=1 cluster_start 2 --sign-head=1s "$STEADY"
 	seq -f 'secret %g' 600 | raft-append >indexes
 	seq -f 'secret %0900000g' 5 | raft-append -k jobs >>indexes
@@ -113,14 +113,16 @@ check_forged() { # STATUS SCRIPT
 		fails grep -q secret dumped
 	done
 	[ "$(raft-dump -k other --raw)" = kept ]
+	# With the 5 copies of failed jobs, and what a client has repeated for a slow leader.
+	count=$((610 + $(sed -n '/"type":"gone".*"repeat":/=' dumped | wc -l)))
 	for id in 1 2; do
 		wait_for grep 'no file has the erased data' "$RAFT_CLUSTER_DIR/$id.trace"
-		[ "$(grep -c 'erased the data of 610 ' "$RAFT_CLUSTER_DIR/$id.trace")" -eq 1 ]
+		[ "$(grep -c "erased the data of $count " "$RAFT_CLUSTER_DIR/$id.trace")" -eq 1 ]
 	done
 	raft-cluster down
 	fails grep -rq secret "$RAFT_CLUSTER_DIR"/[12]
 	run -0 raft-dump -J --check --head=signed "$RAFT_CLUSTER_DIR/2"
-	holds '.whole and .erased_since == 610' <<<"${lines[-1]}"
+	holds ".whole and .erased_since == $count" <<<"${lines[-1]}"
 }
 
 @test "head: an erasure records hashes only of entries that a head covers" {
