@@ -193,9 +193,10 @@ received_part() { # ID
 }
 
 @test "erase: members that are killed in that moment go on when they are back" {
-	local i victim
+	local i victim count
+	count=$(rounds 6 3)
 	cluster_start 3 --snapshot-logs-since-last=500
-	for i in 0 1 2 3 4 5; do
+	for ((i = 0; i < count; i++)); do
 		append_secret 300
 		raft-forget --erase "$INDEX"
 		sleep "0.$((i * 7 % 10))"
@@ -207,7 +208,7 @@ received_part() { # ID
 			"$RAFT_CLUSTER_DIR/$((victim % 3 + 1))"
 		raft-cluster restart "$victim"
 	done
-	all_have_erased 6
+	all_have_erased "$count"
 }
 
 @test "erase: a whole cluster that is killed in that moment" {

@@ -256,7 +256,8 @@ first_file_is_gone() {
 }
 
 @test "forget: with --keep=SIZE the disk does not fill" {
-	local round watcher='' watched=0 history log file=2048
+	local round watcher='' watched=0 history log file=2048 wanted
+	wanted=$(rounds 10 4)
 	cluster_start 1 --keep=4MiB --snapshot-logs-since-last=500 \
 		--trailing-entries=500
 	for round in {1..30}; do
@@ -265,7 +266,7 @@ first_file_is_gone() {
 			# A file goes when none of its lines is kept.
 			wait_for history_takes_at_most $((4096 + file))
 			watched=$((watched + 1))
-			[ "$watched" -lt 10 ] || break
+			[ "$watched" -lt "$wanted" ] || break
 		elif first_file_is_gone; then
 			wait_for history_takes_at_most $((4096 + file))
 			touch "$BATS_TEST_TMPDIR/watch"
@@ -275,7 +276,7 @@ first_file_is_gone() {
 			sleep 0.5
 		fi
 	done
-	[ "$watched" -eq 10 ]
+	[ "$watched" -eq "$wanted" ]
 	rm "$BATS_TEST_TMPDIR/watch"
 	wait "$watcher"
 	read -r history log <"$BATS_TEST_TMPDIR/most"

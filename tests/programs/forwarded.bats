@@ -13,7 +13,7 @@ setup() {
 # in place of KEY. Prints the status, and then the answer without what differs
 # between two requests.
 ask() { # URL NAME REQUEST
-	local request=${3//KEY/$2} line headers
+	local request=${3//KEY/$2} line headers code
 	IFS='|' read -r line _ <<<"$request"
 	headers=${request:${#line}}
 	exec 5<>"/dev/tcp/127.0.0.1/${1##*:}"
@@ -22,7 +22,8 @@ ask() { # URL NAME REQUEST
 		'Connection: close' "Content-Length: ${#2}" "$2" >&5
 	timeout 60 cat <&5 >answer
 	exec 5>&-
-	awk 'NR == 1 { print $2 }' answer
+	read -r _ code _ <answer
+	echo "$code"
 	sed "/^Date:/d; s/$2/KEY/g; s/[0-9][0-9]*/N/g" answer | sort
 }
 
@@ -53,10 +54,9 @@ ask_as() { # DIR CURL-OPTION...
 	local leader follower long status got request count=0
 	begin
 	long=$(printf %07950d 0)
+	raft-append --print=none -K = {l,f}-{1..39}=first
 	while read -r status request; do
 		count=$((count + 1))
-		raft-append --print=none -k "l-$count" first
-		raft-append --print=none -k "f-$count" first
 		ask "$leader" "l-$count" "$request" >of_leader
 		read -r got <of_leader
 		printf '%s: %s\n' "${request:0:70}" "$got"
@@ -138,21 +138,22 @@ ask_as() { # DIR CURL-OPTION...
 }
 
 @test "forwarded: many clients append at a time, each with its own rights" {
-	local leader follower id
+	local leader follower id each
+	each=$(rounds 30 8)
 	SAFE=1 begin
 	raft-cert client -q --scope=append "$RAFT_TLS" alice
 	raft-cert token -q --scope=append "$RAFT_TLS" carl >secret
 	printf 'Authorization: Bearer %s\n' "$(cat secret)" >header
 	# On a busy machine they may have to wait for another leader.
-	for id in {1..30}; do
+	for id in $(seq "$each"); do
 		curl -sSf --retry 99 --retry-delay 1 --retry-max-time 120 \
 			--cacert "$RAFT_TLS/ca.pem" -H @header -d "$id" \
 			-H "Idempotency-Key: carl-$id/1" \
 			"https${follower#http}/v1/log" 3>&- &
 		ask_as alice --retry 99 --retry-delay 1 --retry-max-time 120 \
-			-d "$((id + 30))" -H "Idempotency-Key: alice-$id/1" \
+			-d "$((id + each))" -H "Idempotency-Key: alice-$id/1" \
 			"https${follower#http}/v1/log" 3>&- &
 	done
 	wait
-	raft-dump --raw | sort -n | cmp - <(seq 60)
+	raft-dump --raw | sort -n | cmp - <(seq $((2 * each)))
 }

@@ -180,19 +180,20 @@ status_of() { # CURL-OPTION...
 }
 
 @test "http: what many clients append at a follower comes back to each of them" {
-	local follower i asks=()
+	local follower i clients asks=()
+	clients=$(rounds 60 20)
 	cluster_stop
 	export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/three
 	cluster_start 3 "$STEADY"
 	follower=$(url_of $((1 + $(leader_id) % 3)))
 	cd "$BATS_TEST_TMPDIR"
-	for i in {1..60}; do
+	for i in $(seq "$clients"); do
 		printf 'client %d\nsays \\0%o' "$i" "$((i % 4))" >"said.$i"
 		curl -sSf --data-binary "@said.$i" "$follower/v1/log" >"index.$i" 3>&- &
 	done
 	wait
-	[ "$(sort -un index.* | wc -l)" -eq 60 ]
-	for i in {1..60}; do
+	[ "$(sort -un index.* | wc -l)" -eq "$clients" ]
+	for i in $(seq "$clients"); do
 		asks+=(-o "got.$i" "$follower/v1/log/$(<"index.$i")?raw")
 	done
 	curl -sSf --fail-early "${asks[@]}"

@@ -112,13 +112,16 @@ add() { # ID
 }
 
 @test "invitations: guests get the cluster's lifetime, and a silent follower renews in time" {
+	local end
 	begin --for=9s
 	raft-member welcome reader | raft-cert join reader
 	cp -a reader first
 	raft-dump --tls=reader -f --raw >out 3>&- &
 	echo $! >>pids
+	end=$(openssl x509 -noout -enddate -in first/cert.pem)
+	end=$(date -d "${end#*=}" +%s)
 	first_has_expired() {
-		! openssl x509 -noout -checkend 0 -in first/cert.pem
+		[ "$EPOCHSECONDS" -ge "$end" ]
 	}
 	wait_for first_has_expired
 	sleep 2

@@ -140,8 +140,25 @@ header() { # NAME
 
 @test "keys: reads and writes take lists of any entity tags" {
 	local url read write header
+	# The status of a read and of a write; @ is the newest entry.
+	sample 5 >cases <<-'EOF'
+		200 200 If-Match: "x,y", W/"1",, "@"
+		200 200 If-Match: *
+		200 200 If-Match: @
+		200 200 If-Match: W/"@"
+		412 412 If-Match: "x", W/"@"
+		412 412 If-Match: "0", "0@", "x,*,y"
+		412 412 If-Match: "18446744073709551615"
+		400 400 If-Match: "@", *
+		400 400 If-Match: "@" "x"
+		400 400 If-Match: ,
+		304 412 If-None-Match: *
+		304 412 If-None-Match: "x", W/"@"
+		304 412 If-None-Match: @
+		200 200 If-None-Match: "1", "x,*,y"
+		400 400 If-None-Match: "x
+	EOF
 	for url in $(printf '%s\n' "$one" "$two" "$three" | sample 1); do
-		# The status of a read and of a write; @ is the newest entry.
 		while read -r read write header; do
 			put old "$url/a"
 			header=${header//@/$tag}
@@ -154,23 +171,7 @@ header() { # NAME
 			ask -X PUT -d new -H "$header" "$url/a"
 			[ "$code" -eq "$write" ]
 			[ "$code" -eq 200 ] || [ "$(curl -sSf "$url/a")" = old ]
-		done <<-'EOF'
-			200 200 If-Match: "x,y", W/"1",, "@"
-			200 200 If-Match: *
-			200 200 If-Match: @
-			200 200 If-Match: W/"@"
-			412 412 If-Match: "x", W/"@"
-			412 412 If-Match: "0", "0@", "x,*,y"
-			412 412 If-Match: "18446744073709551615"
-			400 400 If-Match: "@", *
-			400 400 If-Match: "@" "x"
-			400 400 If-Match: ,
-			304 412 If-None-Match: *
-			304 412 If-None-Match: "x", W/"@"
-			304 412 If-None-Match: @
-			200 200 If-None-Match: "1", "x,*,y"
-			400 400 If-None-Match: "x
-		EOF
+		done <cases
 	done
 	for url in "$one" "$two" "$three"; do
 		put old "$url/a"
@@ -212,14 +213,15 @@ header() { # NAME
 }
 
 @test "keys: of many who want to be the first, one is" {
-	local i
-	for i in {1..30}; do
+	local i many
+	many=$(rounds 30 9)
+	for i in $(seq "$many"); do
 		curl -sS -o "said$i" -w '%{http_code}\n' -X PUT -d "me $i" \
 			-H 'If-None-Match: *' "$(url_of $((i % 3 + 1)))/v1/keys/lock" \
 			>"code$i" 3>&- &
 	done
 	wait
-	[ "$(cat code* | sort | uniq -c | xargs)" = '1 200 29 412' ]
+	[ "$(cat code* | sort | uniq -c | xargs)" = "1 200 $((many - 1)) 412" ]
 	i=$(grep -l 200 code*)
 	[ "$(curl -sSf "$one/lock")" = "me ${i#code}" ]
 }
@@ -275,7 +277,7 @@ header() { # NAME
 @test "keys: a key that cannot be is refused, at every member alike" {
 	local id path why
 	while IFS=' ' read -r path why; do
-		for id in 1 2 3; do
+		for id in $(seq 3 | sample 1); do
 			ask --path-as-is -X PUT -d x "$(url_of "$id")/v1/keys/$path"
 			[ "$code" -eq 400 ]
 			[[ $(<body) == *'"detail":"'*"$why"'","outcome":'* ]]
@@ -496,7 +498,7 @@ b 3600000' ]
 	SAFE=1 cluster_start 3 $STEADY
 	raft-cert client -q --scope=read "$RAFT_TLS" bob
 	raft-cert client -q --scope=append "$RAFT_TLS" carl
-	for id in 1 2 3; do
+	for id in $(seq 3 | sample 1); do
 		one=$(url_of "$id" | sed 's,^http:,https:,')/v1/keys
 		by=(--cacert "$RAFT_TLS/ca.pem" --cert "$RAFT_TLS/carl/cert.pem"
 			--key "$RAFT_TLS/carl/key.pem")

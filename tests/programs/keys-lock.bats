@@ -48,7 +48,7 @@ BOB='{"ID":"b-2","Who":"DOMAIN\\bob b@pc - 2"}'
 @test "key locks: only the holder writes and unlocks, at any member" {
 	local url
 	begin
-	for url in "$one" "$two" "$three"; do
+	for url in $(printf '%s\n' "$one" "$two" "$three" | sample 1); do
 		gets 200 LOCK "$url/s" "$ANN"
 		mv body first
 		gets 200 LOCK "$two/s" "$ANN"
@@ -145,7 +145,7 @@ BOB='{"ID":"b-2","Who":"DOMAIN\\bob b@pc - 2"}'
 	# A reload may cause an election.
 	ca+=(--retry 100 --retry-delay 1)
 	raft-append --print=none -k s 0
-	for id in 1 2 3; do
+	for id in $(seq 3 | sample 1); do
 		url=$(url_of "$id" | sed 's,^http:,https:,')/v1/keys/s
 		way=("${ca[@]}" --cert "$RAFT_TLS/bob/cert.pem" --key "$RAFT_TLS/bob/key.pem")
 		gets 403 LOCK "$url" "$ANN" "${way[@]}"

@@ -147,17 +147,19 @@ count() { # TIMES
 }
 
 @test "keys: several programs count together with --if, and lose nothing" {
+	local times
+	times=$(rounds 10 4)
 	cluster_start 3 "$STEADY"
 	raft-append -k n 0
 	for _ in 1 2 3; do
-		count 10 3>&- &
+		count "$times" 3>&- &
 		pids+=($!)
 	done
 	for pid in "${pids[@]}"; do
 		wait "$pid"
 	done
 	pids=()
-	[ "$(raft-dump --latest -k n --raw)" = 30 ]
+	[ "$(raft-dump --latest -k n --raw)" = $((3 * times)) ]
 }
 
 @test "keys: with RAFT_IF nothing is appended after the lock was lost" {

@@ -31,7 +31,7 @@ has_lines() { # COUNT FILE
 }
 
 hold_lock() {
-	raft-lock --ttl=60s L -- sh -c 'touch held; until [ -e go ]; do sleep 0.1; done' 3>&- &
+	raft-lock --ttl=60s L -- sh -c 'touch held; until [ -e go ]; do sleep 0.5; done' 3>&- &
 	wait_for test -e held
 }
 

@@ -195,7 +195,8 @@ count_and_save() { # [OPTION...]
 	cat >"$BATS_TEST_TMPDIR/program" <<-END
 		#!/bin/sh
 		n=0
-		while read -r word file; do
+		# The shell reads a byte at a time, so spare it the padding.
+		stdbuf -oL tr -d '\\1' | while read -r word file; do
 			case \$word in
 			save)
 				case \$PWD in
@@ -241,7 +242,7 @@ kept() {
 @test "machine: --keep forgets what the saved states allow, and goes on" {
 	count_and_save --keep=1MiB
 	lead_by 1
-	# The program reads a byte at a time, and each of these takes six in the log.
+	# Each of these bytes takes six in the log.
 	seq -f '%0500.0f' 1000 | tr 0 '\1' | raft-append --print=none
 	# A leader whose program falls far behind hands leadership over.
 	wait_for grep -q -- '--keep: nothing is forgotten: members .*2, 3: the machine' \

@@ -160,16 +160,17 @@ take_parts() { # NAME TIMES
 }
 
 @test "machine-recipes: a database loses and doubles nothing when members are killed" {
-	local seed=${SEED:-$RANDOM} id name
+	local seed=${SEED:-$RANDOM} id name each
 	local -a clients
 	echo "SEED=$seed"
 	RANDOM=$seed
+	each=$(rounds 100 40)
 	cluster_start_with -o "--marker='.print %m' --save=\".backup '%f'\" --load=\".restore '%f'\"
 		--snapshot-logs-since-last=50" sqlite3 :memory:
 	raft-append 'create table part(name text primary key, stock int);' \
 		'create table taken(name text, i int);' "insert into part values('bolt', 1000);"
 	for name in a b c; do
-		take_parts "$name" 100 3>&- &
+		take_parts "$name" "$each" 3>&- &
 		clients+=("$!")
 	done
 	while kill -0 "${clients[@]}" 2>/dev/null; do
@@ -182,10 +183,10 @@ take_parts() { # NAME TIMES
 		wait "$name"
 	done
 	# Each has got a stock that nobody else has got.
-	grep -hx '[0-9]\+' took.* | sort -rn | diff - <(seq 999 -1 700)
-	[ "$(raft-append 'select stock from part;')" = 700 ]
+	grep -hx '[0-9]\+' took.* | sort -rn | diff - <(seq 999 -1 $((1000 - 3 * each)))
+	[ "$(raft-append 'select stock from part;')" = $((1000 - 3 * each)) ]
 	[ "$(raft-append 'select name, count(*), count(distinct i) from taken group by name;')" = \
-		$'a|100|100\nb|100|100\nc|100|100' ]
+		"$(printf '%s\n' {a,b,c}"|$each|$each")" ]
 }
 
 # Its arguments are not those of raft-node.

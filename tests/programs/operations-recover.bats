@@ -13,7 +13,7 @@ load ../system/operations/on_hosts
 		on client 'export RAFT_TIMEOUT=30s'
 		load_begin
 		on client 'until [ "$(raft-dump --raw | wc -l)" -gt 100 ]
-			do sleep 0.1; done
+			do sleep 1; done
 			raft-dump --raw >/srv/before'
 		follow 'Back up'
 		on host1 'cp /var/lib/raftkit/backup/*.snap /mnt/backup.snap'

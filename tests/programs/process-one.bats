@@ -28,12 +28,16 @@ start() { # COMMAND [ARG...]
 	wait_for has_forked
 }
 
+oldest_child() { # PID
+	grep -o '^[0-9]\+' "/proc/$1/task/$1/children"
+}
+
 has_begun() {
-	first=$(pgrep -P "$outer")
+	first=$(oldest_child "$outer")
 }
 
 has_forked() {
-	program=$(pgrep -o -P "$first")
+	program=$(oldest_child "$first")
 }
 
 # The same, as the leader of a session with a terminal. What is written to the pipe

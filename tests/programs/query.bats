@@ -20,9 +20,10 @@ ask() { # ID END [OPTION...]
 }
 
 @test "query: every member's program knows at once what was acknowledged" {
-	local i id
+	local i id count
+	count=$(rounds 20 6)
 	serve 'sed -n "$(cat)" all'
-	for i in {1..20}; do
+	for i in $(seq "$count"); do
 		raft-append --print=none "line $i"
 		id=$((1 + i % 3))
 		[ "$(ask "$id" '?q=$p')" = "line $i" ]
@@ -30,7 +31,7 @@ ask() { # ID END [OPTION...]
 	[ "$(ask 1 '' --data-binary '2,3p')" = $'line 2\nline 3' ]
 	ask 2 '?q=1p&level=stale' -i | grep -q '^Raft-Level: stale'
 	# Questions are no entries.
-	[ "$(raft-dump --raw | wc -l)" -eq 20 ]
+	[ "$(raft-dump --raw | wc -l)" -eq "$count" ]
 }
 
 @test "query: what a command says when it fails is the detail" {

@@ -11,8 +11,18 @@ name=$1 shared=$PWD
 hostname "$name"
 mkdir "$name"
 mount -t tmpfs none "$name" || exit
-cp -a /etc "$name/" 2>/dev/null # Not what only root can read.
 mkdir -p "$name/etc/cron.d"
+# Most files are in two directories that no host changes.
+own=()
+for path in /etc/*; do
+	case $path in
+	/etc/alternatives | /etc/ssl)
+		mount --rbind -o ro,X-mount.mkdir "$path" "$name$path" || exit
+		;;
+	*) own+=("$path") ;;
+	esac
+done
+cp -RP --preserve=mode "${own[@]}" "$name/etc" 2>/dev/null # Not what only root can read.
 cp hosts "$name/etc/hosts"
 rm -rf "$name/etc/raftkit"
 mkdir "$name/etc/raftkit"
@@ -22,7 +32,7 @@ for user in raftkit prometheus; do
 done
 # Whatever `make install' is told by the environment, it changes no real program.
 mount --bind -o ro /usr /usr &&
-	mount --bind "$name/etc" /etc &&
+	mount --rbind "$name/etc" /etc &&
 	mount --bind mnt /mnt &&
 	mount -t tmpfs -o mode=755 none /run &&
 	mount -t tmpfs none /srv &&

@@ -31,6 +31,18 @@ host_open() { # NAME
 		ip link set eth0 up"
 }
 
+# `make install' runs once for all tests of a file. No host reads the pages.
+hosts_install() { # NAME...
+	local name archive=$BATS_FILE_TMPDIR/installed.tar
+	if [ ! -e "$archive" ]; then
+		on "$1" "make -s install &&
+			tar -C /usr/local --exclude=./share/man -cf '$PWD/installed.tar' ."
+		mv installed.tar "$archive"
+		shift
+	fi
+	for name; do on "$name" "tar -C /usr/local -xf '$archive'"; done
+}
+
 # Run COMMAND there; fail as it does, and show what it said.
 on() { # NAME COMMAND
 	local status
@@ -144,11 +156,14 @@ load_begin() {
 
 # The same in clear text.
 open_load_begin() {
+	local pause=0.02
+	[ -z "${SAMPLE-}" ] || pause=0.1
+	on client "pause=$pause"
 	on client "export RAFT_ENDPOINTS=$(printf '%s,' host{1,2,3,4}:7400 \
 		host{1,2,3}:7500)"
 	# shellcheck disable=SC2016 # For the shell there.
 	on client 'i=0; while [ ! -e /mnt/enough ]; do
-			printf "%d\n" $((++i)) $((++i)) $((++i)) $((++i)); sleep 0.02
+			printf "%d\n" $((++i)) $((++i)) $((++i)) $((++i)); sleep $pause
 		done | tee /srv/lines | raft-append --print=none &
 		load=$!'
 }

@@ -10,10 +10,6 @@ on_hosts() { # NAME...
 		--mount-proc bash -euc "
 			. '$HERE/hosts.bash'
 			hosts_open client $*
-			on client 'make -s install &&
-				tar -C /usr/local -cf \$shared/installed.tar .'
-			for name in $*; do
-				on \"\$name\" 'tar -C /usr/local -xf \$shared/installed.tar'
-			done
+			hosts_install client $*
 			$(cat)" 3>&-
 }
