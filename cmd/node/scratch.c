@@ -5,10 +5,10 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "shared/cmd.h"
@@ -18,25 +18,49 @@
 /* This file exists once the directory is locked. */
 #define MARKER "temporary"
 
-static int
-remove_one(const char *path, const struct stat *st, int type, struct FTW *at)
+#define DIRECTORY_FLAGS (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+
+/* Follows no link, and enters no other file system. Only directories tell that:
+ * on overlayfs a file has the device of its layer, and FTW_MOUNT would skip
+ * it. */
+static void
+remove_tree(int parent, const char *name, dev_t device)
 {
-	(void)st;
-	(void)type;
-	(void)at;
-	return remove(path);
+	const struct dirent *entry;
+	struct stat st;
+	DIR *dir = NULL;
+	int fd;
+
+	if (unlinkat(parent, name, 0) == 0)
+		return;
+	fd = openat(parent, name, DIRECTORY_FLAGS);
+	if (fd >= 0 && fstat(fd, &st) == 0 && st.st_dev == device)
+		dir = fdopendir(fd);
+	while (dir != NULL && (entry = readdir(dir)) != NULL) {
+		if (strcmp(entry->d_name, ".") != 0 &&
+		    strcmp(entry->d_name, "..") != 0)
+			remove_tree(fd, entry->d_name, device);
+	}
+	if (dir != NULL)
+		closedir(dir);
+	else if (fd >= 0)
+		close(fd);
+	unlinkat(parent, name, AT_REMOVEDIR);
 }
 
 void
 scratch_remove(const char *path)
 {
-	nftw(path, remove_one, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+	struct stat st;
+
+	if (lstat(path, &st) == 0)
+		remove_tree(AT_FDCWD, path, st.st_dev);
 }
 
 static int
 open_directory(const char *path)
 {
-	return open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	return open(path, DIRECTORY_FLAGS);
 }
 
 static void

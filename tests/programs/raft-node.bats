@@ -139,3 +139,29 @@ catches_both() { # PID
 	diff left <(basename -a "${dir[running]}" "${dir[next]}" | sort)
 	prints_nothing ls -A "$TMPDIR"
 }
+
+@test "raft-node: --dev removes its files from overlayfs, and none behind a link or a mount" {
+	needs_namespaces
+	cd "$BATS_TEST_TMPDIR"
+	mkdir lower upper tmp
+	# shellcheck disable=SC2016 # For that shell.
+	run unshare --map-root-user --mount --pid --fork --kill-child sh -exc '
+		mount -t tmpfs none lower
+		mount -t tmpfs none upper
+		mkdir upper/changes upper/work
+		mount -t overlay -o lowerdir=lower,upperdir=upper/changes,workdir=upper/work \
+			none tmp || exit 77
+		mkfifo ready
+		TMPDIR=$PWD/tmp raft-node serve --dev -l 127.0.0.1:0 --ready-fd=3 3>ready &
+		read -r _ <ready
+		cd tmp/raft-scratch.*
+		mkdir mounted ../linked
+		mount -t tmpfs none mounted
+		ln -s ../linked link
+		touch mounted/stays link/stays
+		kill $!
+		wait $!
+		[ "$(echo */* * ../linked/*)" = "mounted/stays mounted ../linked/stays" ]'
+	[ "$status" -ne 77 ] || skip 'overlayfs cannot be mounted here'
+	[ "$status" -eq 0 ]
+}
