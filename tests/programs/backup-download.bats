@@ -141,6 +141,7 @@ erase_forgotten() { # INDEX
 }
 
 @test "backup: a save to a file starts again after an erasure" {
+	needs_strace
 	cluster_start 1
 	fill
 	secret=$(raft-append secret)

@@ -144,6 +144,7 @@ slowly() { # COUNT
 # Run COMMAND, and set $connections and $requests. A slow answer would cause more of
 # both.
 count() { # COMMAND [ARG...]
+	needs_strace
 	ASAN_OPTIONS=detect_leaks=0 strace -f -yy -o calls -e trace=connect,sendto "$@" >/dev/null || return
 	connections=$(grep -c 'connect(.*AF_INET' calls)
 	# The first is the hello of TLS, and the last its end.

@@ -244,8 +244,7 @@ is_over() {
 
 @test "S7: killed at any point of an installation, it is there or not" {
 	local path=$PATH point deaths=0
-	strace -qq -o "$BATS_TEST_TMPDIR/strace" true ||
-		skip "strace cannot be used here"
+	needs_strace
 	COUNT=2000 RATE=0
 	setup
 	start_without_one

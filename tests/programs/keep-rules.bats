@@ -44,6 +44,7 @@ no_file_has() { # TEXT
 
 @test "raft-dump: omits no kept entry if the log is forgotten between its requests" {
 	local dump n
+	needs_strace
 	cd "$BATS_TEST_TMPDIR"
 	cluster_start 1 --keep=app.conf=forever
 	# First nothing was forgotten yet; then -n has counted enough newer entries.

@@ -132,7 +132,7 @@ erasure_ends() {
 
 @test "repair apart: nor does it if the member is killed before it removes that one" {
 	local older
-	strace -qq -o /dev/null true || skip "strace cannot be used here"
+	needs_strace
 	miss_erasures
 	older=$(echo "$RAFT_CLUSTER_DIR"/1/snapshot/*.json)
 	run -137 timeout "$RAFT_TIMEOUT" strace -f -qq -o /dev/null -P "$older" \

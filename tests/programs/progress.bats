@@ -107,6 +107,7 @@ left_over() {
 }
 
 @test "progress: a member's directory that is checked, and a slow pipe" {
+	needs_strace
 	cluster_start 1
 	raft-append --print=none x
 	raft-snapshot save -o x.snap
@@ -130,6 +131,7 @@ left_over() {
 }
 
 @test "progress: a member shows that it starts, and receives a snapshot" {
+	needs_strace
 	cluster_start 3 --trailing-entries=0 --snapshot-rate=64KiB \
 		--snapshot-max-chunk-size=4KiB "$STEADY"
 	down=$(follower_id)

@@ -252,6 +252,7 @@ setup() {
 }
 
 @test "raft-bench: it measures where epoll_pwait2 is forbidden" {
+	needs_strace
 	cluster_start 1
 	run -0 timeout -k 1 60 strace -f -o calls -e trace=epoll_pwait2 \
 		-e inject=epoll_pwait2:error=ENOSYS raft-bench -N 100 -J
@@ -299,6 +300,7 @@ setup() {
 }
 
 @test "raft-bench: with certificates it encrypts also where it need not" {
+	needs_strace
 	SAFE=1 cluster_start 1
 	ASAN_OPTIONS=detect_leaks=0 \
 		strace -o calls -e trace=sendto,sendmsg,recvfrom raft-bench -N 200

@@ -60,6 +60,7 @@ now() {
 }
 
 @test "raft-dump: entries of a time are found without the older ones" {
+	needs_strace
 	cluster_start 1 --snapshot-logs-since-last=0
 	seq -f '%0999.0f' 40000 | raft-append --print=none -t 60s
 	sleep 0.05

@@ -104,6 +104,7 @@ keys_of_jobs() {
 
 @test "raft-each --retry: killed before each thing that it sends, it repeats and loses nothing" {
 	local n status=137
+	needs_strace
 	cluster_start 1
 	for ((n = 1; status == 137; n++)); do
 		raft-append -k jobs "[ -e \"\$OUT.$n\" ] && echo $n >>\"\$OUT\""

@@ -326,6 +326,7 @@ requests() { # COMMAND [ARG...]
 
 @test "queue: --failed, --retry and --drop need few requests, and change each job once" {
 	local count
+	needs_strace
 	count=$(rounds 500 300) # One request changes up to 256 jobs.
 	{ seq $((count - 1)); printf 'bin\0ary\n'; } | add
 	each --drain --batch=500 -- false 2>/dev/null

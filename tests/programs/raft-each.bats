@@ -250,6 +250,7 @@ finish_after_kills() {
 # them, to its guard for each command, and to say that they are done.
 @test "raft-each: killed before each thing that it sends, it leaves nothing out" {
 	local call n status most=0
+	needs_strace
 	cluster_start 1
 	for call in sendto sendmsg; do
 		for n in {1..60}; do
@@ -432,6 +433,7 @@ finish_after_kills() {
 # at hand already.
 @test "raft-each: told to end before each thing that it sends, it leaves a group whole" {
 	local n status=143
+	needs_strace
 	cluster_start 1
 	for ((n = 1; status == 143; n++)); do
 		seq -f "$n-%g" 4 | raft-append --print=none
@@ -539,6 +541,7 @@ finish_after_kills() {
 # A large entry comes in several pieces.
 @test "raft-each: if the connection breaks within an entry, it comes all the same" {
 	local n
+	needs_strace
 	cluster_start 1
 	head -c 1000000 /dev/zero | tr '\0' x >"$OUT.long"
 	for n in {1..12}; do

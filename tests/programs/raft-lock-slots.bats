@@ -52,6 +52,7 @@ locks() {
 
 @test "raft-lock --slots: a waiter does not poll, and gets a slot that expires" {
 	local waiter
+	needs_strace
 	cluster_start 1
 	raft-lock --until-back a true
 	lock_begin --ttl=1h --slots=2 a -- "${HOLD[@]}"

@@ -41,6 +41,7 @@ STATUS=Stopped' ]
 }
 
 @test "raft-node: a start that takes long asks for more time" {
+	needs_strace
 	cd "$BATS_TEST_TMPDIR"
 	cluster_start 1
 	yes "$(printf '%0999d' 0)" | head -n 8000 | raft-append --print=none

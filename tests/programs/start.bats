@@ -17,6 +17,7 @@ loaded() { # COMMAND [ARG...]
 }
 
 @test "start: clear text needs neither libcurl nor GnuTLS" {
+	needs_strace
 	cluster_start 1
 	raft-status --wait=healthy -t 60s
 	for command in 'raft-append x' 'raft-append -k key x' raft-dump raft-status \

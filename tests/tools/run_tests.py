@@ -28,7 +28,7 @@ from tap import Outcome, judge
 # The processors are full with this many runnable threads each.
 THREADS_PER_PROCESSOR = 2
 # So many files always run, as the load may be somebody else's.
-JOBS_LEAST = 8
+JOBS_LEAST = 6
 POLL_S = 0.05
 # Below the ports of the released samples, and those that the kernel assigns.
 PORT_RANGES = range(10000, 29200, 300)

@@ -90,8 +90,12 @@ setup() {
 		cp -RP /etc/{alternatives,ld.so.cache,ld.so.conf*} etc
 		mount --bind -o ro /usr /usr
 		mount --bind etc /etc
+		ROOT=$(realpath "$ROOT")
+		mount --rbind -o X-mount.mkdir "$ROOT" sources
 		mount -t tmpfs none /usr/local
 		mount -t tmpfs none /var/cache
+		# The checkout may be in /usr/local/src.
+		mount --rbind -o X-mount.mkdir sources "$ROOT"
 		unset PKG_CONFIG_PATH LDCONFIG
 
 		make_here install
@@ -99,6 +103,6 @@ setup() {
 		RAFT_ENDPOINTS=, ./linked 2>&1 | grep "^linked: .*endpoint"
 
 		make_here uninstall
-		[ -z "$(find /usr/local ! -type d)" ]
+		[ -z "$(find /usr/local -xdev ! -type d)" ]
 		[ "$(grep -c /usr/local/lib/libraftkit /etc/ld.so.cache)" -eq 0 ]'
 }

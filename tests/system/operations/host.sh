@@ -30,6 +30,9 @@ mkdir "$name/etc/raftkit"
 for user in raftkit prometheus; do
 	sed -i "/^$user:/d; \$a $user:x:0:0::/:/bin/false" "$name/etc/passwd"
 done
+# The checkout may be below a directory that is covered next.
+mount --rbind -o X-mount.mkdir "$SOURCES" "$name/sources" || exit
+SOURCES=$shared/$name/sources
 # Whatever `make install' is told by the environment, it changes no real program.
 mount --bind -o ro /usr /usr &&
 	mount --rbind "$name/etc" /etc &&

@@ -36,7 +36,7 @@ hosts_install() { # NAME...
 	local name archive=$BATS_FILE_TMPDIR/installed.tar
 	if [ ! -e "$archive" ]; then
 		on "$1" "make -s install &&
-			tar -C /usr/local --exclude=./share/man -cf '$PWD/installed.tar' ."
+			tar -C /usr/local --exclude=./{share/man,bin/systemctl} -cf '$PWD/installed.tar' ."
 		mv installed.tar "$archive"
 		shift
 	fi
