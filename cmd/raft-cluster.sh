@@ -55,7 +55,7 @@ read_file() { # FILE
 split_arguments() { # TEXT
 	arguments=''
 	case $1 in
-	*[\'\"\\]*) arguments=$(printf '%s\n' "$1" | xargs -r printf '%s\n') ;;
+	*[\'\"\\[:cntrl:]]*) arguments=$(printf '%s\n' "$1" | xargs -r printf '%s\n') ;;
 	*)
 		for word in $1; do
 			arguments=${arguments:+$arguments$newline}$word
@@ -491,16 +491,14 @@ parse_options() { # ARG...
 	done
 }
 
-# The other programs are in the same directory as this script.
-is_in_path() { # FILE
-	case $1:$PATH: in
-	/*":${1%/*}:"*) ;;
-	*) return 1 ;;
+# The other programs are in the same directory as this script. Often PATH begins with it.
+if [ -L "$0" ] || [ "$0" != "${PATH%%:*}/raft-cluster" ] || [ "$0" = "${0#/}" ]; then
+	bin=$(readlink -f "$0")
+	bin=${bin%/*}
+	case :$PATH: in
+	*":$bin:"*) ;;
+	*) PATH=$bin:$PATH ;;
 	esac
-}
-if [ -L "$0" ] || ! is_in_path "$0"; then
-	self=$(readlink -f "$0")
-	is_in_path "$self" || PATH=${self%/*}:$PATH
 fi
 
 verb='' count=3 options='' program='' encrypt='' witness='' is_temporary='' is_new=''
