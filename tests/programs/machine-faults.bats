@@ -143,7 +143,15 @@ serve_counter() {
 }
 
 @test "machine: a leader whose program alone fails at an entry hands over, and takes a state" {
-	serve_counter
+	# A member that starts late makes another one save a state. Member 2 would replay
+	# from that one, so begin again.
+	for _ in {1..9}; do
+		serve_counter
+		raft-status --wait=healthy
+		compgen -G "$RAFT_CLUSTER_DIR/?/state" || break
+		raft-cluster kill all
+		rm -r "$RAFT_CLUSTER_DIR"
+	done
 	[ "$(raft-append always)" = 2 ]
 	wait_for leads_not 2
 	wait_for says 2 '^null$'
