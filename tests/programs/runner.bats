@@ -6,6 +6,8 @@
 
 load helpers
 
+RUNNER=(python3 -B "$BATS_TEST_DIRNAME/../tools/run_tests.py")
+
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	unset CI ONLY EXCEPT ONLY_TESTS
@@ -19,8 +21,7 @@ run_scripts() { # STATUS SCRIPT...
 		printf '%s\n' "$script" >"${files[-1]}"
 	done
 	# shellcheck disable=SC2086 # Options are words.
-	KEEP_NETWORK=1 run "-$1" python3 -B "$BATS_TEST_DIRNAME/../tools/run_tests.py" \
-		--jobs 8 ${OPTIONS-} "${files[@]}"
+	KEEP_NETWORK=1 run "-$1" "${RUNNER[@]}" --jobs 8 ${OPTIONS-} "${files[@]}"
 }
 
 @test "runner: a file that passes gets one line, and skips are counted by reason" {
@@ -45,8 +46,22 @@ run_scripts() { # STATUS SCRIPT...
 @test "runner: a file that hangs fails, and what a file leaves running is killed" {
 	TEST_SECONDS=0.2 run_scripts 1 'sleep 600'
 	[[ $output == *'failed: 1.sh: test 1 has not ended within TEST_SECONDS'* ]]
-	run_scripts 0 'exec 9>lock; flock 9; sleep 600 & echo 1..1; echo ok 1'
+	run_scripts 0 'exec 9>lock; flock 9; timeout 600 sleep 600 & sleep 0.2; echo 1..1; echo ok 1'
 	flock -w 100 lock true
+}
+
+@test "runner: a filter that selects no test fails the run" {
+	ONLY_TESTS=none run_scripts 1 'echo 1..0'
+	ONLY_TESTS=some run_scripts 0 'echo 1..0' 'echo 1..1; echo ok 1'
+}
+
+@test "runner: it removes nothing behind a mount that a test has left" {
+	needs_namespaces
+	mkdir precious
+	touch precious/file
+	echo 'mount --bind -o X-mount.mkdir precious "$TMPDIR/m" && echo 1..1 && echo ok' >1.sh
+	KEEP_NETWORK=1 TMPDIR=$PWD unshare --map-root-user --mount "${RUNNER[@]}" 1.sh
+	[ -e precious/file ]
 }
 
 @test "runner: in CI, an unexpected skip fails for root only" {

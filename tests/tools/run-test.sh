@@ -7,8 +7,8 @@
 #
 # No other process may take a port that a test has chosen, or that a member will need
 # again. So where root may make one, each file has a network of its own, with nothing
-# but the loopback device; KEEP_NETWORK=1 turns that off. Otherwise the file keeps to
-# the 300 ports from TEST_PORTS on.
+# but the loopback device, and its own mounts; KEEP_NETWORK=1 turns that off. Otherwise
+# the file keeps to the 300 ports from TEST_PORTS on.
 set -eu
 
 [ $# -eq 1 ] || {
@@ -43,10 +43,10 @@ case $1 in
 	set -- sh tests/scenario/run.sh "$1"
 	;;
 esac
-if [ -z "${KEEP_NETWORK:-}" ] && unshare --net ip link set lo up 2>/dev/null; then
+if [ -z "${KEEP_NETWORK:-}" ] && unshare --net --mount ip link set lo up 2>/dev/null; then
 	unset TEST_PORTS
 	# shellcheck disable=SC2016 # For that shell.
-	set -- unshare --net sh -c 'ip link set lo up && exec "$@"' - "$@"
+	set -- unshare --net --mount sh -c 'ip link set lo up && exec "$@"' - "$@"
 elif [ -n "${TEST_PORTS:-}" ]; then
 	export TEST_PORTS_USED="$TMPDIR/ports-used"
 	PATH=$(cd "$(dirname "$0")/ports" && pwd):$PATH

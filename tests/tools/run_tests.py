@@ -30,12 +30,13 @@ THREADS_PER_PROCESSOR = 2
 # So many files always run, as the load may be somebody else's.
 JOBS_LEAST = 6
 POLL_S = 0.05
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 # Below the ports of the released samples, and those that the kernel assigns.
 PORT_RANGES = range(10000, 29200, 300)
 
 
 class Job:
-    """A running test file, with its own process group, TMPDIR and ports."""
+    """A running test file, with its own session, TMPDIR and ports."""
 
     def __init__(self, command: list[str], name: str) -> None:
         self.name = name
@@ -60,14 +61,25 @@ class Job:
         return ""
 
     def has_ended(self) -> bool:
-        """The process stays a zombie, so that its group id is not reused."""
+        """The process stays a zombie, so that its session id is not reused."""
         flags = os.WEXITED | os.WNOHANG | os.WNOWAIT
         return os.waitid(os.P_PID, self.process.pid, flags) is not None
 
+    def send(self, number: int) -> None:
+        """Signal the whole session, as timeout(1) and others leave the process group."""
+        os.killpg(self.process.pid, number)
+        for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
+            with suppress(OSError):
+                if os.getsid(pid) == self.process.pid != os.getpgid(pid):
+                    os.kill(pid, number)
+
     def finish(self, may_fail: set[str]) -> Outcome:
-        os.killpg(self.process.pid, signal.SIGKILL)
+        self.send(signal.SIGKILL)
         status = self.process.wait()
-        shutil.rmtree(self.tmpdir, ignore_errors=True)
+        # Behind a mount that a test has left, the files may be anybody's.
+        mounts = Path("/proc/self/mounts").read_text(errors="replace")
+        if Path(self.tmpdir).name not in mounts:
+            shutil.rmtree(self.tmpdir, ignore_errors=True)
         with self.port_lock, self.stdout, self.stderr:
             self.stdout.seek(0)
             self.stderr.seek(0)
@@ -82,8 +94,9 @@ def has_room(running: int) -> bool:
 
 def interrupt(jobs: list[Job]) -> None:
     """Give the tests a few seconds for their teardown."""
+    signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
     for job in jobs:
-        os.killpg(job.process.pid, signal.SIGINT)
+        job.send(signal.SIGINT)
     deadline = time.monotonic() + 5
     for job in jobs:
         while not job.has_ended() and time.monotonic() < deadline:
@@ -150,6 +163,8 @@ def main() -> int:
             elif arguments.comments and line.startswith("#"):
                 print(line)
         sys.stdout.flush()
+    if not (passed or failures or skips):
+        failures.append("no test ran")
     for reason, count in skips.most_common():
         print(f"skipped {count}: {reason}")
     for failure in failures:
@@ -159,7 +174,7 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    for stop in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+    for stop in STOP_SIGNALS:
         if signal.getsignal(stop) != signal.SIG_IGN:
             signal.signal(stop, lambda number, _: sys.exit(128 + number))
     sys.exit(main())

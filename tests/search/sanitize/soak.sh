@@ -24,6 +24,6 @@ make -s JOBS=1 "$@" >"$log" 2>&1 || {
 printf '%s 1 - make %s\n1..1\n' "$result" "$*"
 printf '# tally {"kind":"sanitizers","seconds":%d,"failures":%d,"counts":{"tests":%d}}\n' \
 	$(($(date +%s) - began)) "$failures" \
-	"$(sed -n 's/^Files=.* Tests=\([0-9]*\),.*/\1/p' "$log" |
+	"$(sed -n 's/^\([0-9]*\) passed, .*/\1/p' "$log" |
 		awk '{ n += $1 } END { print n + 0 }')"
 exit "$failures"

@@ -20,7 +20,7 @@ if [ $# -eq 0 ]; then
 fi
 slice=${SLICE:-60}
 ledger=${LEDGER:-build/soak/ledger.jsonl}
-mkdir -p "$(dirname "$ledger")"
+mkdir -p build/soak
 commit=$(git -C "$here" rev-parse --short HEAD)
 [ -z "$(git -C "$here" status --porcelain)" ] || commit=$commit+
 end=$(($(date +%s) + minutes * 60))

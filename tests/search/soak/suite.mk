@@ -20,6 +20,7 @@ soak: suites
 	@$(MAKE) --no-print-directory scoreboard
 
 scoreboard:
+	@[ -d build/soak ] || { echo 'no ledger yet: run make soak' >&2; exit 1; }
 	@sh tests/search/soak/page.sh >build/soak/SCOREBOARD.md
 	@echo build/soak/SCOREBOARD.md
 

@@ -12,7 +12,7 @@ set -eu
 }
 here=$(dirname "$0")
 name=${1##*/}
-work=$(mktemp -d)
+work=$(mktemp -d -p /var/tmp) # TMPDIR is removed, also after a failure.
 
 # That user may be unable to read the originals.
 tar -c -C "$PATRONI_SOURCE" --exclude=.git . | tar -x -C "$work"

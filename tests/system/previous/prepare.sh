@@ -18,6 +18,10 @@ for part in python lib share/raftkit share/bash-completion share/fish share/zsh;
 	rm -r "$tree/cmd/$part"
 	cp -R "cmd/$part" "$tree/cmd/$part"
 done
+# A test demands that this page lists exactly the metrics of a member.
+cp man/raftkit-metrics.7 "$tree/man"
+# Those tests may signal stale pids. This guards the builtin kill, and bin/kill the program.
+cat tests/programs/signals.bash >>"$tree/tests/programs/helpers.bash"
 cp -R "$build/bin" "$build/raftkit.pc" "$there"
 cp -P "$build"/lib/libraftkit.* "$there/lib"
 cp "$build/tests/core-drive" "$there/tests" # It contains the core.
