@@ -10,9 +10,7 @@ GROUP=61000 ALICE=61001 BOB=61002
 # Other users cannot enter the directories of bats, and maybe not the build.
 setup_file() {
 	local bin
-	if [ "$(id -u)" -ne 0 ] || ! unshare --mount true 2>/dev/null; then
-		skip 'only root can act as other users'
-	fi
+	unshare --mount setpriv --reuid="$ALICE" true 2>/dev/null || return 0
 	OPEN=$(mktemp -d -p /tmp)
 	export OPEN
 	bin=$(dirname "$(command -v raft-node)")
@@ -28,6 +26,9 @@ teardown_file() {
 }
 
 setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	# bats 1.8 cannot skip in setup_file.
+	[ -n "${OPEN-}" ] || skip 'only root with the right to mount can act as other users'
 	HERE=$OPEN/$BATS_TEST_NUMBER
 	install -d -m 755 "$HERE" "$HERE/run"
 	cd "$HERE" || return
