@@ -203,8 +203,19 @@ count_files(const char *path)
 
 /* ---- the parts ---- */
 
-/* The next free port. It is below those of raft-cluster, and those that the
- * kernel hands out while a member is stopped. */
+/* Apart from the ports of raft-cluster; see tests/tools/ports/shuf. */
+static int
+first_port(void)
+{
+	const char *own = getenv("TEST_PORTS");
+
+	if (own != NULL && own[0] != '\0')
+		return (int)strtol(own, NULL, 10) + 200;
+	return 10000 + getpid() % 3000 * 3;
+}
+
+/* The next free port. It is below those that the kernel hands out while a
+ * member is stopped. */
 static int
 free_port(int after)
 {
@@ -213,7 +224,7 @@ free_port(int after)
 	int fd = socket(AF_INET, SOCK_STREAM, 0);
 
 	do {
-		EXPECT(after < 20000);
+		EXPECT(after < 32000);
 		at.sin_port = htons((uint16_t)++after);
 	} while (bind(fd, (struct sockaddr *)&at, sizeof at) < 0);
 	close(fd);
@@ -250,9 +261,9 @@ try_cluster(void)
 	static const char *const names[] = {"member 1 of cluster",
 					    "member 2 of cluster",
 					    "member 3 of cluster"};
-	int one = free_port(10000 + getpid() % 3000 * 3);
+	int one = free_port(first_port());
 	int two = free_port(one), three = free_port(two);
-	char cluster[64], endpoints[64];
+	char cluster[80], endpoints[64];
 	struct node nodes[3], *leader;
 	struct rk_client *c;
 	unsigned i, seq = 0;
@@ -580,7 +591,7 @@ single_use_machine(void)
 static void
 try_fork(void)
 {
-	const int port = free_port(10000 + getpid() % 3000 * 3);
+	const int port = free_port(first_port());
 	const struct sockaddr_in tcp = {.sin_family = AF_INET,
 					.sin_port = htons((uint16_t)port),
 					.sin_addr = {htonl(INADDR_LOOPBACK)}};
