@@ -22,7 +22,7 @@ done
 cp man/raftkit-metrics.7 "$tree/man"
 # Those tests may signal stale pids. This guards the builtin kill, and bin/kill the program.
 cat tests/programs/signals.bash >>"$tree/tests/programs/helpers.bash"
-cp -R "$build/bin" "$build/raftkit.pc" "$there"
+cp -R "$build/bin" "$build/raftkit.pc" "$build/needed.so" "$there"
 cp -P "$build"/lib/libraftkit.* "$there/lib"
 cp "$build/tests/core-drive" "$there/tests" # It contains the core.
 
