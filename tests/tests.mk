@@ -87,7 +87,8 @@ export RAFTKIT_CC = $(CC) $(SANITIZE:%=-fsanitize=%)
 RUN_TESTS = python3 -B $(CURDIR)/tests/tools/run_tests.py
 
 # `make check' takes a sample of long enumerations, with the seed SAMPLE.
-check-now: override SAMPLE := $(if $(FULL),,$(or $(SAMPLE),$(shell echo $$$$)))
+NEW_SEED = $(shell awk 'BEGIN { srand(); printf "%d", 1 + rand() * 999999 }')
+check-now: override SAMPLE := $(if $(FULL),,$(or $(SAMPLE),$(NEW_SEED)))
 check-now: TESTS = $(BATS) $(RELEASED) $(UNIT_BIN) $(SCENARIOS)
 check-unit: TESTS = $(UNIT_BIN)
 check-scenario: TESTS = $(SCENARIOS)
