@@ -636,7 +636,6 @@ int
 outbound_timeout_ms(struct outbound *out)
 {
 	uint64_t now_ms = clock_now_ms();
-	const struct outbound_call *c;
 	const struct transfer *t;
 	uint64_t due_ms = NEVER;
 	size_t i;
@@ -649,11 +648,11 @@ outbound_timeout_ms(struct outbound *out)
 			due_ms = out->lanes[i]->due_ms;
 	}
 	for (t = out->link_calls; t != NULL; t = t->next) {
-		c = (const struct outbound_call *)t;
-		if (c->has_ended || (out->is_client && c->link == NULL))
-			return 0;
-		if (c->until_ms != 0 && c->until_ms < due_ms)
-			due_ms = c->until_ms;
+		const uint64_t ms =
+			outbound_link_due_ms((const struct outbound_call *)t);
+
+		if (ms < due_ms)
+			due_ms = ms;
 	}
 	if (out->has_faulty)
 		return 0;

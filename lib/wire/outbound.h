@@ -61,6 +61,16 @@ struct outbound_reply {
 	uint64_t date_ms;
 };
 
+/* How a message to a peer relates to the previous one with its URL and lane, if
+ * that has no reply yet. A peer handles the requests of one connection in turn,
+ * so its disk cannot write them together. */
+enum outbound_order {
+	OUTBOUND_ANY_ORDER,
+	/* It takes the same connection if the link is the limit. */
+	OUTBOUND_SHOULD_FOLLOW,
+	OUTBOUND_MUST_FOLLOW, /* It always takes the same connection. */
+};
+
 struct outbound_request {
 	const char *method; /* "GET", "POST", ... */
 	const char
@@ -82,8 +92,11 @@ struct outbound_request {
 	/* A message to another member. Its reply must be short and have a
 	 * Content-Length. `data` and outbound_reply_header() cannot be used. */
 	bool is_peer;
+	enum outbound_order order;  /* For `is_peer`. */
 	const char *const *headers; /* "Name: value", NULL-ended, copied. */
 	uint64_t deadline_ms;       /* Time from now; 0: none. */
+	/* Also time out if no byte moves for this long; 0: never. */
+	uint64_t stall_ms;
 	size_t max_reply_bytes;
 	void *user;
 	void (*done)(void *user, struct outbound_call *call,
@@ -118,6 +131,9 @@ void outbound_use_budget(struct outbound *out, const struct budget *budget);
 
 /* Stop or resume receiving. `data` may be called before this returns. */
 void outbound_pause(struct outbound_call *call, bool is_paused);
+
+/* Whether the network has lately held back messages to this peer. */
+bool outbound_is_narrow(const struct outbound *out, const char *url);
 
 /* ---- for a client ---- */
 
@@ -174,6 +190,10 @@ void outbound_cancel(struct outbound_call *call);
 
 /* Whether a part of the request was sent, or may have been. */
 bool outbound_was_sent(const struct outbound_call *call);
+
+/* When the call began, or bytes last moved for it or for a call that it
+ * follows. This asks the kernel. */
+uint64_t outbound_moved_ms(struct outbound_call *call);
 
 /* A header of the reply; only `done` and `data` may call this. NULL if it is
  * missing. */

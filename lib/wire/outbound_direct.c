@@ -184,6 +184,8 @@ begin_attempt(struct outbound_call *c, bool *is_lookup)
 static void
 attempt_failed(struct outbound_call *c)
 {
+	if (c->link != NULL)
+		c->link->call = NULL;
 	c->link = NULL;
 	c->until_ms = c->connecting.until_ms;
 	if (c->connecting.failures++ == 0)
@@ -201,12 +203,19 @@ attempt_failed(struct outbound_call *c)
 static ssize_t
 transmit(struct outbound_link *l, struct slice piece, int flags)
 {
-	const ssize_t n =
-		send(l->fd, piece.data, piece.len, MSG_NOSIGNAL | flags);
+	const size_t len = link_room(l, piece.len);
 	struct outbound_call *c = l->call;
+	ssize_t n;
 
+	if (len == 0) {
+		errno = EAGAIN;
+		return -1;
+	}
+	n = send(l->fd, piece.data, len,
+		 MSG_NOSIGNAL | (len == piece.len ? flags : 0));
 	direct(l)->was_reset |= n < 0 && errno == ECONNRESET;
 	if (n >= 0) {
+		flow_wrote(&l->flow, (size_t)n);
 		l->transfer.is_connected = true;
 		c->until_ms = c->deadline_ms;
 		c->may_have_moved = false;
@@ -223,14 +232,14 @@ send_clear(struct outbound_link *l)
 	struct slice piece;
 	ssize_t n = 0;
 
-	while (n >= 0 && (piece = outbound_call_body(c, l->sent)).len > 0) {
+	while (n >= 0 && (piece = outbound_call_body(c, c->sent)).len > 0) {
 		/* A head waits for its payload, so that the server is woken
 		 * once. */
 		n = transmit(l, piece,
-			     c->payload != NULL && l->sent < c->head.len
+			     c->payload != NULL && c->sent < c->head.len
 				     ? MSG_MORE
 				     : 0);
-		l->sent += n > 0 ? (size_t)n : 0;
+		c->sent += n > 0 ? (size_t)n : 0;
 	}
 	c->was_sent |= l->transfer.is_connected;
 	return n >= 0;
@@ -240,7 +249,7 @@ send_clear(struct outbound_link *l)
 static void
 encrypt_some(struct outbound_link *l)
 {
-	struct slice piece = outbound_call_body(l->call, l->sent);
+	struct slice piece = outbound_call_body(l->call, l->call->sent);
 	struct direct_link *d = direct(l);
 
 	if (!d->is_open || piece.len == 0 || d->cipher_out.len >= PIECE_BYTES)
@@ -248,7 +257,7 @@ encrypt_some(struct outbound_link *l)
 	if (piece.len > PIECE_BYTES)
 		piece.len = PIECE_BYTES;
 	l->call->was_sent = true;
-	l->sent += piece.len;
+	l->call->sent += piece.len;
 	/* receive_some() then finds the connection lost. */
 	if (!tls_session_send(d->tls, piece, &d->cipher_out))
 		shutdown(l->fd, SHUT_RDWR);
@@ -283,7 +292,7 @@ send_some(struct outbound_link *l)
 		link_free(l);
 		return;
 	}
-	link_set_blocked(l, !is_sent);
+	link_set_sending(l, !is_sent);
 }
 
 /* ---- receiving ---- */
@@ -316,31 +325,32 @@ finish(struct outbound_link *l, bool has_ended)
 	check_relay(c);
 	l->is_reused = true;
 	direct(l)->idle_since_ms = clock_now_ms();
-	if (has_ended || c->direct.closes || l->is_blocked || l->in.len > 0)
+	if (has_ended || c->direct.closes || link_is_sending(l) ||
+	    l->in.len > 0)
 		link_free(l);
 }
 
 /* The state of a connection, after the bytes that have come. */
-enum flow { FLOW_OPEN, FLOW_ENDED, FLOW_CUT };
+enum input { INPUT_OPEN, INPUT_ENDED, INPUT_CUT };
 
 /* Use the bytes that were added to l->in. */
 static void
-read_reply(struct outbound_link *l, enum flow flow)
+read_reply(struct outbound_link *l, enum input input)
 {
 	struct outbound_call *c = l->call;
 
 	if (l->in.len > 0)
 		direct_read(c, &l->in);
 	if (c->direct.stage == DIRECT_WHOLE ||
-	    (flow == FLOW_ENDED && c->direct.stage == DIRECT_UNTIL_CLOSED)) {
-		finish(l, flow != FLOW_OPEN);
+	    (input == INPUT_ENDED && c->direct.stage == DIRECT_UNTIL_CLOSED)) {
+		finish(l, input != INPUT_OPEN);
 	} else if (c->stopped) {
 		link_call_end(c, OUTBOUND_CANCELLED, "cancelled");
 		link_free(l);
 	} else if (c->direct.stage == DIRECT_BAD) {
 		link_fail(l,
 			  c->too_long ? OUTBOUND_TOO_LONG : OUTBOUND_MALFORMED);
-	} else if (flow != FLOW_OPEN) {
+	} else if (input != INPUT_OPEN) {
 		link_fail(l, OUTBOUND_LOST);
 	}
 }
@@ -374,9 +384,9 @@ decrypt(struct outbound_link *l, struct slice cipher)
 		result = tls_session_receive(d->tls, cipher, &l->in,
 					     &d->cipher_out, &ignored);
 	if (d->is_open) {
-		read_reply(l, result == TLS_OPEN  ? FLOW_OPEN
-			      : result == TLS_END ? FLOW_ENDED
-						  : FLOW_CUT);
+		read_reply(l, result == TLS_OPEN  ? INPUT_OPEN
+			      : result == TLS_END ? INPUT_ENDED
+						  : INPUT_CUT);
 	} else if (result == TLS_OPEN || result == TLS_HANDSHAKE) {
 		d->is_open = result == TLS_OPEN;
 		send_some(l);
@@ -408,9 +418,10 @@ receive_some(struct outbound_link *l)
 		decrypt(l, (struct slice){to->data, n > 0 ? (size_t)n : 0});
 	} else if (n > 0) {
 		l->in.len += (size_t)n;
-		read_reply(l, FLOW_OPEN);
+		read_reply(l, INPUT_OPEN);
 	} else {
-		read_reply(l, n == 0 && !d->was_reset ? FLOW_ENDED : FLOW_CUT);
+		read_reply(l,
+			   n == 0 && !d->was_reset ? INPUT_ENDED : INPUT_CUT);
 	}
 }
 
@@ -423,7 +434,7 @@ close_socket(struct outbound_link *l)
 	struct bytes *out = &d->cipher_out;
 
 	/* An alert tells the server why. A request must not leave now. */
-	if (d->tls != NULL && l->transfer.is_connected && !l->is_blocked) {
+	if (d->tls != NULL && l->transfer.is_connected && !link_is_sending(l)) {
 		if (d->is_open)
 			tls_session_end(d->tls, out);
 		if (out->len > 0)

@@ -39,6 +39,8 @@ link_free(struct outbound_link *l)
 	struct outbound_lane *lane = l->transfer.lane;
 	struct outbound_link **at = &lane->links;
 
+	while (l->call != NULL)
+		link_call_unconnected(l->call, OUTBOUND_LOST);
 	while (*at != l)
 		at = &(*at)->next;
 	*at = l->next;
@@ -81,9 +83,26 @@ link_watch(struct outbound_link *l)
 	return watch(l, true);
 }
 
-void
-link_set_blocked(struct outbound_link *l, bool is_blocked)
+size_t
+link_room(struct outbound_link *l, size_t wanted)
 {
+	const size_t room = flow_room(&l->flow, l->fd, wanted);
+
+	l->is_held = room == 0;
+	return room;
+}
+
+bool
+link_is_sending(const struct outbound_link *l)
+{
+	return l->is_blocked || l->is_held;
+}
+
+void
+link_set_sending(struct outbound_link *l, bool has_more)
+{
+	const bool is_blocked = has_more && !l->is_held;
+
 	if (l->is_blocked == is_blocked)
 		return;
 	l->is_blocked = is_blocked;
@@ -94,13 +113,16 @@ link_set_blocked(struct outbound_link *l, bool is_blocked)
 void
 link_try_again(struct outbound_link *l)
 {
-	struct outbound_call *c = l->call;
+	struct outbound_call *c = l->call, *next;
 
-	if (c != NULL)
-		c->link = NULL;
+	l->call = NULL;
 	link_free(l);
-	if (c != NULL)
+	for (; c != NULL; c = next) {
+		next = c->behind;
+		c->behind = NULL;
+		c->link = NULL;
 		link_call_assign(c);
+	}
 }
 
 void
@@ -108,10 +130,13 @@ link_fail(struct outbound_link *l, const char *why)
 {
 	struct outbound_call *c = l->call;
 
-	if (c != NULL &&
-	    (!l->is_reused || l->in.len > 0 || c->direct.has_begun || c->once))
+	if (c != NULL && (!l->is_reused || l->in.len > 0 ||
+			  c->direct.has_begun || c->once)) {
 		link_call_end(c, OUTBOUND_CUT, why);
-	link_try_again(l);
+		link_free(l);
+	} else {
+		link_try_again(l);
+	}
 }
 
 bool
@@ -123,6 +148,7 @@ outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events)
 		l = l->next;
 	if (l == NULL)
 		return false;
+	l->flow.moved_ms = clock_now_ms();
 	/* If the server accepts no more, it may have answered already. */
 	if (l->is_blocked && (events & POLLER_IN) == 0)
 		lane->out->ops->send(l);
@@ -144,6 +170,10 @@ link_call_start(struct outbound_call *c, const struct outbound_request *request)
 	if (request->deadline_ms != 0)
 		c->until_ms = clock_now_ms() + request->deadline_ms;
 	c->deadline_ms = c->until_ms;
+	c->stall_ms = request->stall_ms;
+	if (c->stall_ms != 0)
+		c->stalled_ms = c->started_us / 1000 + c->stall_ms;
+	c->order = request->order;
 	if (request->payload != NULL)
 		rest = payload_slice(request->payload);
 	for (header = request->headers; header != NULL && *header != NULL;
@@ -165,6 +195,32 @@ link_call_start(struct outbound_call *c, const struct outbound_request *request)
 	transfer_move(t, &t->lane->out->link_calls);
 }
 
+/* The list of calls has the newest first. */
+struct outbound_call *
+link_call_before(const struct outbound_call *c)
+{
+	struct transfer *t = c->transfer.next;
+
+	if (c->order == OUTBOUND_ANY_ORDER)
+		return NULL;
+	while (t != NULL && (t->lane != c->transfer.lane ||
+			     strcmp((const char *)t->url.data,
+				    (const char *)c->transfer.url.data) != 0))
+		t = t->next;
+	return (struct outbound_call *)t;
+}
+
+/* The pointer to `c` among the calls of the link; NULL is after the last. */
+static struct outbound_call **
+place_of(struct outbound_link *l, const struct outbound_call *c)
+{
+	struct outbound_call **at = &l->call;
+
+	while (*at != c)
+		at = &(*at)->behind;
+	return at;
+}
+
 void
 link_call_assign(struct outbound_call *c)
 {
@@ -172,9 +228,14 @@ link_call_assign(struct outbound_call *c)
 
 	if (l == NULL)
 		return;
-	l->call = c;
+	if (l->call == NULL) {
+		flow_drained(&l->flow);
+		l->flow.moved_ms = c->started_us / 1000;
+		l->in.len = 0;
+	}
+	*place_of(l, NULL) = c;
 	c->link = l;
-	l->sent = l->in.len = 0;
+	c->sent = 0;
 	ops_of(&c->transfer)->send(l);
 }
 
@@ -186,8 +247,9 @@ link_call_end(struct outbound_call *c, enum outbound_outcome outcome,
 	c->result.why = why;
 	c->result.elapsed_us = clock_now_us() - c->started_us;
 	if (c->link != NULL)
-		c->link->call = NULL;
+		*place_of(c->link, c) = c->behind;
 	c->link = NULL;
+	c->behind = NULL;
 	c->has_ended = true;
 }
 
@@ -225,6 +287,70 @@ attempt_expired(struct outbound_call *c)
 	link_try_again(c->link);
 }
 
+uint64_t
+outbound_moved_ms(struct outbound_call *call)
+{
+	uint64_t moved_ms = call->started_us / 1000, ms;
+	const struct outbound_link *asked = NULL;
+
+	for (; call != NULL; call = link_call_before(call)) {
+		struct outbound_link *l = call->link;
+
+		if (l == NULL || l == asked || !l->transfer.is_connected)
+			continue;
+		asked = l;
+		ms = flow_moved_ms(&l->flow, l->fd);
+		if (ms > moved_ms)
+			moved_ms = ms;
+	}
+	return moved_ms;
+}
+
+static bool
+has_stalled(struct outbound_call *c, uint64_t now_ms)
+{
+	if (c->stalled_ms == 0 || c->stalled_ms > now_ms)
+		return false;
+	c->stalled_ms = outbound_moved_ms(c) + c->stall_ms;
+	return c->stalled_ms <= now_ms;
+}
+
+uint64_t
+outbound_link_due_ms(const struct outbound_call *c)
+{
+	uint64_t due_ms = c->until_ms != 0 ? c->until_ms : UINT64_MAX;
+
+	if (c->has_ended ||
+	    (c->transfer.lane->out->is_client && c->link == NULL))
+		return 0;
+	if (c->link != NULL && c->link->call != c)
+		return UINT64_MAX;
+	if (c->stalled_ms != 0 && c->stalled_ms < due_ms)
+		due_ms = c->stalled_ms;
+	if (c->link != NULL && c->link->is_held &&
+	    c->link->flow.due_ms < due_ms)
+		due_ms = c->link->flow.due_ms;
+	return due_ms;
+}
+
+static void
+advance(struct outbound_call *c, uint64_t now_ms)
+{
+	const bool has_expired = c->until_ms != 0 && c->until_ms <= now_ms;
+	const bool is_late = has_expired || has_stalled(c, now_ms);
+
+	if (has_expired && now_ms < c->connecting.until_ms)
+		attempt_expired(c);
+	else if (is_late && c->was_sent)
+		abandon(c, OUTBOUND_TIMEOUT, OUTBOUND_LATE);
+	else if (is_late)
+		abandon(c, OUTBOUND_UNREACHABLE, OUTBOUND_CONNECT_LATE);
+	else if (c->link == NULL)
+		link_call_assign(c);
+	else if (c->link->is_held && c->link->flow.due_ms <= now_ms)
+		ops_of(&c->transfer)->send(c->link);
+}
+
 void
 outbound_links_run(struct outbound *out)
 {
@@ -232,22 +358,18 @@ outbound_links_run(struct outbound *out)
 	struct transfer *t = out->link_calls;
 
 	while (t != NULL) {
-		struct outbound_call *c = (struct outbound_call *)t;
-		const bool has_expired = !c->has_ended && c->until_ms != 0 &&
-					 c->until_ms <= now_ms;
+		struct outbound_call *c = (struct outbound_call *)t, *before;
 
-		if (has_expired && now_ms < c->connecting.until_ms)
-			attempt_expired(c);
-		else if (has_expired && c->was_sent)
-			abandon(c, OUTBOUND_TIMEOUT, OUTBOUND_LATE);
-		else if (has_expired)
-			abandon(c, OUTBOUND_UNREACHABLE, OUTBOUND_CONNECT_LATE);
-		else if (!c->has_ended && c->link == NULL)
-			link_call_assign(c);
+		/* The oldest call of a link decides for those behind it. */
+		if (!c->has_ended && (c->link == NULL || c->link->call == c))
+			advance(c, now_ms);
 		if (!c->has_ended) {
 			t = t->next;
 			continue;
 		}
+		while ((before = link_call_before(c)) != NULL &&
+		       before->has_ended)
+			c = before;
 		outbound_call_finish(c, &c->result);
 		t = out->link_calls; /* `done` may have ended others. */
 	}

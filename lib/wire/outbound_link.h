@@ -6,6 +6,7 @@
 #ifndef WIRE_OUTBOUND_LINK_H
 #define WIRE_OUTBOUND_LINK_H
 
+#include "base/flow.h"
 #include "wire/outbound_parts.h"
 
 /* The first member of a link of either kind. */
@@ -14,16 +15,17 @@ struct outbound_link {
 	struct outbound_link *next;
 	int fd;                     /* -1: libcurl is connecting. */
 	uint64_t generation;        /* See struct outbound_tls. */
-	struct outbound_call *call; /* May be NULL. */
+	struct outbound_call *call; /* The oldest; may be NULL. */
 	bool is_reused;  /* A reply has come on this connection before. */
 	bool is_blocked; /* The socket does not accept the rest for now. */
-	size_t sent;     /* Bytes of the request that were sent. */
+	bool is_held;    /* The rest waits for `flow`. */
+	struct flow flow;
 	struct bytes in; /* The reply so far. */
 };
 
 /* All but `close` may close the link. */
 struct link_ops {
-	/* Find or open a link without a call for `c`. NULL: the call has ended,
+	/* Find or open a link for `c`. NULL: the call has ended,
 	 * or waits for a later run. */
 	struct outbound_link *(*find)(struct outbound_call *c);
 	/* Send as much of the request as is possible now. */
@@ -37,6 +39,7 @@ struct link_ops {
 
 /* Add a zeroed link of `size` bytes to the lane. */
 void *link_add(struct outbound_lane *lane, size_t size, int fd);
+/* Calls that it still has end as lost. */
 void link_free(struct outbound_link *l);
 
 /* Whether the link goes to the URL of the call. */
@@ -48,11 +51,15 @@ bool link_is_current(const struct outbound_link *l);
 /* Have the poller watch a new link. False: it cannot. */
 bool link_watch(struct outbound_link *l);
 
-/* Note whether the rest of the request waits for the socket. This may close the
- * link. */
-void link_set_blocked(struct outbound_link *l, bool is_blocked);
+/* How many of `wanted` bytes may be written now. If none, `send` is called
+ * again later. */
+size_t link_room(struct outbound_link *l, size_t wanted);
 
-/* Close the link. If it still has a call, move the call to another link. */
+/* Note whether more is left to send. This may close the link. */
+void link_set_sending(struct outbound_link *l, bool has_more);
+bool link_is_sending(const struct outbound_link *l);
+
+/* Close the link, and move its calls to other links. */
 void link_try_again(struct outbound_link *l);
 
 /* The connection has failed, and is closed. If an earlier call has used it, the
@@ -64,6 +71,9 @@ void link_fail(struct outbound_link *l, const char *why);
  * `request` lacks. */
 void link_call_start(struct outbound_call *c,
 		     const struct outbound_request *request);
+
+/* The call that `c` follows (enum outbound_order); NULL: none. */
+struct outbound_call *link_call_before(const struct outbound_call *c);
 
 /* Find a link for a call that has none, and send the request. */
 void link_call_assign(struct outbound_call *c);

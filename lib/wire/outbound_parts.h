@@ -175,7 +175,7 @@ struct outbound_call {
 	struct curl_slist *headers;
 	struct bytes head; /* The start of the body, or all of a small one. */
 	struct payload *payload; /* The rest of the body. */
-	size_t sent; /* Bytes of head and payload that libcurl has read. */
+	size_t sent;             /* Bytes of head and payload that were sent. */
 	struct bytes reply;
 	size_t max_reply_bytes;
 	uint64_t end_ms;     /* Of a call through libcurl; 0: never. */
@@ -205,6 +205,10 @@ struct outbound_call {
 	} connecting;
 	uint64_t deadline_ms;       /* until_ms is earlier while it connects. */
 	struct outbound_link *link; /* NULL: it waits for one, or has ended. */
+	struct outbound_call *behind; /* The next call on that link. */
+	enum outbound_order order;
+	uint64_t stall_ms;   /* As in the request. */
+	uint64_t stalled_ms; /* When to check for that; 0: never. */
 	uint64_t started_us;
 	uint64_t until_ms; /* 0: no deadline. */
 	bool has_ended;
@@ -298,6 +302,9 @@ void direct_close_idle(struct outbound *out, const char *url);
 extern const struct link_ops peer_ops, direct_ops;
 
 void outbound_link_cancel(struct outbound_call *c);
+
+/* When outbound_links_run() has work for the call; UINT64_MAX: never. */
+uint64_t outbound_link_due_ms(const struct outbound_call *c);
 
 /* Handle an event of `fd`; false if no link has this descriptor. */
 bool outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events);

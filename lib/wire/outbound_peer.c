@@ -22,7 +22,11 @@
  *   LATE       -> IDLE    finish               the late reply is dropped
  *   any        -> closed  link_free
  *
- * A link serves one call at a time, from start to end. If the call ends while
+ * Connections that share a narrow link finish in any order. So there, messages
+ * that must arrive in order are pipelined on one connection (RFC 9112, 9.3.2).
+ * If one of these calls fails, all do.
+ *
+ * Otherwise a link serves one call at a time. If the call ends while
  * the link still resolves the host's name, the link stays, and the next call
  * waits for its result. libcurl uses a thread for each lookup, which cannot be
  * stopped; with a silent name server there would otherwise be hundreds of them.
@@ -71,11 +75,15 @@
  * calls are shorter. */
 #define ROUND_MS 2000L
 
+/* A request up to this size is too short to be overtaken by much. */
+#define SHORT_BYTES 2048
+
 struct peer_link {
 	struct outbound_link link; /* Its transfer owns the connection. */
 	uint64_t begun_ms;
 	uint64_t late_until_ms; /* 0: neither late nor retired. */
 	size_t max_reply_bytes;
+	size_t refused_bytes; /* TLS must get the same bytes again; or 0. */
 	/* It has no call, and tries all addresses of a silent host. */
 	bool tries_all;
 };
@@ -90,12 +98,12 @@ peer(struct outbound_link *l)
 
 /* Like curl_easy_send(). */
 static CURLcode
-send_piece(struct outbound_link *l, struct slice piece, size_t *len)
+send_piece(struct outbound_link *l, struct slice piece, bool has_more,
+	   size_t *len)
 {
 	ssize_t n;
 
-	if (!l->transfer.is_clear || l->call->payload == NULL ||
-	    l->sent >= l->call->head.len)
+	if (!l->transfer.is_clear || !has_more)
 		return curl_easy_send(l->transfer.easy, piece.data, piece.len,
 				      len);
 	/* A head waits for its payload, so that the server is woken once. */
@@ -106,21 +114,43 @@ send_piece(struct outbound_link *l, struct slice piece, size_t *len)
 	return CURLE_OK;
 }
 
+/* False: a part of the request is left. */
+static bool
+send_request(struct outbound_link *l, struct outbound_call *c)
+{
+	struct slice piece;
+	bool is_head;
+	size_t n;
+
+	while ((piece = outbound_call_body(c, c->sent)).len > 0) {
+		piece.len = peer(l)->refused_bytes != 0
+				    ? peer(l)->refused_bytes
+				    : link_room(l, piece.len);
+		is_head = c->payload != NULL &&
+			  c->sent + piece.len == c->head.len;
+		c->was_sent = true;
+		peer(l)->refused_bytes = piece.len;
+		if (piece.len == 0 ||
+		    send_piece(l, piece, is_head, &n) != CURLE_OK)
+			return false;
+		peer(l)->refused_bytes = 0;
+		flow_wrote(&l->flow, n);
+		c->sent += n;
+	}
+	return true;
+}
+
 static void
 send_some(struct outbound_link *l)
 {
-	struct slice piece = outbound_call_body(l->call, l->sent);
-	size_t n;
+	struct outbound_call *c = l->call;
 
 	if (l->fd < 0)
 		return;
-	peer(l)->max_reply_bytes = l->call->max_reply_bytes;
-	l->call->was_sent = true;
-	while (piece.len > 0 && send_piece(l, piece, &n) == CURLE_OK) {
-		l->sent += n;
-		piece = outbound_call_body(l->call, l->sent);
-	}
-	link_set_blocked(l, piece.len > 0);
+	peer(l)->max_reply_bytes = c->max_reply_bytes;
+	while (c != NULL && send_request(l, c))
+		c = c->behind;
+	link_set_sending(l, c != NULL);
 }
 
 static void
@@ -160,21 +190,28 @@ deliver(struct outbound_link *l, const struct reply_form *form)
 	return true;
 }
 
-static void
+/* True: the link has a part of the next reply. */
+static bool
 finish(struct outbound_link *l, const struct reply_form *form)
 {
+	/* The reply may come before the whole request was sent. */
+	const bool is_early =
+		l->call != NULL &&
+		outbound_call_body(l->call, l->call->sent).len > 0;
+
 	if (l->call != NULL && !deliver(l, form))
-		return;
+		return false;
 	peer(l)->late_until_ms = 0;
 	l->is_reused = true;
-	/* There are bytes after the reply, or the reply came before the whole
-	 * request was sent. */
-	if (form->closes || l->is_blocked ||
-	    l->in.len > form->head_bytes + form->body_bytes)
-		link_free(l);
+	bytes_consume(&l->in, form->head_bytes + form->body_bytes);
+	if (!form->closes && !is_early && (l->call != NULL || l->in.len == 0))
+		return l->in.len > 0;
+	link_try_again(l);
+	return false;
 }
 
-static void
+/* Like finish(), if the reply is whole. */
+static bool
 parse_reply(struct outbound_link *l)
 {
 	struct reply_form form;
@@ -182,17 +219,19 @@ parse_reply(struct outbound_link *l)
 	switch (outbound_read_head((struct slice){l->in.data, l->in.len},
 				   &form)) {
 	case REPLY_HEAD_SHORT:
-		return;
+		return false;
 	case REPLY_HEAD_BAD:
 		link_fail(l, "the reply is not from a member");
-		return;
+		return false;
 	case REPLY_HEAD_WHOLE:
 		break;
 	}
-	if (form.body_bytes > peer(l)->max_reply_bytes)
+	if (form.body_bytes > peer(l)->max_reply_bytes) {
 		link_fail(l, OUTBOUND_TOO_LONG);
-	else if (l->in.len >= form.head_bytes + form.body_bytes)
-		finish(l, &form);
+		return false;
+	}
+	return l->in.len >= form.head_bytes + form.body_bytes &&
+	       finish(l, &form);
 }
 
 /* Read everything: data that TLS has already buffered cause no event. */
@@ -216,7 +255,8 @@ receive_some(struct outbound_link *l)
 	else if (l->in.len == before)
 		link_fail(l, OUTBOUND_LOST);
 	else
-		parse_reply(l);
+		while (parse_reply(l))
+			continue;
 }
 
 /* ---- a link for a call ---- */
@@ -280,13 +320,52 @@ is_worth_waiting(struct outbound_link *l)
 		!transfer_has_resolved(&l->transfer));
 }
 
+/* The link of the call that `c` follows, if `c` is to be pipelined there. */
+static struct outbound_link *
+pipeline_for(const struct outbound_call *c, uint64_t now_ms)
+{
+	const struct outbound_call *before = link_call_before(c);
+	struct outbound_link *l = before != NULL ? before->link : NULL;
+
+	if (l == NULL || !link_is_current(l))
+		return NULL;
+	if (c->order == OUTBOUND_MUST_FOLLOW || l->fd < 0 || l->is_held)
+		return l;
+	if (now_ms >= l->flow.narrow_until_ms)
+		return NULL;
+	return l->is_blocked || l->call->sent > SHORT_BYTES ||
+			       before->sent > SHORT_BYTES
+		       ? l
+		       : NULL;
+}
+
+bool
+outbound_is_narrow(const struct outbound *out, const char *url)
+{
+	const uint64_t now_ms = clock_now_ms();
+	const struct outbound_link *l;
+	size_t i;
+
+	for (i = 0; i < out->lane_count; i++) {
+		for (l = out->lanes[i]->links; l != NULL; l = l->next) {
+			if (now_ms < l->flow.narrow_until_ms &&
+			    strcmp((const char *)l->transfer.url.data, url) ==
+				    0)
+				return true;
+		}
+	}
+	return false;
+}
+
 static struct outbound_link *
 find(struct outbound_call *c)
 {
 	struct outbound_link *pending = NULL, *idle = NULL;
 	uint64_t now_ms = clock_now_ms();
-	struct outbound_link *l, *next;
+	struct outbound_link *l = pipeline_for(c, now_ms), *next;
 
+	if (l != NULL)
+		return l;
 	for (l = c->transfer.lane->links; l != NULL; l = next) {
 		next = l->next;
 		if (!link_is_for(l, c))
@@ -326,7 +405,7 @@ try_all_addresses(const struct outbound_call *c)
 }
 
 /* Let the link wait for the reply that comes too late for `c`. False: the host
- * has only a part of the request, or enough links wait. */
+ * has only a part of the request, other calls follow, or enough links wait. */
 static bool
 wait_for_late_reply(struct outbound_link *l, const struct outbound_call *c)
 {
@@ -336,7 +415,8 @@ wait_for_late_reply(struct outbound_link *l, const struct outbound_call *c)
 	for (; other != NULL; other = other->next)
 		count += peer(other)->late_until_ms != 0 &&
 			 link_is_for(other, c);
-	if (l->fd < 0 || l->is_blocked || count >= LATE_LINKS)
+	if (l->fd < 0 || link_is_sending(l) || l->call != NULL ||
+	    count >= LATE_LINKS)
 		return false;
 	peer(l)->late_until_ms = clock_now_ms() + LATE_MS;
 	return true;

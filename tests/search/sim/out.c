@@ -262,6 +262,9 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 	c->deadline_us = request->deadline_ms
 				 ? c->start_us + request->deadline_ms * 1000
 				 : UINT64_MAX;
+	if (request->stall_ms != 0 &&
+	    c->start_us + request->stall_ms * 1000 < c->deadline_us)
+		c->deadline_us = c->start_us + request->stall_ms * 1000;
 	if (request->payload)
 		payload = payload_slice(payload_ref(request->payload));
 	for (i = 0; request->headers && request->headers[i]; i++)
@@ -293,6 +296,20 @@ outbound_was_sent(const struct outbound_call *call)
 {
 	(void)call;
 	return true;
+}
+
+uint64_t
+outbound_moved_ms(struct outbound_call *call)
+{
+	return call->start_us / 1000;
+}
+
+bool
+outbound_is_narrow(const struct outbound *out, const char *url)
+{
+	(void)out;
+	(void)url;
+	return false;
 }
 
 /* Only local users cause this, and a simulated host has none. */

@@ -1,0 +1,190 @@
+/* flow.c - the progress of a TCP connection, and how much to write to it. */
+
+#include "base/flow.h"
+
+#include <linux/tcp.h>
+#include <netinet/in.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+#include "base/clock.h"
+
+/* The least window. A receiver delays its acknowledgement of one segment. */
+#define LEAST_SEGMENTS 3
+#define FIRST_BYTES    4096
+
+/* More than a socket accepts by default. */
+#define MOST_BYTES (UINT64_C(16) << 20)
+
+/* A shaper passes its first kilobytes at full speed. So a window below this
+ * size grows slowly if it has taken no time. */
+#define BURST_BYTES (24U << 10)
+
+/* A time that is too short to tell from none. */
+#define INSTANT_MS 5
+
+/* A link is narrow if bytes wait for longer than a delayed acknowledgement, and
+ * move far more slowly than a host compresses them. */
+#define NARROW_WAIT_MS      45
+#define NARROW_BYTES_PER_MS 25000
+#define NARROW_FOR_MS       30000
+
+static uint64_t
+clamp(uint64_t value, uint64_t least, uint64_t most)
+{
+	return value < least ? least : value > most ? most : value;
+}
+
+/* The timed window has arrived, at some time between the last two samples. The
+ * window changes only by as much as is certain. */
+static void
+scale(struct flow *f, const struct flow_sample *s)
+{
+	const uint64_t goal_ms = s->least_trip_ms + FLOW_QUEUE_MS;
+	const uint64_t bytes = f->timed.bytes, least_ms = f->timed.least_ms;
+	const uint64_t most_ms = s->acked_ms > f->timed.began_ms + least_ms
+					 ? s->acked_ms - f->timed.began_ms
+					 : least_ms + 1;
+	const bool may_be_burst = bytes < BURST_BYTES && least_ms < INSTANT_MS;
+	const uint64_t grown =
+		clamp(bytes * goal_ms / most_ms, 0,
+		      may_be_burst ? bytes + bytes / 4 : 2 * bytes);
+
+	if (least_ms > goal_ms)
+		f->window = clamp(bytes * goal_ms / least_ms, 0, f->window);
+	else if (grown > f->window)
+		f->window = grown;
+	if (bytes / most_ms >= NARROW_BYTES_PER_MS)
+		f->narrow_until_ms = 0;
+	else if (least_ms > s->least_trip_ms + NARROW_WAIT_MS &&
+		 bytes / least_ms < NARROW_BYTES_PER_MS)
+		f->narrow_until_ms = s->now_ms + NARROW_FOR_MS;
+	f->took_ms = least_ms;
+	f->timed.end = 0;
+}
+
+/* Time what was written in one go, or else what is still queued. */
+static void
+begin_timing(struct flow *f, const struct flow_sample *s)
+{
+	const bool is_fresh = s->now_ms <= f->opened_ms + INSTANT_MS;
+	const uint64_t written = s->acked + s->queued;
+
+	f->timed.bytes = is_fresh && f->used > s->queued ? f->used : s->queued;
+	if (f->timed.bytes <= 2 * s->segment_bytes ||
+	    written <= s->segment_bytes)
+		return;
+	/* Without the last segment, whose acknowledgement may be delayed. */
+	f->timed.end = written - s->segment_bytes;
+	f->timed.began_ms = s->now_ms;
+	f->timed.least_ms = 0;
+}
+
+void
+flow_note(struct flow *f, const struct flow_sample *s)
+{
+	if (s->acked > f->acked && s->acked_ms > f->moved_ms)
+		f->moved_ms = s->acked_ms;
+	if (s->received > f->received && s->received_ms > f->moved_ms)
+		f->moved_ms = s->received_ms;
+	f->acked = s->acked;
+	f->received = s->received;
+	if (f->timed.end == 0)
+		begin_timing(f, s);
+	if (s->is_refused) {
+		/* The reader is the limit, so nothing waits in the network. */
+		f->window = MOST_BYTES;
+		f->timed.end = 0;
+	} else if (f->timed.end > s->acked) {
+		f->timed.least_ms = s->now_ms - f->timed.began_ms;
+	} else if (f->timed.end != 0) {
+		scale(f, s);
+	}
+	f->window =
+		clamp(f->window, LEAST_SEGMENTS * s->segment_bytes, MOST_BYTES);
+	/* Each write ends with a partial packet, so avoid small ones. */
+	if (s->queued <= f->window - f->window / 4) {
+		f->used = s->queued;
+		f->opened_ms = s->now_ms;
+	} else {
+		f->used = f->window;
+	}
+	f->due_ms = s->now_ms + clamp((f->took_ms + f->timed.least_ms) / 16, 1,
+				      FLOW_QUEUE_MS / 8);
+}
+
+/* False: the kernel does not say enough. */
+static bool
+take_sample(int fd, struct flow_sample *s)
+{
+	struct tcp_info info = {0};
+	socklen_t len = sizeof info;
+	uint64_t now_ms;
+	int queued = 0;
+
+	/* In this order, `acked + queued` never exceeds what was written. */
+	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 ||
+	    len <= offsetof(struct tcp_info, tcpi_snd_wnd) ||
+	    ioctl(fd, TIOCOUTQ, &queued) != 0)
+		return false;
+	now_ms = clock_now_ms();
+	*s = (struct flow_sample){
+		.now_ms = now_ms,
+		.acked = info.tcpi_bytes_acked,
+		.received = info.tcpi_bytes_received,
+		.acked_ms = now_ms - clamp(info.tcpi_last_ack_recv, 0, now_ms),
+		.received_ms =
+			now_ms - clamp(info.tcpi_last_data_recv, 0, now_ms),
+		.queued = (uint64_t)queued,
+		.segment_bytes = info.tcpi_snd_mss,
+		.trip_ms = info.tcpi_rtt / 1000,
+		.least_trip_ms =
+			clamp(info.tcpi_min_rtt, 0, info.tcpi_rtt) / 1000,
+		.is_refused = info.tcpi_notsent_bytes > 0 &&
+			      info.tcpi_snd_wnd < info.tcpi_snd_mss,
+	};
+	return true;
+}
+
+size_t
+flow_room(struct flow *f, int fd, size_t wanted)
+{
+	struct flow_sample s;
+
+	if (f->window == 0)
+		f->window = FIRST_BYTES;
+	if (f->used >= f->window && take_sample(fd, &s)) {
+		flow_note(f, &s);
+	} else if (f->used >= f->window) {
+		f->window = MOST_BYTES;
+		f->used = 0;
+	}
+	return (size_t)clamp(wanted, 0, f->window - f->used);
+}
+
+void
+flow_wrote(struct flow *f, size_t bytes)
+{
+	if (f->used < FIRST_BYTES && f->used + bytes >= FIRST_BYTES)
+		f->opened_ms = clock_now_ms();
+	f->used += bytes;
+}
+
+void
+flow_drained(struct flow *f)
+{
+	f->used = 0;
+}
+
+uint64_t
+flow_moved_ms(struct flow *f, int fd)
+{
+	struct flow_sample s;
+
+	if (!take_sample(fd, &s))
+		return f->moved_ms;
+	flow_note(f, &s);
+	if (s.queued == 0 || s.is_refused)
+		return f->moved_ms;
+	return clamp(f->moved_ms + 2 * s.trip_ms, 0, s.now_ms);
+}
