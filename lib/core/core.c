@@ -601,6 +601,9 @@ on_event(struct core *c, const struct event *ev)
 		if (ev->as.unreachable.request == 0)
 			election_on_peer_down(c, ev->as.unreachable.peer);
 		return CORE_OK;
+	case EVENT_PEER_PROGRESS:
+		replication_on_progress(c, &ev->as.progress);
+		return CORE_OK;
 	case EVENT_COMPACTED:
 		return compaction_on_compacted(c, ev->as.compacted);
 	}
@@ -629,6 +632,7 @@ on_event_failed(const struct event *ev)
 	case EVENT_SNAPSHOT_SENT:
 	case EVENT_SNAPSHOT_RECEIVED:
 	case EVENT_PEER_UNREACHABLE:
+	case EVENT_PEER_PROGRESS:
 	case EVENT_COMPACTED:
 		return CORE_OK;
 	}

@@ -49,7 +49,7 @@ struct core_settings {
 	uint64_t max_inflight_requests;
 	uint64_t max_inflight_bytes;
 	uint64_t replication_lag_threshold; /* In entries; see stream.h. */
-	uint64_t request_timeout_ms;        /* Deadline of a small append. */
+	uint64_t request_timeout_ms;        /* Without progress. */
 	/* Take a snapshot whenever the applied index reaches a multiple of this
 	 * count, or this many bytes were applied since the last snapshot. A
 	 * count of 0: only on request. */
@@ -115,6 +115,7 @@ enum event_type {
 	EVENT_SNAPSHOT_SENT,
 	EVENT_SNAPSHOT_RECEIVED,
 	EVENT_PEER_UNREACHABLE,
+	EVENT_PEER_PROGRESS,
 	EVENT_COMPACTED,
 };
 
@@ -160,6 +161,14 @@ struct event_peer_unreachable {
 	uint64_t request;
 };
 
+/* Bytes of an append have moved, so its timeout begins again. */
+struct event_peer_progress {
+	rk_id peer;
+	uint64_t request;
+	uint64_t moved_ms;
+	bool is_narrow; /* The link is the limit, not the hosts. */
+};
+
 struct event {
 	enum event_type type;
 	uint64_t now_ms; /* Monotonic time. */
@@ -193,6 +202,7 @@ struct event {
 		struct event_snapshot_sent snapshot_sent;
 		struct snapshot_meta snapshot_received;
 		struct event_peer_unreachable unreachable;
+		struct event_peer_progress progress;
 		struct log_end compacted;
 	} as;
 };
@@ -220,7 +230,8 @@ struct effect_persist {
 struct effect_send {
 	struct message message;
 	uint64_t gate;
-	uint64_t deadline_ms; /* For a request; 0 for a reply. */
+	/* For a request, unless it makes progress; 0 for a reply. */
+	uint64_t deadline_ms;
 };
 
 struct effect_apply {
@@ -346,8 +357,9 @@ struct core_stream_status {
 	rk_index next;
 	uint64_t inflight_requests;
 	uint64_t inflight_bytes;
-	uint64_t since_ms;   /* When this leader started the stream. */
-	uint64_t contact_ms; /* When the peer last replied; 0: never. */
+	uint64_t bytes_per_second; /* Of entries that have lately arrived. */
+	uint64_t since_ms;         /* When this leader started the stream. */
+	uint64_t contact_ms;       /* When the peer last replied; 0: never. */
 	bool voter;
 	bool is_spared;  /* A witness that is sent no entries at present. */
 	uint64_t errors; /* Requests that failed. */

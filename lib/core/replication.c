@@ -228,6 +228,7 @@ replication_on_heartbeat_reply(struct core *c, const struct message *m)
 
 	if (s == NULL || reply->round > c->lead.round)
 		return;
+	s->received = reply->last;
 	step(c, s, (struct stream_event){.type = STREAM_EV_HEARD});
 	/* An answer to the newest round also settles those that were lost. */
 	if (reply->round >= s->asked)
@@ -236,7 +237,6 @@ replication_on_heartbeat_reply(struct core *c, const struct message *m)
 		s->unanswered--;
 	if (reply->round > s->round)
 		s->round = reply->round;
-	s->received = reply->last;
 	s->owes = reply->owes;
 	if (has_lost_entries(s, m)) {
 		s->backwards++;
@@ -296,6 +296,19 @@ replication_on_unreachable(struct core *c,
 		step(c, s,
 		     (struct stream_event){.type = STREAM_EV_LOST,
 					   .request = ev->request});
+}
+
+void
+replication_on_progress(struct core *c, const struct event_peer_progress *ev)
+{
+	struct stream *s = replication_find(c, ev->peer);
+
+	if (s != NULL)
+		step(c, s,
+		     (struct stream_event){.type = STREAM_EV_PROGRESS,
+					   .request = ev->request,
+					   .moved_ms = ev->moved_ms,
+					   .is_narrow = ev->is_narrow});
 }
 
 /* While `match` is in doubt, the last entry that the target probably has;

@@ -38,6 +38,8 @@ int replication_on_snapshot_sent(struct core *c,
 				 const struct event_snapshot_sent *ev);
 void replication_on_unreachable(struct core *c,
 				const struct event_peer_unreachable *ev);
+void replication_on_progress(struct core *c,
+			     const struct event_peer_progress *ev);
 
 /* Send heartbeats to all members now. */
 void replication_heartbeats(struct core *c);

@@ -116,10 +116,11 @@ window_check(const struct window *w)
 
 /* ---- what to send, and when ---- */
 
-/* The deadline of an append is a second later for each MiB. */
-#define BYTES_PER_MS 1024
+/* How often the timeout of a large entry doubles. */
+#define DOUBLINGS_MAX 5
 
-/* Whether the window has room for a request of `bytes`. */
+/* Whether the window has room for a request of `bytes`. For the pace the oldest
+ * request does not count, as it may have all but arrived. */
 static bool
 has_room(const struct stream *s, const struct core_settings *settings,
 	 uint64_t bytes)
@@ -134,7 +135,9 @@ has_room(const struct stream *s, const struct core_settings *settings,
 		    CORE_WITNESS_PAYLOADS * settings->max_payload_bytes)
 		return false;
 	return s->window.count < settings->max_inflight_requests &&
-	       s->window.bytes + bytes <= settings->max_inflight_bytes;
+	       s->window.bytes + bytes <= settings->max_inflight_bytes &&
+	       s->window.bytes - s->window.requests[0].bytes + bytes <=
+		       pace_window_bytes(&s->pace);
 }
 
 /* The end of the next payload. Before `match` is proven, the target will
@@ -155,14 +158,22 @@ payload_end(const struct stream *s, const struct stream_view *v,
 	/* A throttled stream also sends smaller payloads. */
 	if (s->state == STREAM_LAGGING && s->as.lagging.throttled)
 		max_bytes /= 4;
-	return ledger_fit(v->ledger, s->next, to, max_bytes, bytes);
+	return ledger_fit(v->ledger, s->next, to,
+			  pace_request_bytes(&s->pace, max_bytes), bytes);
 }
 
-/* The additional time for a slow target. */
+/* How long an append may make no progress. */
 static uint64_t
-slow_ms(const struct core_settings *settings)
+timeout_ms(const struct stream *s, const struct core_settings *settings,
+	   uint64_t bytes)
 {
-	return 2 * settings->disk_timeout_ms;
+	uint64_t ms = settings->request_timeout_ms;
+
+	/* A tunnel may take a large entry at once, and hide its progress. */
+	if (bytes > PACE_LEAST_BYTES)
+		ms <<= s->timeouts;
+	/* A slow disk may have to finish another write first. */
+	return s->slow_at != 0 ? ms + 2 * settings->disk_timeout_ms : ms;
 }
 
 /* Whether a slow target replied to `r` in less than half of the normal timeout.
@@ -171,9 +182,8 @@ slow_ms(const struct core_settings *settings)
 static bool
 stream_is_quick(const struct window_request *r, const struct stream_view *v)
 {
-	return v->now_ms + v->settings->request_timeout_ms / 2 +
-		       slow_ms(v->settings) <=
-	       r->deadline_ms - r->bytes / BYTES_PER_MS;
+	return v->now_ms <= r->deadline_ms - r->timeout_ms +
+				    v->settings->request_timeout_ms / 2;
 }
 
 /* Prepare an append if the window has room, and there are entries to send or
@@ -194,20 +204,20 @@ stream_append(struct stream *s, const struct stream_view *v, uint64_t request)
 	action.type = STREAM_SENDS_APPEND;
 	action.from = s->next;
 	action.to = to;
-	action.deadline_ms = v->now_ms + v->settings->request_timeout_ms +
-			     bytes / BYTES_PER_MS;
-	/* Its disk may have to finish another write first. */
-	if (s->slow_at != 0)
-		action.deadline_ms += slow_ms(v->settings);
-	window_add(&s->window, (struct window_request){
-				       .number = request,
-				       .prev = s->next - 1,
-				       .last = to - 1,
-				       .was_proven = s->match > 0 &&
-						     s->next - 1 <= s->match,
-				       .bytes = bytes,
-				       .deadline_ms = action.deadline_ms,
-			       });
+	action.deadline_ms = v->now_ms + timeout_ms(s, v->settings, bytes);
+	window_add(
+		&s->window,
+		(struct window_request){
+			.number = request,
+			.prev = s->next - 1,
+			.last = to - 1,
+			.was_proven = s->match > 0 && s->next - 1 <= s->match,
+			.bytes = bytes,
+			.inflight_bytes = s->window.bytes + bytes,
+			.sent_ms = v->now_ms,
+			.timeout_ms = action.deadline_ms - v->now_ms,
+			.deadline_ms = action.deadline_ms,
+		});
 	if (s->state == STREAM_LAGGING) {
 		s->as.lagging.sent_ms = v->now_ms;
 		s->as.lagging.commit = v->commit;
@@ -358,6 +368,9 @@ fail(struct stream *s, const struct stream_view *v)
 	uint64_t pause_ms =
 		v->settings->heartbeat_interval_ms
 		<< (s->failures < FAILURES_MAX ? s->failures : FAILURES_MAX);
+	/* The node's own timer may be a little earlier. */
+	const bool is_late = window_deadline_ms(&s->window) <=
+			     v->now_ms + v->settings->request_timeout_ms / 8;
 
 	if (pause_ms > max_ms)
 		pause_ms = max_ms;
@@ -370,9 +383,12 @@ fail(struct stream *s, const struct stream_view *v)
 	/* The target had received the entries in time, so its disk is slow.
 	 * With the usual deadline the same entries, and new ones, would be sent
 	 * again and again. */
-	if (!s->silent && window_deadline_ms(&s->window) <= v->now_ms &&
-	    s->received >= s->window.requests[0].last)
+	if (is_late && !s->silent && s->received >= s->window.requests[0].last)
 		s->slow_at = v->ledger->last;
+	else if (is_late && !s->silent && s->timeouts < DOUBLINGS_MAX)
+		s->timeouts++;
+	s->pace = (struct pace){.extra_bytes = 0};
+	s->is_narrow = false;
 	return restart(s);
 }
 
@@ -390,7 +406,7 @@ raise_match(struct stream *s, const struct stream_view *v, rk_index match)
 		s->owed = 0;
 	if (s->next <= s->match)
 		s->next = s->match + 1;
-	s->failures = 0;
+	s->failures = s->timeouts = 0;
 	s->retry_ms = 0;
 	return advanced ? STREAM_UPDATE_MATCH_INDEX : 0;
 }
@@ -398,7 +414,7 @@ raise_match(struct stream *s, const struct stream_view *v, rk_index match)
 /* Sending a long log keeps both members busy. If entries are being committed
  * without this target, their clients take priority: the target gets only a
  * quarter of the time, provided that it still catches up twice as fast as the
- * log grows. */
+ * log grows. If the link is the limit, the members have time to spare. */
 static void
 throttle(struct stream *s, const struct stream_view *v, rk_index gained)
 {
@@ -406,13 +422,50 @@ throttle(struct stream *s, const struct stream_view *v, rk_index gained)
 		THROTTLE_FACTOR * (v->now_ms - s->as.lagging.sent_ms);
 	rk_index grown = v->ledger->last - s->as.lagging.last;
 
-	s->as.lagging.throttled = v->commit > s->as.lagging.commit &&
+	s->as.lagging.throttled = !s->is_narrow &&
+				  v->commit > s->as.lagging.commit &&
 				  v->commit > s->match &&
 				  2 * (THROTTLE_FACTOR + 1) * grown <= gained;
 	if (s->as.lagging.throttled && s->window.count == 0)
 		s->retry_ms = v->now_ms + (pause_ms < THROTTLE_MAX_MS
 						   ? pause_ms
 						   : THROTTLE_MAX_MS);
+}
+
+/* The target has the entries up to `last`. A heartbeat tells that before the
+ * acknowledgement, so a slow disk is not taken for a narrow link. */
+static void
+note_arrivals(struct stream *s, const struct stream_view *v, rk_index last)
+{
+	struct window_request *r = s->window.requests;
+
+	for (; r < s->window.requests + s->window.count && r->last <= last;
+	     r++) {
+		if (!r->has_arrived)
+			pace_note(&s->pace, v->settings,
+				  (struct pace_arrival){r->bytes,
+							r->inflight_bytes,
+							r->sent_ms},
+				  v->now_ms);
+		r->has_arrived = true;
+	}
+}
+
+/* While the oldest request moves, none behind it is late. */
+static void
+progressed(struct stream *s, const struct stream_view *v,
+	   const struct stream_event *ev)
+{
+	struct window_request *r = s->window.requests;
+
+	if (s->window.count == 0 || r->number != ev->request ||
+	    ev->moved_ms > v->now_ms)
+		return;
+	s->is_narrow = ev->is_narrow;
+	for (; r < s->window.requests + s->window.count; r++) {
+		if (r->deadline_ms < ev->moved_ms + r->timeout_ms)
+			r->deadline_ms = ev->moved_ms + r->timeout_ms;
+	}
 }
 
 static unsigned int
@@ -436,6 +489,7 @@ acked(struct stream *s, const struct stream_view *v,
 	reports = raise_match(s, v, ev->match);
 	if (ev->match < last)
 		return reports | restart(s); /* It accepted only a part. */
+	note_arrivals(s, v, s->match);
 	window_remove(&s->window, ev->request, s->match);
 	if (s->state == STREAM_LAGGING) {
 		s->as.lagging.probing = false;
@@ -548,9 +602,16 @@ sending_step(struct stream *s, const struct stream_view *v,
 		return lost(s, v, ev);
 	case STREAM_EV_TIME:
 		return time_passed(s, v);
+	case STREAM_EV_PROGRESS:
+		progressed(s, v, ev);
+		break;
+	case STREAM_EV_HEARD:
+		/* An unproven log may end in entries of another leader. */
+		if (s->proven)
+			note_arrivals(s, v, s->received);
+		break;
 	case STREAM_EV_REPLICATE: /* stream_next() sees the new entries. */
 	case STREAM_EV_UPDATE_COMMIT_INDEX:
-	case STREAM_EV_HEARD:
 	case STREAM_EV_INSTALLED: /* A stale reply to an earlier snapshot. */
 	case STREAM_EV_SNAPSHOT_FAILED:
 	case STREAM_EV_TERMINATE: /* stream_step() has handled these two. */
@@ -579,6 +640,7 @@ snapshotting_step(struct stream *s, const struct stream_view *v,
 	case STREAM_EV_REJECTED:
 	case STREAM_EV_REPLICATE:
 	case STREAM_EV_TIME:
+	case STREAM_EV_PROGRESS:
 	case STREAM_EV_HEARD:
 	case STREAM_EV_TERMINATE:
 	case STREAM_EV_NEWER_TERM:
@@ -676,12 +738,11 @@ stream_step(struct stream *s, const struct stream_view *v,
 	return reports;
 }
 
-/* A witness that is down is left to the heartbeats until it replies. */
+/* A member that is down is left to the heartbeats until it replies. */
 static bool
 may_send_snapshot(const struct stream *s, const struct stream_view *v)
 {
-	return s->skip_to == 0 ||
-	       v->now_ms - s->contact_ms < v->settings->election_timeout_min_ms;
+	return v->now_ms - s->contact_ms < v->settings->election_timeout_min_ms;
 }
 
 struct stream_action

@@ -16,6 +16,7 @@
 #include "base/prng.h"
 #include "core/core.h"
 #include "core/ledger.h"
+#include "core/pace.h"
 #include "core/types.h"
 
 /* ---- the requests in flight, oldest first ---- */
@@ -27,9 +28,13 @@
 struct window_request {
 	uint64_t number;
 	rk_index prev;
-	rk_index last;   /* Last entry; if equal to `prev`, there are none. */
-	bool was_proven; /* `prev` was proven when it was sent. */
+	rk_index last;    /* Last entry; if equal to `prev`, there are none. */
+	bool was_proven;  /* `prev` was proven when it was sent. */
+	bool has_arrived; /* The target has the entries, perhaps not on disk. */
 	uint64_t bytes;
+	uint64_t inflight_bytes; /* Of the window, with this request. */
+	uint64_t sent_ms;
+	uint64_t timeout_ms; /* From its start, or from the last progress. */
 	uint64_t deadline_ms;
 };
 
@@ -57,6 +62,7 @@ enum stream_event_type {
 	/* From the node. */
 	STREAM_EV_LOST, /* A request failed; 0: all of them. */
 	STREAM_EV_SNAPSHOT_FAILED,
+	STREAM_EV_PROGRESS, /* Bytes of `request` have moved. */
 };
 
 struct stream_event {
@@ -65,6 +71,8 @@ struct stream_event {
 	rk_index match;
 	struct log_end conflict; /* As in message_append_reply. */
 	bool is_watched;         /* As in message_append_reply. */
+	uint64_t moved_ms;       /* As in event_peer_progress. */
+	bool is_narrow;          /* The same. */
 };
 
 /* Flags that a step reports to the leader. */
@@ -101,8 +109,11 @@ struct stream {
 	rk_index skip_to;
 	uint64_t progress_ms; /* When `match` last advanced; 0: never. */
 	struct window window; /* Empty while snapshotting. */
+	struct pace pace;
+	bool is_narrow; /* As in the last event_peer_progress. */
 	/* After a failure nothing is sent before `retry_ms`. */
 	uint64_t failures; /* Number of failures in a row. */
+	uint64_t timeouts; /* Those of them with entries that did not arrive. */
 	uint64_t retry_ms;
 	bool silent; /* The target had been silent for some time. */
 	/* If not 0, the target's disk is slow: it received entries in time, but

@@ -3,7 +3,7 @@
  * Some messages have a gate: they are only sent when certain data are on disk
  * (core/core.h). So a request of a peer waits until the reply may be sent. If
  * an append comes before the one that precedes it, on another connection, it
- * waits for a moment and is not refused. */
+ * waits and is not refused. */
 
 #include <assert.h>
 #include <stdio.h>
@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "core/configuration.h"
+#include "core/pace.h"
 #include "members/bootstrap.h"
 #include "members/incarnations.h"
 #include "members/members.h"
@@ -21,8 +22,12 @@
 #include "node/reply.h"
 #include "node/torn.h"
 
-/* How long an append may wait for the one before it. */
+/* How long an early append waits if the leader is only probing, and how often
+ * one that waits for room is tried again. */
 #define EARLY_MS 30
+
+/* How often within a request timeout the progress of an append is checked. */
+#define PROGRESS_CHECKS 16
 
 /* A request is answered with an error after this time, if the core has not
  * answered it. */
@@ -32,6 +37,7 @@
 struct early_append {
 	struct inbound_request *request;
 	struct peer_message message;
+	rk_index last; /* Of the log, when `until_ms` was set. */
 	uint64_t until_ms;
 };
 
@@ -43,6 +49,8 @@ struct comeback {
 
 struct peers {
 	struct held_list held;
+	struct peer_call *appends; /* Those in flight, oldest first. */
+	uint64_t checked_ms;       /* When their progress was checked. */
 	struct effect_send *gated; /* Ascending by gate. */
 	size_t gated_count;
 	size_t gated_cap;
@@ -310,7 +318,8 @@ exchange_begin(struct node *n, struct exchange *x,
 		.payload = request->payload,
 		.is_peer = true,
 		.headers = m.type == MESSAGE_SNAPSHOT ? bytes : json,
-		.deadline_ms = request->deadline_ms,
+		.stall_ms = request->stall_ms,
+		.order = request->order,
 		.max_reply_bytes = REPLY_BYTES,
 		.user = request->user,
 		.done = request->done,
@@ -382,7 +391,97 @@ struct peer_call {
 	uint64_t stream;
 	uint64_t number;
 	uint64_t sent_ms;
+	/* The rest is only for appends. */
+	struct peer_call *next;
+	struct outbound_call *call;
+	rk_term term;
+	rk_index end;  /* The entry after its last one. */
+	bool is_stale; /* The stream has started again. */
 };
+
+/* The pointer to `c` in the list of appends; NULL is after the last. */
+static struct peer_call **
+place_of(struct peers *p, const struct peer_call *c)
+{
+	struct peer_call **at = &p->appends;
+
+	while (*at != c)
+		at = &(*at)->next;
+	return at;
+}
+
+/* Add an append to those in flight. Returns whether it continues them. */
+static bool
+add_append(struct peers *p, struct peer_call *call, const struct message *m)
+{
+	bool continues = false;
+	struct peer_call *c;
+
+	for (c = p->appends; c != NULL; c = c->next) {
+		if (c->sent.to == m->to)
+			continues = c->stream == m->stream &&
+				    c->end == m->as.append.prev.index + 1 &&
+				    m->held.index == 0;
+	}
+	for (c = p->appends; c != NULL && !continues; c = c->next)
+		c->is_stale |= c->sent.to == m->to;
+	call->term = m->term;
+	call->end = m->as.append.prev.index + 1 + m->as.append.count;
+	*place_of(p, NULL) = call;
+	return continues;
+}
+
+/* When to check the appends next; 0: never. Most are answered before that. */
+static uint64_t
+progress_due_ms(const struct node *n)
+{
+	const struct peers *p = n->peers;
+
+	if (p->appends == NULL)
+		return 0;
+	return (p->appends->sent_ms > p->checked_ms ? p->appends->sent_ms
+						    : p->checked_ms) +
+	       n->settings.core.request_timeout_ms / PROGRESS_CHECKS + 1;
+}
+
+static void
+step_progress(struct node *n, const struct peer_call *c)
+{
+	const uint64_t moved_ms = outbound_moved_ms(c->call);
+	const char *url = members_url(n, c->sent.to);
+	struct event ev = {
+		.type = EVENT_PEER_PROGRESS,
+		.as.progress = {.peer = c->sent.to,
+				.request = c->number,
+				.moved_ms = moved_ms < n->now_ms ? moved_ms
+								 : n->now_ms,
+				.is_narrow = url != NULL &&
+					     outbound_is_narrow(n->out, url)}};
+
+	if (moved_ms > c->sent_ms)
+		node_step(n, &ev, NULL);
+}
+
+/* Tell the core which appends are moving. Cancel large ones that it has given
+ * up, as they could occupy a narrow link for minutes. */
+static void
+check_progress(struct node *n)
+{
+	struct peer_call *c, *next;
+
+	if (progress_due_ms(n) == 0 || progress_due_ms(n) > n->now_ms)
+		return;
+	n->peers->checked_ms = n->now_ms;
+	for (c = n->peers->appends; c != NULL; c = next) {
+		next = c->next;
+		c->is_stale |=
+			!node_is_leader(n) || c->term != core_term(n->core);
+		if (!c->is_stale)
+			step_progress(n, c);
+		else if (c->sent.bytes > PACE_LEAST_BYTES)
+			outbound_cancel(c->call);
+	}
+}
 
 /* A request has failed. peer_calls_tick() notifies the core, as this may be
  * called during a step. Request 0: all connections to that member are
@@ -443,6 +542,8 @@ on_reply(void *user, struct outbound_call *call,
 	struct rk_error err;
 
 	(void)call;
+	if (c->sent.type == MESSAGE_APPEND)
+		*place_of(n->peers, c) = c->next;
 	if (reply->outcome == OUTBOUND_CANCELLED) {
 		mem_free(c);
 		return;
@@ -460,7 +561,9 @@ on_reply(void *user, struct outbound_call *call,
 		if (reply->outcome == OUTBOUND_OK && reply->status != 200)
 			members_note_refusal(n, c->sent.to, reply->body,
 					     err.text);
-		contact_failed(n, c->sent.to, c->sent_ms, err.text);
+		/* Its connection may have been closed on purpose. */
+		if (!c->is_stale || reply->outcome != OUTBOUND_CUT)
+			contact_failed(n, c->sent.to, c->sent_ms, err.text);
 		peer_call_failed(n, c->sent.to, c->stream, c->number);
 	}
 	peer_calls_tick(n);
@@ -506,9 +609,9 @@ peer_call(struct node *n, const struct effect_send *send)
 	const struct message *m = &send->message;
 	struct exchange_request request = {
 		.message = m,
-		.deadline_ms = send->deadline_ms > n->now_ms
-				       ? send->deadline_ms - n->now_ms
-				       : 1,
+		.stall_ms = send->deadline_ms > n->now_ms
+				    ? send->deadline_ms - n->now_ms
+				    : 1,
 		.done = on_reply,
 	};
 	struct peer_call *call;
@@ -538,7 +641,9 @@ peer_call(struct node *n, const struct effect_send *send)
 				   .number = m->request,
 				   .sent_ms = n->now_ms};
 	request.user = call;
-	exchange_begin(n, &call->sent, &request);
+	if (m->type == MESSAGE_APPEND && add_append(n->peers, call, m))
+		request.order = OUTBOUND_SHOULD_FOLLOW;
+	call->call = exchange_begin(n, &call->sent, &request);
 	payload_unref(request.payload);
 }
 
@@ -719,6 +824,19 @@ lacks_room(struct node *n, const struct peer_message *m)
 	       m->body.len != 0 && witness_lacks_room(n, m->body.len);
 }
 
+/* Begin the wait of an early append. Unless the leader probes, the appends
+ * before it are on their way. The answer must come before the leader gives
+ * up. */
+static void
+begin_wait(const struct node *n, struct early_append *e)
+{
+	e->last = core_last(n->core).index;
+	e->until_ms = n->now_ms +
+		      (e->message.message.held.index != 0
+			       ? EARLY_MS
+			       : n->settings.core.request_timeout_ms * 3 / 4);
+}
+
 /* Handle early appends, if those before them have come meanwhile. */
 static void
 retry_early(struct node *n)
@@ -728,6 +846,8 @@ retry_early(struct node *n)
 	size_t i = 0;
 
 	while (i < p->early_count) {
+		if (p->early[i].last < core_last(n->core).index)
+			begin_wait(n, &p->early[i]);
 		e = p->early[i];
 		if (lacks_room(n, &e.message)) {
 			p->early[i++].until_ms = n->now_ms + EARLY_MS;
@@ -814,10 +934,9 @@ peers_handle(struct node *n, struct inbound_request *r)
 	if (is_early(n, &m.message) || lacks_room(n, &m)) {
 		p->early = mem_grow(p->early, &p->early_cap, p->early_count + 1,
 				    sizeof *p->early);
-		p->early[p->early_count++] =
-			(struct early_append){.request = r,
-					      .message = m,
-					      .until_ms = n->now_ms + EARLY_MS};
+		p->early[p->early_count] =
+			(struct early_append){.request = r, .message = m};
+		begin_wait(n, &p->early[p->early_count++]);
 		return;
 	}
 	step_message(n, r, &m);
@@ -839,6 +958,7 @@ peers_tick(struct node *n)
 {
 	struct held_request h;
 
+	check_progress(n);
 	peer_calls_tick(n);
 	retry_early(n);
 	while (held_take_expired(&n->peers->held, n->now_ms, &h))
@@ -849,7 +969,7 @@ uint64_t
 peers_deadline_ms(const struct node *n)
 {
 	const struct peers *p = n->peers;
-	uint64_t deadline = 0;
+	uint64_t deadline = progress_due_ms(n);
 	size_t i;
 
 	if (p->failed_count != 0)

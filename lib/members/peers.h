@@ -85,7 +85,8 @@ struct exchange {
 struct exchange_request {
 	const struct message *message;
 	struct payload *payload; /* Sent after the message; may be NULL. */
-	uint64_t deadline_ms;    /* From now. */
+	uint64_t stall_ms;       /* These two as in outbound_request. */
+	enum outbound_order order;
 	void *user;
 	void (*done)(void *user, struct outbound_call *call,
 		     const struct outbound_reply *reply);

@@ -24,6 +24,7 @@ static const char *const event_name[] = {
 	[EVENT_SNAPSHOT_SENT] = "snapshot_sent",
 	[EVENT_SNAPSHOT_RECEIVED] = "snapshot_received",
 	[EVENT_PEER_UNREACHABLE] = "peer_unreachable",
+	[EVENT_PEER_PROGRESS] = "peer_progress",
 	[EVENT_COMPACTED] = "compacted",
 };
 _Static_assert(LEN(event_name) == EVENT_COMPACTED + 1, "name every event");
@@ -237,6 +238,12 @@ fields(struct bytes *out, const struct event *ev)
 		json_put_u64(out, "peer", ev->as.unreachable.peer);
 		json_put_u64(out, "stream", ev->as.unreachable.stream);
 		json_put_u64(out, "request", ev->as.unreachable.request);
+		break;
+	case EVENT_PEER_PROGRESS:
+		json_put_u64(out, "peer", ev->as.progress.peer);
+		json_put_u64(out, "request", ev->as.progress.request);
+		json_put_u64(out, "moved", ev->as.progress.moved_ms);
+		json_put_bool(out, "narrow", ev->as.progress.is_narrow);
 		break;
 	case EVENT_COMPACTED:
 		end(out, ev->as.compacted);

@@ -2,7 +2,7 @@
  *
  *   OPENING    the janitor opens the snapshot's file; several transfers of the
  *              same snapshot share it
- *   SENDING    a chunk is in flight, or the next one is scheduled
+ *   SENDING    chunks are in flight, or the next one is scheduled
  *   FAILED     there were too many errors; the next tick tells the core
  *   OVER       installed or no longer needed; the next tick frees it
  *
@@ -15,13 +15,16 @@
  *   any     -> OVER      transfers_start, transfers_tick
  *
  * Each reply from the peer names the next offset. The peer counts bytes that it
- * got from any leader, so a transfer resumes where an earlier one stopped. */
+ * got from any leader, so a transfer resumes where an earlier one stopped.
+ * Once the peer has accepted a chunk, the next ones are pipelined, so that a
+ * distant link is not idle. */
 
 #include <assert.h>
 #include <string.h>
 
 #include "base/mem.h"
 #include "base/prng.h"
+#include "core/pace.h"
 #include "members/members.h"
 #include "members/peers.h"
 #include "node/node.h"
@@ -47,10 +50,11 @@
 #define PAUSE_FACTOR 3
 #define PAUSE_MAX_MS 50
 
-/* The deadline of a request depends on the size of the chunk; for the last
- * chunk also on the size of the snapshot, which the peer then has to check and
- * sync. */
-#define BYTES_PER_MS        1000
+/* A chunk is sent behind another one only after this time. A peer that answers
+ * sooner is kept busy by one at a time, which needs less memory. */
+#define PIPELINE_MS 20
+
+/* After the last chunk, the peer has to check and sync the snapshot. */
 #define FINISH_BYTES_PER_MS 20000
 #define FINISH_MS           10000
 
@@ -61,6 +65,17 @@ enum transfer_state {
 	TRANSFER_OVER,
 };
 
+/* A chunk in flight. */
+struct sent_chunk {
+	struct sent_chunk *next;
+	struct transfer *transfer;
+	struct outbound_call *call;
+	struct exchange sent;
+	uint64_t end; /* The offset after it. */
+	struct pace_arrival timing;
+	rk_index last; /* Last index of the log when it was sent. */
+};
+
 struct transfer {
 	struct node *node;
 	struct effect_snapshot_send what;
@@ -68,10 +83,10 @@ struct transfer {
 	uint64_t number;
 	enum transfer_state state;
 	struct share *share;
-	struct outbound_call *call; /* NULL: none in flight. */
-	uint64_t offset; /* Of the next chunk, or the one that is being sent. */
-	struct exchange sent; /* The chunk that is being sent. */
-	rk_index last;     /* Last index of the log when the chunk was sent. */
+	struct sent_chunk *chunks; /* Newest first. */
+	uint64_t offset;           /* The peer has the bytes before it. */
+	bool is_in_step; /* The peer has accepted the last chunk as it was. */
+	struct pace pace;
 	uint64_t next_ms;  /* Send the next chunk at this time or later. */
 	unsigned failures; /* In a row. */
 };
@@ -231,15 +246,22 @@ transfers_open(struct node *n)
 	prng_init(&n->transfers->jitter, prng_entropy());
 }
 
-/* Free transfer `i`, and cancel its request. */
+static void
+cancel_chunks(struct transfer *t)
+{
+	t->is_in_step = false;
+	while (t->chunks != NULL)
+		outbound_cancel(t->chunks->call);
+}
+
+/* Free transfer `i`, and cancel its requests. */
 static void
 end(struct transfers *all, size_t i)
 {
 	struct transfer *t = all->items[i];
 
 	all->items[i] = all->items[--all->count];
-	if (t->call != NULL)
-		outbound_cancel(t->call);
+	cancel_chunks(t);
 	t->share->users--;
 	drop_unused(all, t->share);
 	mem_free(t);
@@ -266,6 +288,8 @@ back_off(struct node *n, struct transfer *t, const char *why)
 {
 	uint64_t pause_ms = RETRY_MIN_MS << t->failures;
 
+	cancel_chunks(t);
+	t->pace = (struct pace){.extra_bytes = 0};
 	if (t->failures++ == 0)
 		trace_line(n->trace, TRACE_WARNING,
 			   "snapshot to member %" PRIu64 ": %s", t->what.peer,
@@ -304,9 +328,10 @@ has_newer_snapshot(const struct node *n, const struct transfer *t)
 	return s.snapshot.last.index > t->what.meta.last.index;
 }
 
-/* Handle the peer's reply to the chunk at t->offset. */
+/* Handle the peer's reply to the chunk `c`. */
 static void
-handle_reply(struct node *n, struct transfer *t, struct message *m)
+handle_reply(struct node *n, struct transfer *t, const struct sent_chunk *c,
+	     struct message *m)
 {
 	const struct message_snapshot_reply *reply = &m->as.snapshot_reply;
 	struct event ev = {.type = EVENT_RECEIVE, .as.receive = m};
@@ -340,6 +365,9 @@ handle_reply(struct node *n, struct transfer *t, struct message *m)
 		return;
 	}
 	t->offset = reply->offset;
+	t->is_in_step = reply->offset == c->end;
+	if (!t->is_in_step)
+		cancel_chunks(t);
 	/* A peer that has all bytes is verifying them. That may be slow, and is
 	 * not a failure. */
 	if (reply->offset > before ||
@@ -349,13 +377,13 @@ handle_reply(struct node *n, struct transfer *t, struct message *m)
 		back_off(n, t, "the transfer must resume at an earlier offset");
 }
 
-/* Pause before the next chunk, if entries were appended. */
+/* Pause before the next chunk, if entries were appended after `last`. */
 static void
-throttle(struct node *n, struct transfer *t, uint64_t elapsed_us)
+throttle(struct node *n, struct transfer *t, rk_index last, uint64_t elapsed_us)
 {
 	uint64_t pause_ms = (PAUSE_FACTOR * elapsed_us + 999) / 1000;
 
-	if (core_last(n->core).index == t->last)
+	if (core_last(n->core).index == last)
 		return;
 	if (pause_ms > PAUSE_MAX_MS)
 		pause_ms = PAUSE_MAX_MS;
@@ -363,29 +391,50 @@ throttle(struct node *n, struct transfer *t, uint64_t elapsed_us)
 		t->next_ms = n->now_ms + pause_ms;
 }
 
+/* Free a chunk that is no longer in flight, and return a copy. */
+static struct sent_chunk
+take_chunk(struct sent_chunk *c)
+{
+	const struct sent_chunk copy = *c;
+	struct sent_chunk **at = &c->transfer->chunks;
+
+	while (*at != c)
+		at = &(*at)->next;
+	*at = c->next;
+	mem_free(c);
+	return copy;
+}
+
 static void
 on_reply(void *user, struct outbound_call *call,
 	 const struct outbound_reply *reply)
 {
-	struct transfer *t = user;
+	const struct sent_chunk c = take_chunk(user);
+	struct transfer *t = c.transfer;
 	struct node *n = t->node;
 	struct peer_message m;
 	struct rk_error err;
 	enum rk_code rc;
 
-	assert(call == t->call);
-	t->call = NULL;
+	assert(call == c.call);
 	if (reply->outcome == OUTBOUND_CANCELLED || n->ending.is_closing ||
 	    t->state != TRANSFER_SENDING)
 		return;
-	rc = exchange_end(n, &t->sent, reply, &m, &err);
-	throttle(n, t, reply->elapsed_us);
+	rc = exchange_end(n, &c.sent, reply, &m, &err);
+	throttle(n, t, c.last, reply->elapsed_us);
 	if (rc) {
 		back_off(n, t, err.text);
 		return;
 	}
-	handle_reply(n, t, &m.message);
+	pace_note(&t->pace, &n->settings.core, c.timing, n->now_ms);
+	handle_reply(n, t, &c, &m.message);
 	peer_message_close(&m);
+}
+
+static uint64_t
+next_offset(const struct transfer *t)
+{
+	return t->chunks != NULL ? t->chunks->end : t->offset;
 }
 
 static struct message
@@ -403,30 +452,47 @@ make_chunk(struct node *n, const struct transfer *t, uint64_t len)
 		.request = ++n->transfers->last_chunk,
 		.as.snapshot = {.meta = t->what.meta,
 				.transfer = t->number,
-				.offset = t->offset,
+				.offset = next_offset(t),
 				.chunk_bytes = len,
 				.total_bytes = total,
 				.total_crc32c = crc,
-				.done = t->offset + len == total},
+				.done = next_offset(t) + len == total},
 	};
 }
 
+/* When the next chunk may be sent; 0: not before a reply. */
 static uint64_t
-deadline_of(const struct node *n, const struct message_snapshot *m)
+chunk_due_ms(const struct node *n, const struct transfer *t)
 {
-	uint64_t deadline_ms = n->settings.core.request_timeout_ms +
-			       m->chunk_bytes / BYTES_PER_MS;
+	const struct core_settings *s = &n->settings.core;
+	const uint64_t bytes = next_offset(t) - t->offset;
+	uint64_t due_ms = n->now_ms, count = 0;
+	const struct sent_chunk *c;
 
-	if (m->done)
-		deadline_ms += FINISH_MS + m->total_bytes / FINISH_BYTES_PER_MS;
-	return deadline_ms;
+	for (c = t->chunks; c != NULL; c = c->next)
+		count++;
+	if (t->chunks != NULL) {
+		if (!t->is_in_step || count >= s->max_inflight_requests ||
+		    bytes >= s->max_inflight_bytes ||
+		    bytes >= pace_window_bytes(&t->pace) ||
+		    next_offset(t) == snapshot_source_bytes(t->share->source))
+			return 0;
+		due_ms = t->chunks->timing.sent_ms + PIPELINE_MS;
+	}
+	return due_ms > t->next_ms ? due_ms : t->next_ms;
 }
 
 static void
 send_chunk(struct node *n, struct transfer *t)
 {
 	uint64_t rate = n->settings.snapshot_bytes_per_second;
-	struct exchange_request request = {.user = t, .done = on_reply};
+	struct exchange_request request = {
+		.stall_ms = n->settings.core.request_timeout_ms,
+		.order = t->chunks != NULL ? OUTBOUND_MUST_FOLLOW
+					   : OUTBOUND_ANY_ORDER,
+		.done = on_reply};
+	const uint64_t offset = next_offset(t);
+	struct sent_chunk *c;
 	struct bytes chunk = {0};
 	struct rk_error err;
 	struct message m;
@@ -435,10 +501,11 @@ send_chunk(struct node *n, struct transfer *t)
 		back_off(n, t, "its address is not known");
 		return;
 	}
-	if (t->offset < snapshot_source_bytes(t->share->source) &&
-	    share_read(n, t->share->source, t->offset,
-		       (size_t)n->settings.snapshot_chunk_bytes, &chunk,
-		       &err)) {
+	if (offset < snapshot_source_bytes(t->share->source) &&
+	    share_read(n, t->share->source, offset,
+		       (size_t)pace_request_bytes(
+			       &t->pace, n->settings.snapshot_chunk_bytes),
+		       &chunk, &err)) {
 		bytes_close(&chunk);
 		back_off(n, t, err.text);
 		return;
@@ -447,15 +514,25 @@ send_chunk(struct node *n, struct transfer *t)
 	/* The first chunk also names the last entry. A peer that has committed
 	 * it accepts no chunks, and must not report that it has this snapshot
 	 * if its entry differs. */
-	if (t->offset == 0)
+	if (offset == 0)
 		m.held.index = m.as.snapshot.meta.last.index;
 	if (rate != 0)
 		t->next_ms = n->now_ms + chunk.len * 1000 / rate;
-	t->last = core_last(n->core).index;
+	if (m.as.snapshot.done)
+		request.stall_ms += FINISH_MS + m.as.snapshot.total_bytes /
+							FINISH_BYTES_PER_MS;
+	c = mem_alloc(1, sizeof *c);
+	*c = (struct sent_chunk){.next = t->chunks,
+				 .transfer = t,
+				 .end = offset + chunk.len,
+				 .timing = {chunk.len,
+					    offset + chunk.len - t->offset,
+					    n->now_ms},
+				 .last = core_last(n->core).index};
+	request.user = t->chunks = c;
 	request.message = &m;
 	request.payload = payload_new_take(&chunk);
-	request.deadline_ms = deadline_of(n, &m.as.snapshot);
-	t->call = exchange_begin(n, &t->sent, &request);
+	c->call = exchange_begin(n, &c->sent, &request);
 	payload_unref(request.payload);
 }
 
@@ -543,8 +620,8 @@ advance(struct node *n, struct transfer *t)
 		become(t,
 		       t->share->err.code ? TRANSFER_FAILED : TRANSFER_SENDING);
 	}
-	if (t->state == TRANSFER_SENDING && t->call == NULL &&
-	    t->next_ms <= n->now_ms)
+	if (t->state == TRANSFER_SENDING && chunk_due_ms(n, t) != 0 &&
+	    chunk_due_ms(n, t) <= n->now_ms)
 		send_chunk(n, t);
 }
 
@@ -585,11 +662,10 @@ transfers_deadline_ms(const struct node *n)
 	for (i = 0; i < all->count; i++) {
 		const struct transfer *t = all->items[i];
 
-		if (t->call != NULL || t->share->opening)
+		if (t->share->opening)
 			continue;
-		ms = n->now_ms;
-		if (t->state == TRANSFER_SENDING && t->next_ms > ms)
-			ms = t->next_ms;
+		ms = t->state == TRANSFER_SENDING ? chunk_due_ms(n, t)
+						  : n->now_ms;
 		deadline_ms = deadline_min(deadline_ms, ms);
 	}
 	return deadline_ms;

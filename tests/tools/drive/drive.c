@@ -162,6 +162,7 @@ brief_cause(const struct event *ev)
 	case EVENT_SNAPSHOT_SENT:
 	case EVENT_SNAPSHOT_RECEIVED:
 	case EVENT_PEER_UNREACHABLE:
+	case EVENT_PEER_PROGRESS:
 	case EVENT_COMPACTED:
 		json_field_set(cause, "event",
 			       json_string(json_event_name(ev->type)));

@@ -183,6 +183,19 @@ read_unreachable(const struct driven *n, const json_t *line,
 }
 
 static enum rk_code
+read_progress(const json_t *line, struct event *ev, struct rk_error *err)
+{
+	struct event_peer_progress *p = &ev->as.progress;
+
+	p->moved_ms = ev->now_ms;
+	if (json_get_u64(line, "peer", LIMIT_NUMBER, &p->peer, err) ||
+	    json_get_u64(line, "request", LIMIT_NUMBER, &p->request, err) ||
+	    json_field_u64(line, "moved", &p->moved_ms, err))
+		return err->code;
+	return json_field_read(line, "narrow", JFIELD_FLAG, &p->is_narrow, err);
+}
+
+static enum rk_code
 read_compacted(const struct driven *n, const json_t *line, struct log_end *to,
 	       struct rk_error *err)
 {
@@ -232,6 +245,8 @@ read_fields(const struct driven *n, const json_t *line, struct json_event *e,
 		return read_received(n, line, &ev->as.snapshot_received, err);
 	case EVENT_PEER_UNREACHABLE:
 		return read_unreachable(n, line, &ev->as.unreachable, err);
+	case EVENT_PEER_PROGRESS:
+		return read_progress(line, ev, err);
 	case EVENT_COMPACTED:
 		return read_compacted(n, line, &ev->as.compacted, err);
 	}

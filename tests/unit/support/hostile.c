@@ -310,6 +310,11 @@ use(struct hostile *h)
 		ev.as.unreachable = (struct event_peer_unreachable){
 			2 + below(h, 3), below(h, 3), number(h, 40)};
 		break;
+	case EVENT_PEER_PROGRESS:
+		ev.as.progress.peer = 2 + below(h, 3);
+		ev.as.progress.request = number(h, 40);
+		ev.as.progress.moved_ms = number(h, 2000);
+		break;
 	case EVENT_COMPACTED:
 		ev.as.compacted = place(h);
 		break;
