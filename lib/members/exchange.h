@@ -1,0 +1,36 @@
+/* exchange.h - one message to another member, and its answer. */
+
+#ifndef MEMBERS_EXCHANGE_H
+#define MEMBERS_EXCHANGE_H
+
+#include "node/node.h"
+
+struct exchange {
+	rk_id to;
+	enum message_type type;
+	size_t bytes; /* Bytes of the whole body. */
+};
+
+struct exchange_request {
+	const struct message *message;
+	struct payload *payload; /* Sent after the message; may be NULL. */
+	uint64_t stall_ms;       /* These two as in outbound_request. */
+	enum outbound_order order;
+	void *user;
+	void (*done)(void *user, struct outbound_call *call,
+		     const struct outbound_reply *reply);
+};
+
+/* Send a message to the member in `message.to`, whose URL must be known. `x`
+ * keeps what exchange_end() needs. `done` is called as by outbound_start(). */
+struct outbound_call *exchange_begin(struct node *n, struct exchange *x,
+				     const struct exchange_request *request);
+
+/* `done` must call this, unless the call was cancelled. RK_OK: the member has
+ * answered, and the caller closes `m`. Otherwise `err` has the reason. */
+RK_CHECKED enum rk_code exchange_end(struct node *n, const struct exchange *x,
+				     const struct outbound_reply *reply,
+				     struct peer_message *m,
+				     struct rk_error *err);
+
+#endif /* MEMBERS_EXCHANGE_H */
