@@ -60,8 +60,8 @@ KIND := $(notdir $(CC))-$(KIND)
 endif
 B ?= build/$(KIND)
 
-DEPS = libcurl jansson gnutls
-DEPS_LEAST = libcurl >= 7.87 jansson >= 2.13 gnutls >= 3.7
+DEPS = libcurl jansson gnutls libzstd
+DEPS_LEAST = libcurl >= 7.87 jansson >= 2.13 gnutls >= 3.7 libzstd >= 1.4
 DEPS_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(DEPS) 2>/dev/null)
 DEPS_LIBS := $(shell $(PKG_CONFIG) --libs $(DEPS) 2>/dev/null)
 # The others are loaded when they are used; see lib/base/lazy.h.
@@ -156,7 +156,7 @@ always:
 $B/needed.so: | libraries
 	$(call begin,LINK)
 	$Q$(CC) $(LDFLAGS) -shared -o $@ -Wl,--no-as-needed $(DEPS_LIBS) \
-		-Wl,-u,curl_easy_header,-u,gnutls_priority_init2
+		-Wl,-u,curl_easy_header,-u,gnutls_priority_init2,-u,ZSTD_compressStream2
 soname = $$($(READELF) -d $B/needed.so | grep -o -m 1 'lib$1[-a-z]*\.so[.0-9]*')
 $B/lib/base/lazy.o: OUR_CPPFLAGS += -DRK_CURL_FILE=\"$(call soname,curl)\" \
 	-DRK_GNUTLS_FILE=\"$(call soname,gnutls)\"

@@ -15,7 +15,7 @@
 #include "shared/released.h"
 
 #define LEN(array)  (sizeof(array) / sizeof(array)[0])
-#define OPTIONS_MAX 64
+#define OPTIONS_MAX 80
 #define NAME_BYTES  64
 
 /* All options of a program, also in the form of getopt_long(3). */

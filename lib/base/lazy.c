@@ -18,11 +18,12 @@ static const struct {
 } libraries[] = {
 	[LAZY_CURL] = {RK_CURL_FILE, "curl_easy_header"},
 	[LAZY_GNUTLS] = {RK_GNUTLS_FILE, "gnutls_priority_init2"},
+	[LAZY_ZSTD] = {"libzstd.so.1", "ZSTD_compressStream2"},
 };
 
 /* No lock, which fork(2) could leave locked: threads that race get the same
  * handle. */
-static void *_Atomic handles[LAZY_GNUTLS + 1];
+static void *_Atomic handles[LAZY_ZSTD + 1];
 
 /* At exit(3), OpenSSL and GnuTLS free their state, which threads of a lock or a
  * member may still use. OpenSSL can be told not to, unless the program has

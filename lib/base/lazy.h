@@ -5,7 +5,7 @@
  * no GnuTLS either.
  * A library is never unloaded. Any thread may call these functions.
  *
- * Each function that is called needs a line in wire/lazy_curl.h or
+ * Each function of these two needs a line in wire/lazy_curl.h or
  * tls/lazy_gnutls.h. */
 
 #ifndef BASE_LAZY_H
@@ -16,6 +16,7 @@
 enum lazy_library {
 	LAZY_CURL,
 	LAZY_GNUTLS,
+	LAZY_ZSTD,
 };
 
 /* Load the library, unless that was done. RK_FAILED if it cannot be loaded or

@@ -2,13 +2,23 @@
 
 #include "members/exchange.h"
 
+#include <string.h>
+#include <strings.h>
+
 #include "base/error.h"
+#include "core/configuration.h"
+#include "members/bootstrap.h"
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/versions.h"
+#include "node/reply.h"
+#include "wire/compress.h"
 
 /* The most bytes of a peer's reply, which is one JSON object. */
 #define REPLY_BYTES 4096
+
+/* Compressing fewer bytes saves next to nothing. */
+#define COMPRESS_LEAST_BYTES 512
 
 static enum lane
 lane_of(enum message_type type)
@@ -18,15 +28,43 @@ lane_of(enum message_type type)
 	return type == MESSAGE_SNAPSHOT ? LANE_SNAPSHOT : LANE_HEARTBEAT;
 }
 
+bool
+exchange_can_compress(const struct node *n)
+{
+	struct rk_error err;
+
+	if (n->settings.compression == 0)
+		return false;
+	if (compress_load(&err) == RK_OK)
+		return true;
+	trace_line(n->trace, TRACE_WARNING, "no compression: %s", err.text);
+	return false;
+}
+
+/* The whole body of `out`, compressed; NULL: it is sent as it is. */
+static struct payload *
+compressed(const struct node *n, rk_id to, const struct outbound_request *out)
+{
+	struct bytes frame = {0};
+
+	if (out->payload == NULL ||
+	    payload_slice(out->payload).len < COMPRESS_LEAST_BYTES ||
+	    !n->self.takes_zstd || !id_set_contains(&n->take_zstd, to) ||
+	    !outbound_is_narrow(n->out, out->url) ||
+	    !compress_body(out->head, payload_slice(out->payload), &frame))
+		return NULL;
+	return payload_new_take(&frame);
+}
+
 struct outbound_call *
 exchange_begin(struct node *n, struct exchange *x,
 	       const struct exchange_request *request)
 {
-	static const char *const json[] = {"Content-Type: application/json",
-					   NULL};
-	static const char *const bytes[] = {
-		"Content-Type: application/octet-stream", NULL};
 	struct message m = *request->message;
+	const char *headers[3] = {
+		m.type == MESSAGE_SNAPSHOT
+			? "Content-Type: application/octet-stream"
+			: "Content-Type: application/json"};
 	struct peer_identity self = members_identity(n, m.to);
 	struct outbound_request out = {
 		.method = "POST",
@@ -35,7 +73,7 @@ exchange_begin(struct node *n, struct exchange *x,
 		.lane = lane_of(m.type),
 		.payload = request->payload,
 		.is_peer = true,
-		.headers = m.type == MESSAGE_SNAPSHOT ? bytes : json,
+		.headers = headers,
 		.stall_ms = request->stall_ms,
 		.order = request->order,
 		.max_reply_bytes = REPLY_BYTES,
@@ -43,6 +81,7 @@ exchange_begin(struct node *n, struct exchange *x,
 		.done = request->done,
 	};
 	struct outbound_call *call;
+	struct payload *frame;
 	struct slice lines = {0};
 	struct bytes head = {0};
 
@@ -56,10 +95,27 @@ exchange_begin(struct node *n, struct exchange *x,
 	peer_encode(&head, &self, &m, lines);
 	out.head = (struct slice){head.data, head.len};
 	*x = (struct exchange){m.to, m.type, head.len + lines.len};
+	frame = compressed(n, m.to, &out);
+	if (frame != NULL) {
+		headers[1] = "Content-Encoding: " COMPRESS_ENCODING;
+		out.head.len = 0;
+		out.payload = frame;
+		x->bytes = payload_slice(frame).len;
+	}
 	call = outbound_start(n->out, &out);
+	payload_unref(frame);
 	meters_sent(n->meters, &m);
 	bytes_close(&head);
 	return call;
+}
+
+static void
+allow_zstd(struct node *n, rk_id id)
+{
+	/* Former members may have filled the set. */
+	if (n->take_zstd.count == LIMIT_MEMBERS)
+		n->take_zstd.count = 0;
+	id_set_add(&n->take_zstd, id);
 }
 
 enum rk_code
@@ -79,6 +135,8 @@ exchange_end(struct node *n, const struct exchange *x,
 	};
 
 	meters_ended(n->meters, &end);
+	if (lane_of(x->type) != LANE_HEARTBEAT)
+		id_set_remove(&n->take_zstd, x->to);
 	if (reply->outcome != OUTBOUND_OK)
 		return error_set(err, RK_UNREACHABLE, "%s", reply->why);
 	if (reply->status != 200) {
@@ -92,10 +150,59 @@ exchange_end(struct node *n, const struct exchange *x,
 		peer_message_close(m);
 		return err->code;
 	}
+	if (m->takes_zstd)
+		allow_zstd(n, x->to);
 	if (members_accept_reply(n, m))
 		return RK_OK;
 	peer_message_close(m);
 	return error_set(err, RK_DENIED,
 			 "its data directory was lost or replaced; remove the "
 			 "member and add it again");
+}
+
+/* Only entries and chunks may be compressed. */
+static bool
+is_compressed(const struct inbound_request *r)
+{
+	const char *encoding = inbound_header(r, "Content-Encoding");
+
+	return encoding != NULL &&
+	       strcasecmp(encoding, COMPRESS_ENCODING) == 0 &&
+	       (strcmp(inbound_path(r), peer_path(MESSAGE_APPEND)) == 0 ||
+		strcmp(inbound_path(r), peer_path(MESSAGE_SNAPSHOT)) == 0);
+}
+
+bool
+exchange_receive(struct node *n, struct inbound_request *r,
+		 struct peer_message *m)
+{
+	struct slice body = inbound_body(r);
+	struct bytes expanded = {0};
+	struct rk_error err;
+
+	if (is_compressed(r)) {
+		if (compress_expand(body, LIMIT_PEER_BODY_BYTES, &expanded,
+				    &err)) {
+			reply_problem(n, r,
+				      err.code == RK_REJECTED
+					      ? PROBLEM_TOO_LARGE
+					      : PROBLEM_BAD_REQUEST,
+				      NULL, "%s", err.text);
+			return false;
+		}
+		body = (struct slice){expanded.data, expanded.len};
+	}
+	if (peer_decode_request(body, inbound_path(r), &n->self, m, &err) ==
+	    RK_OK) {
+		m->expanded = expanded;
+		return true;
+	}
+	if (err.code == RK_DENIED)
+		bootstrap_detect_old_cluster(n, body);
+	reply_problem(n, r,
+		      err.code == RK_DENIED ? PROBLEM_WRONG_CLUSTER
+					    : PROBLEM_BAD_REQUEST,
+		      NULL, "%s", err.text);
+	bytes_close(&expanded);
+	return false;
 }

@@ -1,4 +1,8 @@
-/* exchange.h - one message to another member, and its answer. */
+/* exchange.h - one message to another member, and its answer.
+ *
+ * Entries and chunks are compressed while the link is narrow, if the member's
+ * last answer to such a message has allowed it. A failure ends that permission,
+ * as an older version may run there now. */
 
 #ifndef MEMBERS_EXCHANGE_H
 #define MEMBERS_EXCHANGE_H
@@ -32,5 +36,13 @@ RK_CHECKED enum rk_code exchange_end(struct node *n, const struct exchange *x,
 				     const struct outbound_reply *reply,
 				     struct peer_message *m,
 				     struct rk_error *err);
+
+/* Whether the settings allow compression, and libzstd can be loaded. */
+bool exchange_can_compress(const struct node *n);
+
+/* Decode the request of another member. The caller closes `m`. False: the
+ * request was refused, and is answered. */
+bool exchange_receive(struct node *n, struct inbound_request *r,
+		      struct peer_message *m);
 
 #endif /* MEMBERS_EXCHANGE_H */

@@ -675,12 +675,17 @@ refuse(struct node *n, const struct message *m, int rc)
 /* Keep the lines of a large append in the buffer of the request, which does not
  * need it any more. */
 static void
-keep_body(struct inbound_request *r, const struct peer_message *pm,
+keep_body(struct inbound_request *r, struct peer_message *pm,
 	  struct step_lines *lines)
 {
-	size_t head = (size_t)(pm->body.data - inbound_body(r).data);
 	struct bytes body = {0};
+	size_t head;
 
+	if (pm->expanded.len != 0) {
+		lines->payload = payload_new_take(&pm->expanded);
+		return;
+	}
+	head = (size_t)(pm->body.data - inbound_body(r).data);
 	inbound_take_body(r, &body);
 	lines->lines = body.data + head;
 	lines->payload = payload_new_take(&body);
@@ -807,18 +812,9 @@ peers_handle(struct node *n, struct inbound_request *r)
 {
 	struct peers *p = n->peers;
 	struct peer_message m;
-	struct rk_error err;
 
-	if (peer_decode_request(inbound_body(r), inbound_path(r), &n->self, &m,
-				&err)) {
-		if (err.code == RK_DENIED)
-			bootstrap_detect_old_cluster(n, inbound_body(r));
-		reply_problem(n, r,
-			      err.code == RK_DENIED ? PROBLEM_WRONG_CLUSTER
-						    : PROBLEM_BAD_REQUEST,
-			      NULL, "%s", err.text);
+	if (!exchange_receive(n, r, &m))
 		return;
-	}
 	if (!admit(n, r, &m)) {
 		peer_message_close(&m);
 		return;

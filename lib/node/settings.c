@@ -131,6 +131,8 @@ static const struct row rows[] = {
 	{"snapshot-rate", KIND_BYTES, "0", 0, 64 * GIB,
 	 "bytes per second per transfer; 0: no limit",
 	 AT(snapshot_bytes_per_second)},
+	{"compression", KIND_FLAG, "yes", 0, 1,
+	 "compress entries and snapshots on narrow links", AT(compression)},
 	{"trailing-entries", KIND_COUNT, "20000", 0, LIMIT_NUMBER,
 	 "entries that a compacted log keeps", AT(core.trailing_entries)},
 	{"trailing-bytes", KIND_BYTES, "256MiB", 0, 1024 * GIB,

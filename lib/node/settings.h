@@ -18,6 +18,7 @@ struct node_settings {
 	struct core_settings core;
 	uint64_t snapshot_chunk_bytes;
 	uint64_t snapshot_bytes_per_second; /* 0: no limit. */
+	uint64_t compression;               /* 0 or 1. */
 	uint64_t max_entry_bytes;
 	uint64_t max_request_memory;
 	uint64_t scrub_ms;     /* 0: never. */

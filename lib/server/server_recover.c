@@ -15,6 +15,7 @@
 #include "base/prng.h"
 #include "entry/line.h"
 #include "members/bootstrap.h"
+#include "members/exchange.h"
 #include "members/join.h"
 #include "members/members.h"
 #include "members/repair.h"
@@ -221,6 +222,7 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 	n->self.cluster = n->identity.cluster;
 	n->self.incarnation = n->identity.incarnation;
 	n->self.is_witness = n->settings.witness != 0;
+	n->self.takes_zstd = exchange_can_compress(n);
 	n->self.id = n->identity.node;
 	keep_compare_start(n);
 	if (r->is_relisted && m->cluster != NULL)

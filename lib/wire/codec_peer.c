@@ -230,6 +230,9 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 		json_put_bool(out, "disk_full", true);
 	if (self->is_witness)
 		json_put_bool(out, "witness", true);
+	if (self->takes_zstd && (m->type == MESSAGE_APPEND_REPLY ||
+				 m->type == MESSAGE_SNAPSHOT_REPLY))
+		json_put_bool(out, "zstd", true);
 	put_u64(out, "protocol", PEER_PROTOCOL);
 	put_u64(out, "knows", CLUSTER_VERSION);
 	json_put_word(out, "type", types[m->type].name);
@@ -257,6 +260,7 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 void
 peer_message_close(struct peer_message *m)
 {
+	bytes_close(&m->expanded);
 	mem_free(m->runs);
 	mem_free(m->sizes);
 	mem_free(m->configurations);
@@ -544,6 +548,9 @@ check_identity(struct header *header, const struct peer_identity *self,
 		return err->code;
 	if (header_has(header, "disk_full") &&
 	    header_bool(header, "disk_full", &m->is_full, err))
+		return err->code;
+	if (header_has(header, "zstd") &&
+	    header_bool(header, "zstd", &m->takes_zstd, err))
 		return err->code;
 	if (header_has(header, "witness") &&
 	    header_bool(header, "witness", &m->is_witness, err))

@@ -12,14 +12,15 @@
  * version of the cluster that the sender knows. `expects`, if the sender knows
  * it, is the incarnation that the receiver should have: so a member learns that
  * its directory was replaced. `disk_full` is true if the sender's disk is full,
- * and `witness` if the sender is a witness.
- * In a heartbeat, `to_forget` is the entry up to which a machine's state must
- * be saved; in its reply, `saved` is the entry up to which it is: see
- * node/states.h. In a heartbeat or an append, `everywhere` is the entry up to
- * which all data members have the log on disk: see node/witness.h. In a
- * heartbeat and its reply, `keep` and `keep_rules` are hashes of the setting
- * `keep`: see node/keep_compare.h. `torn_term` is the newest term in which a
- * member has given up a torn write: see node/torn.h.
+ * and `witness` if the sender is a witness. In the reply to an append or a
+ * chunk, `zstd` is true if the next ones may be compressed: see
+ * members/exchange.h. In a heartbeat, `to_forget` is the entry up to which a
+ * machine's state must be saved; in its reply, `saved` is the entry up to which
+ * it is: see node/states.h. In a heartbeat or an append, `everywhere` is the
+ * entry up to which all data members have the log on disk: see node/witness.h.
+ * In a heartbeat and its reply, `keep` and `keep_rules` are hashes of the
+ * setting `keep`: see node/keep_compare.h. `torn_term` is the newest term in
+ * which a member has given up a torn write: see node/torn.h.
  *
  * A new field goes into the table `types` of codec_peer.c. Writing, reading and
  * recorded events come from there. */
@@ -47,6 +48,7 @@ struct peer_identity {
 	const char *expects;
 	bool is_full; /* This member's disk is full. */
 	bool is_witness;
+	bool takes_zstd;
 	/* Up to this entry its machine's state is saved; LIMIT_NUMBER: it has
 	 * no machine. */
 	rk_index saved;
@@ -81,12 +83,14 @@ struct peer_message {
 	uint64_t knows;   /* Newest cluster version that the sender knows. */
 	bool is_full;     /* The sender's disk is full. */
 	bool is_witness;  /* The sender is a witness. */
+	bool takes_zstd;  /* The sender accepts compressed bodies. */
 	bool tells_saved; /* The message has `saved`. */
 	rk_index saved, to_forget,
 		everywhere; /* As in struct peer_identity; or 0. */
 	rk_term torn_term;  /* As in struct peer_identity; or 0. */
 	struct keep_hashes keep;
 	struct slice body; /* Canonical lines or a chunk, within the input. */
+	struct bytes expanded; /* The input, if it came compressed. */
 	struct term_run *runs;
 	uint32_t *sizes;
 	struct configuration_at *configurations;

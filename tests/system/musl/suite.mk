@@ -2,7 +2,8 @@
 #
 # Nothing is run: Debian has libcurl, GnuTLS and jansson only for glibc.
 MUSL = build/musl
-MUSL_HEADERS = linux asm asm-generic curl gnutls jansson.h jansson_config.h
+MUSL_HEADERS = linux asm asm-generic curl gnutls jansson.h jansson_config.h \
+	zstd.h zstd_errors.h
 
 check-musl:
 	@sh tests/tools/deps.sh build musl
