@@ -252,6 +252,33 @@ note_signer(const struct cmd *c, const struct rk_cluster_status *s)
 		cmd_note(c, "%s", text);
 }
 
+/* Say how fast each member is catching up that lacks more than is in flight.
+ * Scripts count the columns of the table, so this is no column. */
+static void
+note_rates(const struct cmd *c, const struct rk_cluster_status *s)
+{
+	const struct rk_member_status *m, *leader = NULL;
+	char name[64], size[64];
+	uint64_t rate;
+
+	for (m = s->members; m < s->members + s->count; m++) {
+		if (m->id == s->leader)
+			leader = m;
+	}
+	for (m = s->members; leader != NULL && m < s->members + s->count; m++) {
+		if (!m->has_stream ||
+		    m->stream.match + m->stream.lag < m->stream.next)
+			continue;
+		snprintf(name, sizeof name,
+			 "streams/%" PRIu64 "/bytes_per_second", m->id);
+		rate = cmd_member_number(leader, name, 0);
+		cmd_format_size(size, rate, " ");
+		if (rate != 0 && cmd_flush())
+			cmd_note(c, "member %" PRIu64 " is catching up at %s/s",
+				 m->id, size);
+	}
+}
+
 static int
 show_members(struct status *st)
 {
@@ -277,6 +304,8 @@ show_members(struct status *st)
 		status_print_tolerance(s);
 	if (!st->cmd.json && (isatty(STDOUT_FILENO) || st->cmd.verbose))
 		note_signer(&st->cmd, s);
+	if (!st->cmd.json && st->cmd.verbose)
+		note_rates(&st->cmd, s);
 	if (st->watch_ms > 0 && !st->cmd.json)
 		watch_print_rates(&st->rates, s);
 	status = exits[s->verdict];

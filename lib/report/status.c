@@ -100,7 +100,9 @@ status_stream(const struct node *n, const struct core_status *s, size_t i)
 		t.lag = 0; /* It lacks nothing that it should have. */
 	if (c->contact_ms != 0)
 		t.contact_ms_ago = n->now_ms - c->contact_ms;
-	transfers_progress(n, c->peer, &t.snapshot_offset, &t.snapshot_bytes);
+	if (transfers_progress(n, c->peer, &t.snapshot_offset,
+			       &t.snapshot_bytes))
+		t.core.bytes_per_second = transfers_rate(n, c->peer);
 	return t;
 }
 
@@ -119,6 +121,7 @@ stream_object(struct stream_numbers s)
 		put(o, "spared", json_true());
 	put(o, "inflight_requests", number(s.core.inflight_requests));
 	put(o, "inflight_bytes", number(s.core.inflight_bytes));
+	put(o, "bytes_per_second", number(s.core.bytes_per_second));
 	put_known(o, "contact_ms_ago", s.core.contact_ms, s.contact_ms_ago);
 	put(o, "errors", number(s.core.errors));
 	put(o, "owed", number(s.core.owed));

@@ -671,21 +671,36 @@ transfers_deadline_ms(const struct node *n)
 	return deadline_ms;
 }
 
+static const struct transfer *
+find_sending(const struct transfers *all, rk_id peer)
+{
+	size_t i;
+
+	for (i = 0; i < all->count; i++) {
+		if (all->items[i]->what.peer == peer &&
+		    all->items[i]->state == TRANSFER_SENDING)
+			return all->items[i];
+	}
+	return NULL;
+}
+
 bool
 transfers_progress(const struct node *n, rk_id peer, uint64_t *offset,
 		   uint64_t *bytes)
 {
-	const struct transfers *all = n->transfers;
-	size_t i;
+	const struct transfer *t = find_sending(n->transfers, peer);
 
-	for (i = 0; i < all->count; i++) {
-		const struct transfer *t = all->items[i];
+	if (t == NULL)
+		return false;
+	*offset = t->offset;
+	*bytes = snapshot_source_bytes(t->share->source);
+	return true;
+}
 
-		if (t->what.peer != peer || t->state != TRANSFER_SENDING)
-			continue;
-		*offset = t->offset;
-		*bytes = snapshot_source_bytes(t->share->source);
-		return true;
-	}
-	return false;
+uint64_t
+transfers_rate(const struct node *n, rk_id peer)
+{
+	const struct transfer *t = find_sending(n->transfers, peer);
+
+	return t != NULL ? pace_rate(&t->pace, n->now_ms) : 0;
 }

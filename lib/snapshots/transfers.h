@@ -16,5 +16,7 @@ uint64_t transfers_deadline_ms(const struct node *n);
  * none. */
 bool transfers_progress(const struct node *n, rk_id peer, uint64_t *offset,
 			uint64_t *bytes);
+/* Its bytes per second; 0 if there is none. */
+uint64_t transfers_rate(const struct node *n, rk_id peer);
 
 #endif /* SNAPSHOTS_TRANSFERS_H */

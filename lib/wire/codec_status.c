@@ -116,6 +116,25 @@ status_decode(const json_t *root, struct rk_member_status *m,
 	return RK_OK;
 }
 
+/* The field that `name` means if it is streams/ID/FIELD; or NULL. */
+static json_t *
+stream_field(const json_t *root, const char *name)
+{
+	char prefix[40];
+	json_t *stream;
+	size_t i;
+
+	json_array_foreach(json_object_get(root, "streams"), i, stream)
+	{
+		snprintf(prefix, sizeof prefix, "streams/%lld/",
+			 (long long)json_integer_value(
+				 json_object_get(stream, "id")));
+		if (strncmp(name, prefix, strlen(prefix)) == 0)
+			return json_object_get(stream, name + strlen(prefix));
+	}
+	return NULL;
+}
+
 /* A field of a member's status, or NULL. The caller releases it. */
 static json_t *
 field_of(const struct rk_member_status *m, const char *name)
@@ -127,7 +146,9 @@ field_of(const struct rk_member_status *m, const char *name)
 	if (status_read((struct slice){(const uint8_t *)json, strlen(json)},
 			&root, &ignored))
 		return NULL;
-	found = json_incref(json_object_get(root, name));
+	found = json_incref(strchr(name, '/') != NULL
+				    ? stream_field(root, name)
+				    : json_object_get(root, name));
 	json_decref(root);
 	return found;
 }
