@@ -1,0 +1,410 @@
+#!/usr/bin/env bats
+#
+# links.bats - members and clients behind narrow links; see hosts.bash
+#
+# The first word of a name selects the test. Only those with `quick-' pass on a busy
+# machine: the others have the default timeouts.
+
+load ../../programs/helpers
+load ../../programs/repair
+load hosts
+
+# What a follower receives in a second without any entry.
+IDLE_BYTES=8000
+
+setup() {
+	unshare --net ip tuntap add mode tap 2>/dev/null ||
+		skip 'this needs network namespaces and TAP devices'
+	cd "$BATS_TEST_TMPDIR"
+	[[ $BATS_TEST_DESCRIPTION == quick-* ]] || unset RAFT_TIMEOUT
+	PATIENCE=${PATIENCE:-240}
+	hosts_start
+}
+
+teardown() {
+	[ -n "$BATS_TEST_COMPLETED" ] || tail -n 15 ./*.trace || true
+	hosts_stop
+}
+
+# The worst link that must work.
+worst() { # HOST
+	narrow "$1" 256 2000 300 1
+}
+
+# Append lines, and add them to the file `all'.
+append() { # HOST COUNT [OPTION...]
+	random_lines "$2" | tee -a all >lines
+	on "$1" timeout "$PATIENCE" raft-append --print=none "${@:3}" <lines
+}
+
+append_largest() { # HOST
+	head -c $((3 << 18)) /dev/urandom | base64 -w $((1 << 20)) | tee -a all >lines
+	on "$1" timeout "$PATIENCE" raft-append --print=none <lines
+}
+
+has_all() { # ID
+	raft-dump --raw "$1" | cmp - all
+}
+
+gets_all() { # ID
+	wait_for is_level "$1"
+	wait_for has_all "$1"
+}
+
+# Member 3 is down, and lacks so many lines, which it will get from that source.
+leave_behind() { # log|snapshot COUNT [OPTION...]
+	members_start --trailing-entries=0 --snapshot-logs-since-last=0 "${@:3}"
+	member_kill 3
+	append 0 "$2"
+	gets_all 1
+	[ "$1" = log ] || compact 1 2
+}
+
+catches_up() { # log|snapshot
+	member_start 3
+	gets_all 3
+	if [ "$1" = log ]; then
+		fails grep 'needs the snapshot' 1.trace
+	else
+		grep 'needs the snapshot' 1.trace
+	fi
+}
+
+# A frame of 1514 bytes carries 1448.
+is_sent_once() { # BYTES DATA-BYTES [SECONDS-OF-HEARTBEATS]
+	local needed=$(($2 * 1514 / 1448 + ${3:-0} * IDLE_BYTES))
+	echo "# $1 bytes for $2 of data: $(($1 * 100 / needed)) % of the necessary ones" >&3
+	(($1 >= $2 && $1 * 10 <= needed * 11))
+}
+
+catches_up_once() { # log|snapshot
+	local began=$SECONDS
+	catches_up "$1"
+	is_sent_once "$(bytes_to 3)" "$(history_bytes 1)" $((SECONDS - began))
+}
+
+has_received() { # HOST BYTES
+	[ "$(bytes_to "$1")" -ge "$2" ]
+}
+
+has_sent() { # HOST BYTES
+	[ "$(bytes_from "$1")" -ge "$2" ]
+}
+
+# Run COMMAND while HOST holds a lock. The lock must last, and so must the term.
+harms_nothing() { # HOST COMMAND [ARG...]
+	local holder term
+	term=$(number_of 1 term)
+	spawn "$1" raft-lock name -- sh -c 'touch held; while [ -e held ]; do sleep 0.5; done'
+	holder=$!
+	wait_for test -e held
+	"${@:2}"
+	rm held
+	wait "$holder"
+	[ "$(number_of 1 term)" -eq "$term" ]
+}
+
+bulk_load() { # HOST COUNT
+	append "$@"
+	wait_for is_level 2
+	wait_for is_level 3
+}
+
+released() { # ID...
+	local id
+	for id; do
+		programs[id]=$(sh "$BATS_TEST_DIRNAME/../released/build.sh" ab0cb360)
+	done
+}
+
+# ---- everything finishes ----
+
+@test "appends: a majority that needs the worst link commits" {
+	members_start
+	worst 3
+	member_kill 2
+	append 0 3000
+	gets_all 3
+}
+
+@test "largest: a majority that needs the worst link commits the largest entry" {
+	members_start
+	worst 3
+	member_kill 2
+	append_largest 0
+	append 0 1
+	gets_all 3
+}
+
+@test "log: a member on the worst link catches up from the log" {
+	leave_behind log 5000
+	worst 3
+	catches_up log
+}
+
+@test "snapshot: a member on the worst link catches up from a snapshot" {
+	leave_behind snapshot 5000
+	worst 3
+	catches_up snapshot
+}
+
+@test "join: a new member on the worst link becomes a voter" {
+	members_start --trailing-entries=0
+	append 0 3000
+	compact 1 2 3
+	worst 4
+	member_start 4
+	on 0 raft-status --wait=voter=4 -t "${PATIENCE}s"
+	gets_all 4
+}
+
+@test "witness: a witness on the worst link stands in for a member" {
+	options[3]=--witness
+	members_start
+	worst 3
+	member_kill 2
+	append 0 3000
+	member_start 2
+	gets_all 2
+}
+
+@test "relay: a witness on the worst link relays a long read" {
+	options[3]=--witness
+	members_start
+	append 0 3000
+	worst 3
+	curl_on 3 -S -m "$PATIENCE" 'https://10.9.0.3:7400/v1/log?limit=3000' >reply
+	jq -r .data reply | cmp - all
+}
+
+@test "forward: a follower on the worst link forwards a large request" {
+	members_start
+	worst 3
+	random_lines 4000 >all
+	curl_on 3 --no-fail --fail-with-body -m "$PATIENCE" --data-binary @all \
+		'https://10.9.0.3:7400/v1/log?split=lines'
+	gets_all 3
+}
+
+@test "repair-history: a member on the worst link repairs its history" {
+	members_start --trailing-entries=0 --scrub=5s
+	append 0 5000
+	gets_all 3
+	compact 3
+	worst 3
+	spoil "$(sed -n 30p all)" 3/machine/history.ndjson
+	wait_for grep 'is mended' 3.trace
+	gets_all 3
+}
+
+@test "repair-log: a member on the worst link repairs its log" {
+	members_start
+	append 0 3000
+	gets_all 3
+	append 0 1
+	gets_all 3
+	member_kill 3
+	spoil "$(sed -n 30p all)" 3/machine/history.ndjson 3/log/*.seg
+	run -9 raft-dump --check 3
+	worst 3
+	member_start 3
+	gets_all 3
+}
+
+@test "backup: a client on the worst link saves a backup" {
+	members_start
+	append 0 5000
+	worst 4
+	on 4 timeout "$PATIENCE" raft-snapshot save -o backup
+	raft-snapshot extract backup | jq -r 'select(.type == "data").data' | cmp - all
+}
+
+@test "file: a client on the worst link appends a file" {
+	members_start
+	worst 4
+	append 4 10000
+	gets_all 1
+}
+
+@test "file-largest: a client on the worst link appends the largest entry" {
+	members_start
+	worst 4
+	append_largest 4
+	gets_all 1
+}
+
+# ---- time limits ----
+
+@test "limit: a user's -t ends an upload that still moves" {
+	members_start
+	narrow 4 256
+	random_lines 9000 >lines
+	run -6 on 4 timeout 5 raft-append -1 -t 3s <lines
+}
+
+@test "dead-client: a client gives up when its link dies during an upload" {
+	local client status=0
+	members_start
+	narrow 4 256
+	random_lines 9000 >lines
+	spawn 4 timeout 60 raft-append -1 <lines
+	client=$!
+	wait_for has_sent 4 50000
+	cut_link 4
+	SECONDS=0
+	wait "$client" || status=$?
+	[ "$status" -eq 6 ]
+	[ "$SECONDS" -le 12 ]
+}
+
+# After 15 s, TCP alone would wait about as long again.
+@test "dead-member: a transfer goes on soon after its link was dead" {
+	leave_behind log 10000
+	narrow 3 2000
+	member_start 3
+	wait_for has_received 3 300000
+	cut_link 3
+	sleep 15
+	mend_link 3
+	PATIENCE=6 wait_for has_received 3 $(($(bytes_to 3) + 200000))
+	gets_all 3
+}
+
+@test "dead-leader: a leader whose link dies during a bulk load is replaced soon" {
+	members_start
+	narrow 1 2000
+	random_lines 10000 >lines
+	spawn 1 raft-append --print=none <lines
+	wait_for has_sent 1 500000
+	cut_link 1
+	on 0 raft-append -e 10.9.0.2:7400,10.9.0.3:7400 -t 5s next
+}
+
+# ---- nothing is sent twice ----
+
+@test "quick-log: at 5 Mbit/s, the log is sent once" {
+	leave_behind log 25000 "$STEADY"
+	narrow 3 5000 1000
+	catches_up_once log
+}
+
+@test "quick-snapshot: at 512 kbit/s, a snapshot is sent once" {
+	leave_behind snapshot 5000 "$STEADY"
+	narrow 3 512 2000
+	catches_up_once snapshot
+}
+
+@test "quick-file: at 1 Mbit/s, a client appends a file" {
+	members_start "$STEADY"
+	narrow 4 1000 2000
+	append 4 12000
+	gets_all 1
+}
+
+@test "once-256k: at 256 kbit/s with a long queue, the log is sent once" {
+	leave_behind log 3000
+	narrow 3 256 2000 300
+	catches_up_once log
+}
+
+@test "once-10m: at 10 Mbit/s with a short queue, the log is sent once" {
+	leave_behind log 40000
+	narrow 3 10000 100 30
+	catches_up_once log
+}
+
+@test "once-far: at 10 Mbit/s and 300 ms, a snapshot is sent once" {
+	leave_behind snapshot 40000
+	narrow 3 10000 300 300
+	catches_up_once snapshot
+}
+
+@test "once-live: a bulk load is sent once to a follower that was level" {
+	members_start
+	narrow 3 2000 1000 30
+	SECONDS=0
+	append 0 15000
+	gets_all 3
+	is_sent_once "$(bytes_to 3)" "$(history_bytes 1)" "$SECONDS"
+}
+
+@test "once-client: a client sends the largest entry once" {
+	members_start
+	narrow 4 1000 1000 30
+	append_largest 4
+	is_sent_once "$(bytes_from 4)" $((1 << 20))
+}
+
+# ---- a full link harms nothing else ----
+
+@test "full-follower: a bulk load costs a narrow follower's host no lock" {
+	members_start
+	narrow 3 1000 2000 30
+	harms_nothing 3 bulk_load 0 12000
+}
+
+@test "full-leader: a bulk load on a narrow leader causes no election, and costs no lock" {
+	members_start
+	narrow 1 2000 2000 30
+	harms_nothing 0 bulk_load 1 12000
+}
+
+@test "full-all: nor does it if all members are narrow" {
+	members_start
+	for host in 1 2 3; do narrow "$host" 2000 2000 30; done
+	harms_nothing 3 bulk_load 0 12000
+}
+
+@test "full-snapshot: nor does a snapshot from a narrow leader" {
+	leave_behind snapshot 12000
+	narrow 1 1000 2000 30
+	harms_nothing 0 catches_up snapshot
+}
+
+@test "full-backup: nor does a backup from a narrow leader" {
+	members_start
+	append 0 12000
+	narrow 1 1000 2000 30
+	harms_nothing 0 on 0 raft-snapshot save -e 10.9.0.1:7400 -o backup
+}
+
+@test "full-client: nor does an upload from the narrow host that holds the lock" {
+	members_start
+	narrow 4 512 2000 30
+	harms_nothing 4 bulk_load 4 12000
+}
+
+@test "majority: the majority does not wait for a narrow follower" {
+	members_start
+	narrow 3 256 2000
+	append 0 50000
+	append 0 100 -w 1
+	[ "$(bytes_to 3)" -lt $(($(history_bytes 1) / 20)) ]
+}
+
+# ---- released members, beside new ones that would compress ----
+
+@test "released-log: a released follower on a narrow link catches up from the log" {
+	released 3
+	COMPRESSION=on leave_behind log 10000
+	narrow 3 2000 1000 30
+	catches_up_once log
+}
+
+@test "released-snapshot: a released follower on a narrow link gets a snapshot" {
+	released 3
+	COMPRESSION=on leave_behind snapshot 10000
+	narrow 3 2000 1000 30
+	catches_up_once snapshot
+}
+
+# A released leader needs a wider link.
+@test "released-leader: a follower gets a snapshot and entries from a released leader" {
+	COMPRESSION=on
+	released 1 2
+	leave_behind snapshot 10000
+	narrow 3 20000 100 30
+	catches_up snapshot
+	append 0 10000
+	gets_all 3
+}
