@@ -233,6 +233,18 @@ released() { # ID...
 	gets_all 1
 }
 
+@test "start: a cluster with a member on the worst link begins, and is healthy" {
+	worst 3
+	members_start
+}
+
+@test "failover: a leader is elected with a vote over the worst link" {
+	members_start
+	worst 3
+	member_kill 1
+	append 0 1 -t 60s
+}
+
 # ---- time limits ----
 
 @test "limit: a user's -t ends an upload that still moves" {
@@ -294,11 +306,12 @@ released() { # ID...
 	catches_up_once snapshot
 }
 
-@test "quick-file: at 1 Mbit/s, a client appends a file" {
+@test "quick-file: at 1 Mbit/s, a client sends a file once" {
 	members_start "$STEADY"
 	narrow 4 1000 2000
 	append 4 12000
 	gets_all 1
+	is_sent_once "$(bytes_from 4)" "$(wc -c <lines)"
 }
 
 @test "once-256k: at 256 kbit/s with a long queue, the log is sent once" {
@@ -344,14 +357,20 @@ released() { # ID...
 }
 
 @test "full-leader: a bulk load on a narrow leader causes no election, and costs no lock" {
+	narrow 1 2000 2000 30
+	members_start
+	harms_nothing 0 bulk_load 1 12000
+}
+
+@test "full-sudden: nor does it if the link was fast until then" {
 	members_start
 	narrow 1 2000 2000 30
 	harms_nothing 0 bulk_load 1 12000
 }
 
 @test "full-all: nor does it if all members are narrow" {
-	members_start
 	for host in 1 2 3; do narrow "$host" 2000 2000 30; done
+	members_start
 	harms_nothing 3 bulk_load 0 12000
 }
 
