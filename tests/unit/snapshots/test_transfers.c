@@ -5,7 +5,7 @@
 
 #include "lone.h"
 #include "member.h"
-#include "members/peers.h"
+#include "members/exchange.h"
 #include "snapshots/transfers.h"
 
 #define OLDER       4
@@ -20,7 +20,11 @@ static struct leader {
 	struct message chunk;            /* The last one that was sent. */
 	struct exchange_request request; /* `done` is NULL once answered. */
 	uint64_t wanted;                 /* The offset in the peer's reply. */
+	unsigned cancelled;
 } * leader;
+
+static void (*on_reply)(void *user, struct outbound_call *call,
+			const struct outbound_reply *reply);
 
 int __wrap_node_step(struct node *n, struct event *ev,
 		     struct step_extra *given);
@@ -29,6 +33,7 @@ void __wrap_node_submit(struct node *n,
 					    struct rk_error *),
 			void (*done)(struct node *, void *, struct rk_error *),
 			void *job, size_t size);
+void __wrap_outbound_cancel(struct outbound_call *call);
 const char *__wrap_members_url(const struct node *n, rk_id id);
 struct outbound_call *
 __wrap_exchange_begin(struct node *n, struct exchange *x,
@@ -78,7 +83,16 @@ __wrap_exchange_begin(struct node *n, struct exchange *x,
 	(void)x;
 	leader->chunk = *request->message;
 	leader->request = *request;
-	return NULL;
+	on_reply = request->done;
+	return request->user;
+}
+
+void
+__wrap_outbound_cancel(struct outbound_call *call)
+{
+	leader->cancelled++;
+	on_reply(call, call,
+		 &(struct outbound_reply){.outcome = OUTBOUND_CANCELLED});
 }
 
 enum rk_code
@@ -130,7 +144,7 @@ answer(uint64_t offset)
 
 	leader->request.done = NULL;
 	leader->wanted = offset;
-	request.done(request.user, NULL,
+	request.done(request.user, request.user,
 		     &(struct outbound_reply){.outcome = OUTBOUND_OK});
 }
 
@@ -188,6 +202,7 @@ setup(void **state)
 	n->self.id = 1;
 	n->core = leader->lone.core;
 	n->machine = leader->files.machine;
+	n->settings.core = leader->lone.settings;
 	n->settings.snapshot_chunk_bytes = CHUNK_BYTES;
 	transfers_open(n);
 	transfers_start(n, leader->lone.effects.snapshot_send);
@@ -239,6 +254,23 @@ peer_that_keeps_a_part_resumes_an_outdated_snapshot(void **state)
 	expect_chunk(OLDER, CHUNK_BYTES);
 }
 
+static void
+pipelined_chunks_are_cancelled_if_the_peer_wants_another_offset(void **state)
+{
+	const struct exchange_request third = leader->request;
+
+	(void)state;
+	leader->request.done = NULL;
+	expect_chunk(OLDER, 3 * CHUNK_BYTES);
+	assert_int_equal(leader->request.order, OUTBOUND_MUST_FOLLOW);
+	leader->request = third;
+	answer(3 * CHUNK_BYTES + 1);
+	assert_int_equal(leader->cancelled, 1);
+	expect_chunk(OLDER, 3 * CHUNK_BYTES + 1);
+	/* The next one waits until the peer has accepted this one. */
+	assert_int_equal(transfers_deadline_ms(&leader->node), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -248,6 +280,7 @@ main(void)
 		TEST(peer_that_discards_an_outdated_snapshot_gets_the_newest),
 		TEST(peer_that_discards_the_newest_snapshot_gets_it_again),
 		TEST(peer_that_keeps_a_part_resumes_an_outdated_snapshot),
+		TEST(pipelined_chunks_are_cancelled_if_the_peer_wants_another_offset),
 	};
 
 	return unit_run("transfers", tests, LEN(tests));
