@@ -216,3 +216,16 @@ status_of() { # CURL-OPTION...
 	wait_for eval "curl -sSf $follower | grep -qx \
 		'no-quorum: no leader; term [0-9]*, 1 of 3 members up'"
 }
+
+# Send a member's message that is one zstd frame with a block of 9 letters, and claims
+# this size.
+send_frame() { # SIZE-AS-FOUR-BYTES
+	printf '\x28\xb5\x2f\xfd\xa0%b\x4b\x00\x00a' "$1" |
+		curl -sS -H 'Content-Encoding: zstd' --data-binary @- "$url/v1/peer/append"
+}
+
+@test "http: a compressed message that is corrupt or expands too far is refused" {
+	send_frame '\x09\x00\x00\x00' | holds '.detail | startswith("peer request")'
+	send_frame '\x08\x00\x00\x00' | holds '.status == 400 and (.detail | test("corrupt"))'
+	send_frame '\x01\x00\x00\x04' | holds '.status == 413'
+}
