@@ -438,6 +438,31 @@ receive(struct node *n, const struct peer_call *c, struct peer_message *m)
 		contact_found(n, m->message.from);
 }
 
+/* Whether a failed request shows that its member cannot be reached. */
+static bool
+is_out_of_reach(const struct node *n, const struct peer_call *c,
+		enum outbound_outcome outcome)
+{
+	struct core_status s;
+	size_t i;
+
+	/* The connection of a stale append may have been closed on purpose. */
+	if (outcome == OUTBOUND_CUT)
+		return !c->is_stale;
+	if (outcome == OUTBOUND_OK || c->sent.type != MESSAGE_HEARTBEAT)
+		return true;
+	/* On a full link, a heartbeat may lose a packet or wait for a handshake
+	 * while later ones are answered. */
+	core_status(n->core, &s);
+	for (i = 0; i < s.stream_count; i++) {
+		if (s.streams[i].peer == c->sent.to)
+			return s.streams[i].contact_ms <=
+			       c->sent_ms +
+				       n->settings.core.heartbeat_interval_ms;
+	}
+	return true;
+}
+
 static void
 on_reply(void *user, struct outbound_call *call,
 	 const struct outbound_reply *reply)
@@ -467,8 +492,7 @@ on_reply(void *user, struct outbound_call *call,
 		if (reply->outcome == OUTBOUND_OK && reply->status != 200)
 			members_note_refusal(n, c->sent.to, reply->body,
 					     err.text);
-		/* Its connection may have been closed on purpose. */
-		if (!c->is_stale || reply->outcome != OUTBOUND_CUT)
+		if (is_out_of_reach(n, c, reply->outcome))
 			contact_failed(n, c->sent.to, c->sent_ms, err.text);
 		peer_call_failed(n, c->sent.to, c->stream, c->number);
 	}

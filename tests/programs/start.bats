@@ -25,6 +25,7 @@ loaded() { # COMMAND [ARG...]
 		# shellcheck disable=SC2086 # Words.
 		run_census 0 loaded $command
 		[ -z "$output$stderr" ]
+		fails grep libzstd linker.*
 	done
 	for host in localhost 127.1; do
 		run -0 loaded raft-append -e "$host:${RAFT_ENDPOINTS##*:}" x
