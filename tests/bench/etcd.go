@@ -7,10 +7,12 @@
 // over HTTP with JSON, which etcd speaks, too, each has its own, and BATCH is 1.
 // With read and stale, which are over HTTP, they get keys that
 // `bench-etcd 16 125 BYTES 100000 URL...` has put. Prints JSON as raft-bench
-// does. For https, $RAFT_TLS has the certificates.
+// does. For https, $RAFT_TLS has the certificates. If BYTES is -, the values
+// are the lines of standard input; not over HTTP.
 package main
 
 import (
+	"bufio"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -94,11 +96,11 @@ func find(urls []string, leads bool) string {
 // `prefix`, and waits for it.
 type putter func(prefix string) error
 
-func overGRPC(c *clientv3.Client, batch int, value string) putter {
+func overGRPC(c *clientv3.Client, batch int, value func() string) putter {
 	puts := make([]clientv3.Op, batch)
 	return func(prefix string) error {
 		for i := range puts {
-			puts[i] = clientv3.OpPut(fmt.Sprintf("%s/%d", prefix, i), value)
+			puts[i] = clientv3.OpPut(fmt.Sprintf("%s/%d", prefix, i), value())
 		}
 		if batch == 1 {
 			_, err := c.Do(context.Background(), puts[0])
@@ -125,6 +127,24 @@ func load(put putter, name string, end time.Time, most int) []float64 {
 	}
 }
 
+// values returns a function that gives the next value.
+func values(bytes string) func() string {
+	if bytes != "-" {
+		value := strings.Repeat("x", number(bytes))
+		return func() string { return value }
+	}
+	var lock sync.Mutex
+	lines := bufio.NewScanner(os.Stdin)
+	return func() string {
+		lock.Lock()
+		defer lock.Unlock()
+		if !lines.Scan() {
+			log.Fatal("too few lines")
+		}
+		return lines.Text()
+	}
+}
+
 func main() {
 	args := os.Args[1:]
 	leads, how := true, ""
@@ -139,7 +159,7 @@ func main() {
 			"CLIENTS BATCH BYTES MOST URL...")
 	}
 	clients, batch := number(args[0]), number(args[1])
-	value := strings.Repeat("x", number(args[2]))
+	value := values(args[2])
 	length, most := time.Hour, -1
 	if entries, err := strconv.Atoi(args[3]); err == nil {
 		most = entries / clients / batch
@@ -158,7 +178,7 @@ func main() {
 	putters := make([]putter, clients)
 	for i := range putters {
 		if how != "" {
-			putters[i] = overHTTP(url, requests[how], value)
+			putters[i] = overHTTP(url, requests[how], value())
 		} else {
 			putters[i] = overGRPC(shared[i%connections], batch, value)
 		}

@@ -137,4 +137,8 @@ wan() { # RAFT-BENCH-OPTION...
 		.ratio = .value / .floor' "$work/json"
 }
 
+links() { # PART [ARG...]
+	bash "$here/links.bash" "$work/c" "$@"
+}
+
 "$part" "$@"

@@ -36,7 +36,7 @@ $B/tests/bench-libraft: $B/tests/bench/libraft.o
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $^ -lraft -luv
 
 export ROWS ROUNDS LENGTH OLD
-bench: all $B/tests/bench-delay $B/tests/bench-idle $B/tests/bench-threads \
+bench: links $B/tests/bench-delay $B/tests/bench-idle $B/tests/bench-threads \
 	$B/tests/metered.so
 	@sh tests/bench/bench.sh
 
@@ -53,11 +53,14 @@ PEER_ROWS = 1 etcd-1 etcd-64 64 etcdhttp-64 keys64 libraft-64 \
 	etcdhttp-read64 read64 stale64 etcdhttp-stale64 \
 	etcdhttp-fread64 fread64 fstale64 etcdhttp-fstale64 \
 	follow8 follow8at1000 any64 64of5 64of7 64of16 tls64 \
-	idle10000 idle5000tls grow10M
+	idle10000 idle5000tls grow10M $(if $(filter 0,$(shell id -u)),$(LINK_ROWS))
+LINK_ROWS = $(foreach row,random2M lines2M random10M lines10M,$(row) etcd-$(row)) \
+	$(foreach row,log1M log10M log100M snapshot1M snapshot10M snapshot100M,\
+		$(row) $(row)-30ms $(row)-300ms)
 bench-peers: ROWS = $(PEER_ROWS)
 bench-peers:
 	@sh tests/tools/deps.sh build test peers
-	@$(MAKE) --no-print-directory all $B/tests/bench-etcd \
+	@$(MAKE) --no-print-directory links $B/tests/bench-etcd \
 		$B/tests/bench-libraft $B/tests/bench-delay $B/tests/bench-idle
 	@sh tests/bench/bench.sh
 

@@ -28,8 +28,8 @@ def beside($peer; $samples; f):
 	else . + [[$s]] end)
 | .[] | . as $all | [
 	.[0].row, .[0].unit, of(.value),
-	(map(.value) | if $all[0].unit == "entries/s" then min else max end
-		| figures),
+	(map(.value) | if $all[0].unit | IN("entries/s", "% of link")
+		then min else max end | figures),
 	of(.floor), of(.ratio),
 	of(.p50_ms), of(.p50_ratio), of(.p99_ms), of(.p99_ratio),
 	of(.cpu_s_per_1000), of(.cpu_ratio), of(.leader_cpu_s_per_1000),

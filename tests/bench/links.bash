@@ -1,0 +1,113 @@
+#!/usr/bin/env bash
+# links.bash - rows with a follower behind a narrow link; for row.sh, as root
+#
+# usage: links.bash DIRECTORY PART [ARG...]
+# shellcheck disable=SC2154 # bench.sh exports row and etcd_client.
+set -e
+
+for file in ../system/links/hosts.bash lib.sh print.sh etcd.sh; do
+	# shellcheck disable=SC1090
+	. "${0%/*}/$file"
+done
+
+# A web server's log of about 100 bytes a line: some clients and pages are frequent,
+# and times, ids and sizes vary.
+log_lines() { # COUNT
+	awk -v count="$1" 'BEGIN {
+		srand(1)
+		n = split("items users orders search cart images reviews invoices", page)
+		for (i = 0; i < count; i++) {
+			t += rand() / 20
+			client = int(rand() ^ 3 * 2000)
+			printf "10.%d.%d.%d - - [12/Mar/2024:14:%02d:%02d +0000] ",
+				client % 7, client % 199, client % 251, t / 60 % 60, t % 60
+			printf "\"%s /api/v2/%s/%d HTTP/1.1\" %d %d %.3f\n",
+				rand() < 0.8 ? "GET" : "POST", page[1 + int(rand() ^ 2 * n)],
+				rand() ^ 2 * 100000, rand() < 0.95 ? 200 : 404,
+				200 + rand() ^ 3 * 50000, rand() ^ 4
+		}
+	}'
+}
+
+await() { # COMMAND [ARG...]
+	local deadline=$((SECONDS + 300))
+	until "$@"; do
+		[ "$SECONDS" -lt "$deadline" ] || {
+			echo "bench: $row: not after five minutes: $*" >&2
+			exit 1
+		}
+		sleep 0.1
+	done
+}
+
+has_applied() { # ID INDEX
+	[ "$(number_of "$1" applied)" -ge "$2" ]
+} 2>/dev/null
+
+print_level() { # START HOST ENTRIES
+	print_seconds "$row" "$1" "$(now)" | jq -c ".bytes_per_entry = $(bytes_to "$2") / $3"
+}
+
+# From the start of a bulk load until the narrow follower has applied it.
+level() { # KBIT/S random|log ENTRIES
+	"$2_lines" "$3" >input
+	COMPRESSION=on members_start
+	narrow 3 "$1"
+	start=$(now)
+	on 0 raft-append -e 10.9.0.1:7400 --print=none <input
+	await has_applied 3 "$(number_of 1 commit)"
+	print_level "$start" 3 "$3"
+}
+
+etcd_metric() { # ID NAME
+	curl_on "$1" "https://10.9.0.$1:2379/metrics" | sed -n "s/^etcd_server_$2 //p"
+}
+
+etcd_reaches() { # ID NAME VALUE
+	[ "$(etcd_metric "$1" "$2")" -ge "$3" ]
+} 2>/dev/null
+
+etcd_level() { # As level.
+	local peers=1=https://10.9.0.1:2380,2=https://10.9.0.2:2380,3=https://10.9.0.3:2380
+	"$2_lines" "$3" >input
+	for id in 1 2 3; do
+		# shellcheck disable=SC2046 # Options are words.
+		spawn "$id" etcd --name="$id" --data-dir="$id" --initial-cluster="$peers" \
+			--{listen,advertise}-client-urls="https://10.9.0.$id:2379" \
+			--{listen,initial-advertise}-peer-urls="https://10.9.0.$id:2380" \
+			$(etcd_tls_options "tls/member-$id") &>"$id.trace"
+	done
+	for id in 1 2 3; do
+		await etcd_reaches "$id" has_leader 1
+		if etcd_reaches "$id" is_leader 1; then leader=$id; fi
+	done
+	id=$((leader % 3 + 1))
+	narrow "$id" "$1"
+	start=$(now)
+	on 0 "$etcd_client" 16 125 - "$3" "https://10.9.0.$leader:2379" <input >json
+	await etcd_reaches "$id" proposals_applied_total \
+		"$(etcd_metric "$leader" proposals_committed_total)"
+	print_level "$start" "$id" "$3"
+}
+
+# A member lacks about 20 s of its link. The result is the time that these entries need
+# in full frames (1448 of 1514 bytes), over the time from its start until it is level.
+share() { # log|snapshot KBIT/S ROUND-TRIP-MS
+	local count=$(($2 * 10))
+	members_start --trailing-entries=0 --snapshot-logs-since-last=0
+	member_kill 3
+	random_lines "$count" | on 0 raft-append --print=none
+	[ "$1" = log ] || compact 1 2
+	narrow 3 "$2" $(($3 > 100 ? $3 : 100)) "$3"
+	start=$(now)
+	member_start 3
+	await has_applied 3 "$(number_of 1 commit)"
+	print_level "$start" 3 "$count" | jq -c ".unit = \"% of link\" |
+		.value = 100 * $(history_bytes 1) * 1514 / 1448 / ($2 * 125) / .value"
+}
+
+mkdir "$1"
+cd "$1"
+trap hosts_stop EXIT
+hosts_start
+"${@:2}"
