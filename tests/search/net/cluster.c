@@ -220,6 +220,9 @@ compose(const struct cluster *c, const struct member *m, struct command *to)
 	    c->slowness * HEARTBEAT_MS);
 	add(to, "--snapshot-logs-since-last=%" PRIu64, c->snapshot_logs);
 	add(to, "--trailing-entries=%" PRIu64, c->trailing);
+	/* Our entries would shrink to nothing. */
+	if (c->is_narrow)
+		add(to, "--compression=off");
 	wires_address(m->joins_at, address);
 	if (m->joins_at != 0)
 		add(to, "--join=http://%s", address);
@@ -694,6 +697,8 @@ cluster_open(struct cluster *c)
 	if (!wires_open(c->count, c->is_far) ||
 	    (c->has_nginx && !nginx_open(c)))
 		return false;
+	if (c->is_narrow)
+		wires_slow(NARROW_ID, NARROW_BYTES);
 	for (id = 1; id <= c->first_count; id++) {
 		wires_address(id, address);
 		len += (size_t)snprintf(c->first_members + len,

@@ -20,6 +20,10 @@
 #define ELECTION_MOST_MS  400
 #define HEARTBEAT_MS      40
 
+/* Who may be behind a narrow link, and the bytes that it gets in a second. */
+#define NARROW_ID    1
+#define NARROW_BYTES 125000
+
 #define ENDPOINTS_BYTES (MEMBERS_MOST * 32)
 
 struct member {
@@ -60,6 +64,7 @@ struct cluster {
 	bool has_clocks;     /* Members' wall clocks can be set. */
 	bool is_safe;        /* All speak TLS. */
 	bool is_far;         /* Members are DISTANCE_MS apart. */
+	bool is_narrow;      /* The link to NARROW_ID is. */
 	bool has_nginx;      /* In front of them; not with TLS. */
 	bool is_verbose;
 	unsigned failures;

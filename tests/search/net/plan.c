@@ -41,6 +41,7 @@ static const struct {
 	[WITH_458E4B4] = {"458e4b4", 30},
 	[WITH_3A34355C] = {"3a34355c", 25},
 	[WITH_AB0CB360] = {"ab0cb360", 25},
+	[WITH_NARROW] = {"narrow", 70},
 };
 _Static_assert(LEN(circumstances) == WITH_COUNT, "name every circumstance");
 
@@ -65,6 +66,15 @@ static const char *const conflicts[][2] = {
 	{"458e4b4", "delays"},
 	/* Five members: a witness, one of this version, and three releases. */
 	{"9a102be", "ab0cb360"},
+	/* A released leader needs fast links. */
+	{"narrow", "9a102be"},
+	{"narrow", "458e4b4"},
+	{"narrow", "3a34355c"},
+	{"narrow", "ab0cb360"},
+	/* That nemesis ends by removing all limits. */
+	{"narrow", "slow-network"},
+	/* Expiry needs megabytes, which would take too long. */
+	{"narrow", "rules"},
 };
 
 static void
@@ -169,6 +179,8 @@ decide(struct plan *p, struct prng *prng)
 	/* All that has no key is copied when others expire. */
 	if (p->with[WITH_RULES] && p->size_bytes > 200)
 		p->size_bytes = 200;
+	if (p->with[WITH_NARROW])
+		p->size_bytes = sizes[0];
 	p->appenders = prng_range(prng, 2, 8);
 	p->readers = prng_range(prng, 1, 5);
 	p->machine = prng_range(prng, 1, 3);
@@ -316,9 +328,10 @@ plan_cluster(const struct plan *p, struct cluster *c, char words[512])
 	c->is_safe = p->with[WITH_CERTIFICATES];
 	c->has_nginx = p->with[WITH_NGINX];
 	c->is_far = p->with[WITH_DISTANCE];
+	c->is_narrow = p->with[WITH_NARROW];
 	c->is_verbose = p->is_verbose;
 	c->members[p->members - 1].is_witness = p->with[WITH_WITNESS];
-	for (i = WITH_9A102BE; i < WITH_COUNT; i++) {
+	for (i = WITH_9A102BE; i <= WITH_AB0CB360; i++) {
 		if (p->with[i])
 			m++->release = circumstances[i].name;
 	}

@@ -19,8 +19,9 @@ enum with {
 	WITH_458E4B4,
 	WITH_3A34355C,
 	WITH_AB0CB360,
+	WITH_NARROW, /* The link to one member, for the whole round. */
 };
-#define WITH_COUNT (WITH_AB0CB360 + 1)
+#define WITH_COUNT (WITH_NARROW + 1)
 
 struct plan {
 	uint64_t seed;

@@ -15,18 +15,17 @@
 #define SECOND_DAYS 31
 
 #define FILL_CLIENT 1001
-#define FILL_COUNT  40
 
 #define PATIENCE_MS  30000
 #define ASK_AGAIN_MS 50
 
 rk_index
-rules_fill(struct cluster *c, struct history *h)
+rules_fill(struct cluster *c, struct history *h, size_t count)
 {
-	char(*text)[PAYLOAD_BYTES_MOST] = mem_alloc(FILL_COUNT, sizeof *text);
-	struct rk_data data[FILL_COUNT];
+	char(*text)[PAYLOAD_BYTES_MOST] = mem_alloc(count, sizeof *text);
+	struct rk_data *data = mem_alloc(count, sizeof *data);
 	const struct rk_batch batch = {.entries = data,
-				       .count = FILL_COUNT,
+				       .count = count,
 				       .session = "fill",
 				       .first_seq = 1};
 	struct op op = {.kind = OP_APPEND,
@@ -42,7 +41,7 @@ rules_fill(struct cluster *c, struct history *h)
 	size_t i;
 
 	key_write(op.key, key);
-	for (i = 0; i < FILL_COUNT; i++) {
+	for (i = 0; i < count; i++) {
 		op.payload.number = i;
 		data[i] = (struct rk_data){text[i],
 					   payload_write(&op.payload, text[i])};
@@ -51,12 +50,13 @@ rules_fill(struct cluster *c, struct history *h)
 		rc = rk_client_append_whole(c->calm, &batch, &keyed, &done,
 					    NULL, &err);
 	while (rc && !cluster_is_late(op.start_us / 1000, PATIENCE_MS));
+	mem_free(data);
 	mem_free(text);
 	if (rc)
 		cluster_fail(c, "no large append after healing: %s", err.text);
 	/* Their places are not the point: a retry may have split them. */
 	op.outcome = OP_UNKNOWN;
-	for (op.payload.number = 0; op.payload.number < FILL_COUNT;
+	for (op.payload.number = 0; op.payload.number < count;
 	     op.payload.number++)
 		history_add(h, &op);
 	return rc ? 0 : done.runs[0].first + done.runs[0].count - 1;

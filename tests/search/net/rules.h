@@ -15,9 +15,9 @@
  * must stay. */
 #define RULES_OPTIONS "--keep=1GiB\n--keep=key/1=forever\n--keep=key/*=30d\n"
 
-/* Append entries that are to expire, more than a stalled download has under
- * way, and add them to `h`. Returns the last index; 0 after a failure. */
-rk_index rules_fill(struct cluster *c, struct history *h);
+/* Append `count` entries of the largest size, which the rules would let expire,
+ * and add them to `h`. Returns the last index; 0 after a failure. */
+rk_index rules_fill(struct cluster *c, struct history *h, size_t count);
 
 /* The first step, while no member runs. */
 void rules_age(struct cluster *c);

@@ -65,6 +65,11 @@
 /* The least step of a wall clock is more. */
 #define CLOCK_OFF_MS 5000
 
+/* Large entries: more than a stalled download has under way, and more than the
+ * largest payload. */
+#define RULES_FILL  40
+#define NARROW_FILL 18
+
 /* Clients that have keys. */
 #define KEEPERS 3
 
@@ -328,6 +333,9 @@ heal(struct run *r)
 	uint64_t start_ms = clock_now_ms();
 	bool ok;
 
+	/* Clients may append more than the link carries. */
+	if (c->is_narrow)
+		load_stop(r);
 	/* On a busy machine, clients may leave the members no time for one
 	 * another. */
 	r->is_late = !cluster_heals(c, LOADED_MS) && cluster_host_is_busy();
@@ -373,6 +381,18 @@ await_deliveries(struct run *r)
 			return;
 		nap_ms(HISTORY_MS);
 	}
+}
+
+/* The member behind the narrow link misses several seconds of it. */
+static void
+leave_behind(struct run *r)
+{
+	struct cluster *c = &r->cluster;
+
+	if (!cluster_wait_level(c, PATIENCE_MS))
+		return;
+	member_kill(c, cluster_member(c, NARROW_ID), SIGKILL);
+	rules_fill(c, &r->history, NARROW_FILL);
 }
 
 /* Nobody runs. All must come back with what is on their disks, and another
@@ -718,7 +738,9 @@ run(struct run *r)
 	if (is_well)
 		await_deliveries(r);
 	if (is_well && r->plan.with[WITH_RULES] && r->cluster.has_clocks)
-		r->expires = rules_fill(&r->cluster, &r->history);
+		r->expires = rules_fill(&r->cluster, &r->history, RULES_FILL);
+	if (is_well && r->plan.with[WITH_NARROW])
+		leave_behind(r);
 	is_well = is_well && cluster_wait_level(&r->cluster, PATIENCE_MS);
 	nap_ms(HISTORY_MS);
 	cluster_stop(&r->cluster, r->plan.is_tidy ? SIGTERM : SIGKILL);
