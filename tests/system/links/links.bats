@@ -4,6 +4,7 @@
 #
 # The first word of a name selects the test. Only those with `quick-' pass on a busy
 # machine: the others have the default timeouts.
+# shellcheck disable=SC2034 # hosts.bash reads the settings.
 
 load ../../programs/helpers
 load ../../programs/repair
@@ -15,7 +16,7 @@ IDLE_BYTES=8000
 setup() {
 	unshare --net ip tuntap add mode tap 2>/dev/null ||
 		skip 'this needs network namespaces and TAP devices'
-	cd "$BATS_TEST_TMPDIR"
+	cd "$BATS_TEST_TMPDIR" || return
 	[[ $BATS_TEST_DESCRIPTION == quick-* ]] || unset RAFT_TIMEOUT
 	PATIENCE=${PATIENCE:-240}
 	hosts_start
