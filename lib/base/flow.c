@@ -29,10 +29,27 @@
 #define NARROW_BYTES_PER_MS 25000
 #define NARROW_FOR_MS       30000
 
+/* How much of a delay that is not ours is allowed for, in steps, up to this
+ * round trip. */
+#define DETOUR_STEP_MS 100
+#define DETOUR_MOST_MS 300
+
 static uint64_t
 clamp(uint64_t value, uint64_t least, uint64_t most)
 {
 	return value < least ? least : value > most ? most : value;
+}
+
+/* If even the least window is late, the route has changed, or others keep a
+ * queue. Allow for that, but not without limit: the others may do the same. */
+static void
+note_detour(struct flow *f, const struct flow_sample *s, bool is_late,
+	    uint64_t most_ms)
+{
+	if (is_late && f->window <= LEAST_SEGMENTS * s->segment_bytes)
+		f->detour_ms =
+			clamp(f->detour_ms + DETOUR_STEP_MS, 0, DETOUR_MOST_MS);
+	f->detour_ms = clamp(f->detour_ms, 0, most_ms);
 }
 
 /* The timed window has arrived, at some time between the last two samples. The
@@ -40,16 +57,20 @@ clamp(uint64_t value, uint64_t least, uint64_t most)
 static void
 scale(struct flow *f, const struct flow_sample *s)
 {
-	const uint64_t goal_ms = s->least_trip_ms + FLOW_QUEUE_MS;
+	const uint64_t goal_ms =
+		clamp(s->least_trip_ms, f->detour_ms, UINT64_MAX) +
+		FLOW_QUEUE_MS;
 	const uint64_t bytes = f->timed.bytes, least_ms = f->timed.least_ms;
 	const uint64_t most_ms = s->acked_ms > f->timed.began_ms + least_ms
 					 ? s->acked_ms - f->timed.began_ms
 					 : least_ms + 1;
 	const bool may_be_burst = bytes < BURST_BYTES && least_ms < INSTANT_MS;
+	const bool has_waited = most_ms > s->least_trip_ms + NARROW_WAIT_MS;
 	const uint64_t grown =
-		clamp(bytes * goal_ms / most_ms, 0,
+		clamp(has_waited ? bytes * goal_ms / most_ms : UINT64_MAX, 0,
 		      may_be_burst ? bytes + bytes / 4 : 2 * bytes);
 
+	note_detour(f, s, least_ms > goal_ms, most_ms);
 	if (least_ms > goal_ms)
 		f->window = clamp(bytes * goal_ms / least_ms, 0, f->window);
 	else if (grown > f->window)
@@ -94,7 +115,7 @@ flow_note(struct flow *f, const struct flow_sample *s)
 	if (s->is_refused) {
 		/* The reader is the limit, so nothing waits in the network. */
 		f->window = MOST_BYTES;
-		f->timed.end = 0;
+		f->timed.end = f->took_ms = 0;
 	} else if (f->timed.end > s->acked) {
 		f->timed.least_ms = s->now_ms - f->timed.began_ms;
 	} else if (f->timed.end != 0) {

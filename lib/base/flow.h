@@ -44,8 +44,9 @@ struct flow {
 	uint64_t narrow_until_ms;
 	uint64_t acked; /* As in the last sample. */
 	uint64_t received;
-	/* The rest is private. */
 	uint64_t window;
+	uint64_t took_ms; /* The last window that was timed. */
+	/* The rest is private. */
 	uint64_t used;      /* Of the window. */
 	uint64_t opened_ms; /* When the window last got room. */
 	struct {
@@ -54,7 +55,7 @@ struct flow {
 		uint64_t began_ms;
 		uint64_t least_ms; /* It takes at least this long. */
 	} timed;
-	uint64_t took_ms; /* The last window that was timed. */
+	uint64_t detour_ms; /* Delay that is not ours: see note_detour(). */
 };
 
 /* How many of `wanted` bytes may be written now. */

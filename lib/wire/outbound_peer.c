@@ -78,6 +78,11 @@
 /* A request up to this size is too short to be overtaken by much. */
 #define SHORT_BYTES 2048
 
+/* Requests of this size stay on their connection if its window takes this long.
+ * Another connection would need many such round trips to get up to speed. */
+#define BULK_BYTES 12288
+#define DISTANT_MS 20
+
 struct peer_link {
 	struct outbound_link link; /* Its transfer owns the connection. */
 	uint64_t begun_ms;
@@ -329,7 +334,8 @@ pipeline_for(const struct outbound_call *c, uint64_t now_ms)
 
 	if (l == NULL || !link_is_current(l))
 		return NULL;
-	if (c->order == OUTBOUND_MUST_FOLLOW || l->fd < 0 || l->is_held)
+	if (c->order == OUTBOUND_MUST_FOLLOW || l->fd < 0 || l->is_held ||
+	    (before->sent >= BULK_BYTES && l->flow.took_ms >= DISTANT_MS))
 		return l;
 	if (now_ms >= l->flow.narrow_until_ms)
 		return NULL;
@@ -357,6 +363,15 @@ outbound_is_narrow(const struct outbound *out, const char *url)
 	return false;
 }
 
+/* Whether `c` should rather use `l` than `other`, which may be NULL. */
+static bool
+is_better(const struct outbound_link *l, const struct outbound_link *other,
+	  const struct outbound_call *c)
+{
+	return other == NULL ||
+	       (c->payload != NULL && l->flow.window > other->flow.window);
+}
+
 static struct outbound_link *
 find(struct outbound_call *c)
 {
@@ -376,8 +391,8 @@ find(struct outbound_call *c)
 		else if (peer(l)->late_until_ms != 0 &&
 			 peer(l)->late_until_ms <= now_ms)
 			link_free(l);
-		else if (idle == NULL && l->call == NULL && l->fd >= 0 &&
-			 peer(l)->late_until_ms == 0 &&
+		else if (is_better(l, idle, c) && l->call == NULL &&
+			 l->fd >= 0 && peer(l)->late_until_ms == 0 &&
 			 host_address_is_current(&l->transfer))
 			idle = l;
 		else if (is_worth_waiting(l) &&

@@ -15,6 +15,7 @@ struct model {
 	struct flow flow;
 	uint64_t bytes_per_ms;
 	uint64_t trip_ms;
+	uint64_t detour_ms; /* The part of it that the kernel does not know. */
 	uint64_t now_ms;
 	uint64_t written;
 	uint64_t passed[3 * RUN_MS + 1]; /* What had left the queue, by time. */
@@ -30,7 +31,7 @@ write_some(struct model *m)
 				.acked = acked,
 				.acked_ms = m->now_ms,
 				.segment_bytes = SEGMENT,
-				.least_trip_ms = m->trip_ms};
+				.least_trip_ms = m->trip_ms - m->detour_ms};
 	size_t room;
 
 	do {
@@ -96,6 +97,17 @@ window_shrinks_when_the_link_narrows(void **state)
 	run(&m);
 	assert_in_range(run(&m), 99, 100);
 	assert_in_range(m.longest_ms, 1, 2 * FLOW_QUEUE_MS);
+}
+
+static void
+link_is_filled_after_its_round_trip_has_grown(void **state)
+{
+	struct model m = {
+		.bytes_per_ms = 125, .trip_ms = 300, .detour_ms = 299};
+
+	(void)state;
+	run(&m);
+	assert_in_range(run(&m), 85, 100);
 }
 
 static void
@@ -170,6 +182,7 @@ main(void)
 		cmocka_unit_test(window_shrinks_when_the_link_narrows),
 		cmocka_unit_test(
 			link_that_widens_to_a_gigabit_is_filled_and_not_narrow),
+		cmocka_unit_test(link_is_filled_after_its_round_trip_has_grown),
 		cmocka_unit_test(slow_reader_is_no_narrow_link),
 		cmocka_unit_test(
 			acknowledgement_of_no_new_bytes_is_no_progress),
