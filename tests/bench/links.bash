@@ -92,8 +92,9 @@ etcd_level() { # As level.
 
 # A member lacks about 20 s of its link. The result is the time that these entries need
 # in full frames (1448 of 1514 bytes), over the time from its start until it is level.
+# At 300 ms it lacks 80 s, as handshakes and slow start take five.
 share() { # log|snapshot KBIT/S ROUND-TRIP-MS
-	local count=$(($2 * 10))
+	local count=$(($2 * ($3 < 300 ? 10 : 40)))
 	members_start --trailing-entries=0 --snapshot-logs-since-last=0
 	member_kill 3
 	random_lines "$count" | on 0 raft-append --print=none

@@ -11,7 +11,7 @@ suites: postgresql-deps
 		system install
 	@$(MAKE) --no-print-directory suites-now
 
-suites-now: all tools net released work damage $B/tests/sim-run $(CRASH_MEM) \
+suites-now: links all tools net released work damage $B/tests/sim-run $(CRASH_MEM) \
 	$B/tests/crash-drive $B/tests/crash-kill.so
 
 soak: suites
