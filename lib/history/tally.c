@@ -93,12 +93,21 @@ share_of(const struct summary *c, const struct stem *s,
 	return SHARE_NONE;
 }
 
+/* Not inline: `key` would be zeroed for entries without a key, too. */
+static __attribute__((noinline)) void
+add_key(struct summary *c, const struct line *line, bool is_counted)
+{
+	char key[LIMIT_KEY_BYTES + 1];
+	const size_t len = line_key(line, key);
+
+	stems_add(&c->keys, (struct slice){(const uint8_t *)key, len})
+		->counts[kind_of(key, len)] += is_counted;
+}
+
 void
 summary_add(struct summary *c, const struct line *line, bool is_repeat)
 {
 	const bool is_counted = line->type == RK_ENTRY_DATA && !is_repeat;
-	char key[LIMIT_KEY_BYTES + 1];
-	size_t len;
 
 	c->to++;
 	c->line_bytes += line->len;
@@ -108,9 +117,7 @@ summary_add(struct summary *c, const struct line *line, bool is_repeat)
 		c->unkeyed += is_counted;
 		return;
 	}
-	len = line_key(line, key);
-	stems_add(&c->keys, (struct slice){(const uint8_t *)key, len})
-		->counts[kind_of(key, len)] += is_counted;
+	add_key(c, line, is_counted);
 }
 
 bool
