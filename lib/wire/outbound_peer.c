@@ -42,7 +42,8 @@
  * For a silent host there is also one link without a call, which has enough
  * time to try all addresses of the host. */
 
-#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stddef.h>
 #include <string.h>
 #include <strings.h>
@@ -101,22 +102,12 @@ peer(struct outbound_link *l)
 
 /* ---- sending and receiving ---- */
 
-/* Like curl_easy_send(). */
-static CURLcode
-send_piece(struct outbound_link *l, struct slice piece, bool has_more,
-	   size_t *len)
+/* While the socket is corked, only full packets leave. TLS writes each record
+ * separately, and each write would wake the server. */
+static void
+set_cork(const struct outbound_link *l, int is_on)
 {
-	ssize_t n;
-
-	if (!l->transfer.is_clear || !has_more)
-		return curl_easy_send(l->transfer.easy, piece.data, piece.len,
-				      len);
-	/* A head waits for its payload, so that the server is woken once. */
-	n = send(l->fd, piece.data, piece.len, MSG_NOSIGNAL | MSG_MORE);
-	if (n < 0)
-		return errno == EAGAIN ? CURLE_AGAIN : CURLE_SEND_ERROR;
-	*len = (size_t)n;
-	return CURLE_OK;
+	(void)setsockopt(l->fd, IPPROTO_TCP, TCP_CORK, &is_on, sizeof is_on);
 }
 
 /* False: a part of the request is left. */
@@ -124,19 +115,17 @@ static bool
 send_request(struct outbound_link *l, struct outbound_call *c)
 {
 	struct slice piece;
-	bool is_head;
 	size_t n;
 
 	while ((piece = outbound_call_body(c, c->sent)).len > 0) {
 		piece.len = peer(l)->refused_bytes != 0
 				    ? peer(l)->refused_bytes
 				    : link_room(l, piece.len);
-		is_head = c->payload != NULL &&
-			  c->sent + piece.len == c->head.len;
 		c->was_sent = true;
 		peer(l)->refused_bytes = piece.len;
 		if (piece.len == 0 ||
-		    send_piece(l, piece, is_head, &n) != CURLE_OK)
+		    curl_easy_send(l->transfer.easy, piece.data, piece.len,
+				   &n) != CURLE_OK)
 			return false;
 		peer(l)->refused_bytes = 0;
 		flow_wrote(&l->flow, n);
@@ -153,8 +142,12 @@ send_some(struct outbound_link *l)
 	if (l->fd < 0)
 		return;
 	peer(l)->max_reply_bytes = c->max_reply_bytes;
+	if (l->call->payload != NULL)
+		set_cork(l, true);
 	while (c != NULL && send_request(l, c))
 		c = c->behind;
+	if (l->call->payload != NULL)
+		set_cork(l, false);
 	link_set_sending(l, c != NULL);
 }
 
