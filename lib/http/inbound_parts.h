@@ -98,6 +98,9 @@ struct inbound_request {
 	const char *path;
 	const char *arguments;
 	const char *fields;
+	/* A bit for the length of each field's name. Most headers that are
+	 * looked up are absent, and this tells so without a search. */
+	uint64_t name_lengths;
 	struct inbound_route route;
 	struct body framing;
 	struct bytes body;

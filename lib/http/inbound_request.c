@@ -91,6 +91,12 @@ put_field(char *to, const struct head *h, size_t i)
 	return to;
 }
 
+static uint64_t
+length_bit(size_t len)
+{
+	return UINT64_C(1) << len % 64;
+}
+
 /* Make the link's request, with a copy of the head's contents. After a host,
  * an empty path stands for `/` (RFC 9110, 4.2.3). */
 static struct inbound_request *
@@ -114,8 +120,10 @@ request_new(struct link *l, const struct head *h, struct slice url,
 	query = r->url + url.len;
 	r->arguments = to = head_decode(to, url, false);
 	r->fields = to = put_arguments(to, query + (*query == '?'));
-	for (i = 0; i < h->field_count; i++)
+	for (i = 0; i < h->field_count; i++) {
 		to = put_field(to, h, i);
+		r->name_lengths |= length_bit(h->fields[i].name.len);
+	}
 	*to = '\0';
 	l->request = r;
 	return r;
@@ -491,13 +499,15 @@ const char *
 request_header(const struct inbound_request *r, const char *name,
 	       const char *last)
 {
+	if ((r->name_lengths & length_bit(strlen(name))) == 0)
+		return NULL;
 	return look_up(r->fields, name, last);
 }
 
 const char *
 inbound_header(const struct inbound_request *r, const char *name)
 {
-	return look_up(r->fields, name, NULL);
+	return request_header(r, name, NULL);
 }
 
 const char *
