@@ -133,7 +133,10 @@ read_socket(struct conn *c, void *to, size_t most, int flags)
 	/* After a short read the socket is empty, and more data are a new edge.
 	 * But its end may have come with these data, and is no new edge. */
 	c->can_read = n > 0 && ((size_t)n == most || c->is_shut);
-	return n > 0 ? (size_t)n : 0;
+	if (n <= 0)
+		return 0;
+	c->moved_bytes += (size_t)n;
+	return (size_t)n;
 }
 
 bool
@@ -289,6 +292,8 @@ conn_is_stalled(struct conn *c, uint64_t for_ms)
 	const uint64_t now_ms = clock_now_ms();
 	const int before = c->queued;
 
+	if (c->is_held)
+		return now_ms >= c->taken_ms + for_ms;
 	if (!c->is_blocked || now_ms < c->taken_ms + for_ms)
 		return false;
 	c->queued = queued_bytes(c);
@@ -312,20 +317,44 @@ block(struct conn *c)
 	c->watches_output = true;
 }
 
+/* How much of the output may be sent now. */
+static size_t
+find_room(struct conn *c)
+{
+	const size_t left = c->out.len - c->sent;
+	const size_t room =
+		c->is_paced ? flow_room(&c->flow, c->fd, left) : left;
+
+	if (room == 0 && !c->is_held)
+		c->taken_ms = clock_now_ms();
+	c->is_held = room == 0;
+	return room;
+}
+
+static void
+note_sent(struct conn *c, size_t bytes)
+{
+	c->sent += bytes;
+	c->moved_bytes += bytes;
+	if (c->is_paced)
+		flow_wrote(&c->flow, bytes);
+}
+
 bool
 conn_flush(struct conn *c)
 {
+	size_t room;
 	ssize_t n;
 
 	if (c->out.len == 0)
 		return true;
 	while (c->sent < c->out.len) {
-		if (c->is_blocked || c->is_broken)
+		if (c->is_blocked || c->is_broken || (room = find_room(c)) == 0)
 			return false;
-		n = send(c->fd, c->out.data + c->sent, c->out.len - c->sent,
+		n = send(c->fd, c->out.data + c->sent, room,
 			 MSG_NOSIGNAL | MSG_DONTWAIT);
 		if (n >= 0)
-			c->sent += (size_t)n;
+			note_sent(c, (size_t)n);
 		else if (errno == EAGAIN)
 			block(c);
 		else
@@ -353,6 +382,7 @@ conn_finish(struct conn *c)
 	if (c->tls != NULL && c->tls_fault == NULL)
 		tls_session_end(c->tls, &c->out);
 	c->is_finished = true;
+	c->is_paced = false;
 	if (c->out.len == 0)
 		shutdown(c->fd, SHUT_WR);
 	(void)conn_flush(c);

@@ -8,6 +8,7 @@
 #define HTTP_CONN_H
 
 #include "base/bytes.h"
+#include "base/flow.h"
 #include "tls/tls_session.h"
 
 /* The most small buffers that a pool keeps. */
@@ -31,6 +32,8 @@ struct conn {
 	int fd;       /* -1: closed. */
 	bool can_read;
 	bool is_blocked;     /* The socket's buffer is full. */
+	bool is_paced;       /* Output keeps to the window of `flow`. */
+	bool is_held;        /* That is full: flush again at flow.due_ms. */
 	bool watches_output; /* It has been blocked before. */
 	bool has_borrowed;   /* `in` is the pool's memory. */
 	bool is_shut;        /* The client sends no more; some may be unread. */
@@ -45,10 +48,12 @@ struct conn {
 	size_t used; /* Of `in`. */
 	struct bytes out;
 	size_t sent; /* Of `out`. */
-	/* While it `is_blocked`: when the client was last seen to take data,
+	/* While output waits: when the client was last seen to take data,
 	 * and what the socket held then. */
 	uint64_t taken_ms;
 	int queued;
+	size_t moved_bytes; /* Read or sent; the owner may reset it. */
+	struct flow flow;
 };
 
 void conn_pool_close(struct conn_pool *pool); /* Also its poller. */
@@ -90,7 +95,7 @@ void conn_release_input(struct conn *c);
 struct bytes *conn_output(struct conn *c);
 void conn_commit(struct conn *c);
 
-/* Send as much as the socket accepts; true if nothing is left. */
+/* Send as much as socket and window accept; true if nothing is left. */
 bool conn_flush(struct conn *c);
 
 /* Whether output waits, and the client has taken none for this long. */

@@ -77,7 +77,7 @@ struct inbound_settings {
 	/* The memory of all requests: see inbound_memory.c. */
 	size_t max_held_bytes;
 	uint64_t header_deadline_ms; /* For a complete head. */
-	uint64_t body_deadline_ms;   /* For the body; plus 1 s for each MiB. */
+	uint64_t body_deadline_ms;   /* For each 8 KiB of the body. */
 	/* NULL: nothing is encrypted, and everybody may do everything. A
 	 * reference is taken. */
 	struct trust *trust;

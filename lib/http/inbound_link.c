@@ -43,6 +43,11 @@
 #define HEAD_PIECE_BYTES (16U << 10)
 #define BODY_PIECE_BYTES (256U << 10)
 
+/* A body or a reply gets its time anew whenever this much of it has moved. Many
+ * clients can share a narrow link at that rate, but one that trickles loses its
+ * connection. */
+#define PROGRESS_BYTES (8U << 10)
+
 /* After this many steps a link yields to the others. */
 #define STEPS_MAX 12
 
@@ -74,9 +79,24 @@ link_become(struct link *l, enum link_state state)
 void
 link_set_deadline(struct link *l, uint64_t after_ms)
 {
+	l->period_ms = after_ms;
+	l->conn.moved_bytes = 0;
 	l->deadline_ms = clock_now_ms() + after_ms;
 	if (l->deadline_ms < l->in->reap_ms)
 		l->in->reap_ms = l->deadline_ms;
+}
+
+static void
+renew_deadline(struct link *l)
+{
+	if (l->conn.moved_bytes < PROGRESS_BYTES || l->deadline_ms == NEVER)
+		return;
+	if (l->state == LINK_BODY) {
+		l->is_overdue = false;
+		link_set_deadline(l, l->in->settings.body_deadline_ms);
+	} else if (l->state == LINK_STREAMING || l->state == LINK_SENDING) {
+		link_set_deadline(l, l->period_ms);
+	}
 }
 
 /* Behind many other handshakes, a link may wait for seconds. That is not the
@@ -394,6 +414,17 @@ joins_burst(const struct link *l)
 	       !has_input(l);
 }
 
+/* No event says that a window has room again. */
+static void
+await_window(struct link *l)
+{
+	struct inbound *in = l->in;
+
+	if (in->held.count == 0 || l->conn.flow.due_ms < in->held_ms)
+		in->held_ms = l->conn.flow.due_ms;
+	list_move(&l->queue, &in->held);
+}
+
 void
 link_drive(struct link *l, struct portion portion)
 {
@@ -405,6 +436,8 @@ link_drive(struct link *l, struct portion portion)
 		link_set_deadline(l, l->left_ms);
 	if (l->in->is_closing && l->request != NULL && l->request->is_handled)
 		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);
+	if (l->in->is_closing)
+		l->conn.is_paced = false;
 	while (step(l) && !joins_burst(l)) {
 		if (++steps < STEPS_MAX &&
 		    (l->state != LINK_STREAMING || !portion_is_over(portion)))
@@ -418,6 +451,9 @@ link_drive(struct link *l, struct portion portion)
 	account_update(l);
 	if (l->queue.list == &l->in->answered && !joins_burst(l))
 		list_move(&l->queue, NULL); /* A step has sent it. */
+	renew_deadline(l);
+	if (l->conn.is_held && l->queue.list == NULL)
+		await_window(l);
 	if (l->state == LINK_CLOSED)
 		link_end(l);
 }

@@ -83,7 +83,8 @@ static bool
 waits_for_client(const struct link *l)
 {
 	return l->state == LINK_BODY || l->state == LINK_STREAMING ||
-	       (l->state == LINK_SENDING && l->conn.is_blocked);
+	       (l->state == LINK_SENDING &&
+		(l->conn.is_blocked || l->conn.is_held));
 }
 
 /* The newest link that can be evicted for `asker`; NULL: there is none. */

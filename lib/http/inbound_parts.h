@@ -56,6 +56,7 @@ struct link {
 	struct link_node holder; /* In one of in->holders, or in none. */
 	uint64_t since_ms;       /* When it got this rank. */
 	uint64_t deadline_ms;
+	uint64_t period_ms;       /* How far ahead that was set. */
 	struct validity validity; /* Of its certificate; zeros: none. */
 	uint64_t expires_ms;      /* Its certificate ends then; 0: not soon. */
 	uint64_t left_ms;     /* Of the deadline, while that is suspended. */
@@ -166,6 +167,8 @@ struct inbound {
 	struct link_list unverified; /* Their certificate is due for a check. */
 	struct link_list starved;    /* Streams that wait for memory. */
 	uint64_t starved_ms;         /* When `starved` is tried again. */
+	struct link_list held;       /* Their output waits for its window. */
+	uint64_t held_ms;            /* When the first of `held` is due. */
 	struct link_list unnamed;    /* They wait for the name of their user. */
 	uint64_t unnamed_ms;         /* When `unnamed` is tried again. */
 	uint64_t reap_ms;   /* The earliest deadline, or an earlier time. */

@@ -10,11 +10,11 @@
 #include "http/inbound_parts.h"
 #include "wire/codec_members.h"
 
-/* The client must read a reply within this time, plus a second for each
- * piece. */
-#define REPLY_DEADLINE_MS   30000
-#define REPLY_PIECE_BYTES   65536
-#define REPLY_PIECE_TIME_MS 1000
+/* The client must make progress with a reply within this time. */
+#define REPLY_DEADLINE_MS 30000
+
+/* A reply up to this size is sent at once, whatever the link. */
+#define UNPACED_BYTES (16U << 10)
 
 /* More than the lines have that reply_begin() writes itself. */
 #define OWN_LINES_BYTES 200
@@ -162,6 +162,9 @@ reply_begin(struct inbound_request *r, int status, const char *type)
 		inbound_add_header(r, HEADER_RELAY, "1");
 	if (type != NULL)
 		inbound_add_header(r, "Content-Type", type);
+	if (l->conn.is_paced)
+		flow_drained(&l->conn.flow);
+	l->conn.is_paced = false;
 	out = conn_output(&l->conn);
 	to = bytes_reserve(out, r->headers.len + OWN_LINES_BYTES);
 	to = put(to, "HTTP/1.1 ");
@@ -201,9 +204,8 @@ inbound_reply(struct inbound_request *r, int status, const char *type,
 			bytes_append(out, body->data, body->len);
 		conn_commit(&l->conn);
 		link_become(l, LINK_SENDING);
-		link_set_deadline(l, REPLY_DEADLINE_MS +
-					     body->len / REPLY_PIECE_BYTES *
-						     REPLY_PIECE_TIME_MS);
+		link_set_deadline(l, REPLY_DEADLINE_MS);
+		l->conn.is_paced = body->len > UNPACED_BYTES;
 	}
 	bytes_close(body);
 	request_free(l);
@@ -218,7 +220,7 @@ inbound_reply(struct inbound_request *r, int status, const char *type,
  * one. If it has none, it is not asked again until it wakes the stream. So a
  * thousand clients that follow a quiet log need no time, and no buffers. */
 
-/* The client must read a piece within this time, by default. */
+/* The client must make progress with a piece within this time, by default. */
 #define PIECE_MS 60000
 
 enum stream_end {
@@ -238,6 +240,7 @@ struct inbound_stream {
 	bool (*is_small)(const void *user); /* NULL: no piece is. */
 	enum stream_end end;
 	uint64_t left; /* With ENDS_AT_LENGTH: bytes that are still to send. */
+	uint64_t sent_bytes;
 	uint64_t piece_ms;
 	bool is_woken;
 	bool is_probed; /* See probe(). */
@@ -311,7 +314,7 @@ inbound_wake(struct inbound_stream *stream)
 	struct link *l = stream->link;
 
 	stream->is_woken = true;
-	if (!l->conn.is_blocked &&
+	if (!l->conn.is_blocked && !l->conn.is_held &&
 	    (l->queue.list != &l->in->starved || has_small_piece(stream)))
 		link_schedule(l);
 }
@@ -378,6 +381,8 @@ send_piece(struct inbound_stream *s, struct slice piece)
 	if (s->end == ENDS_WITH_CHUNK)
 		bytes_append_text(out, "\r\n");
 	conn_commit(&s->link->conn);
+	s->sent_bytes += piece.len;
+	s->link->conn.is_paced = s->sent_bytes > UNPACED_BYTES;
 	link_set_deadline(s->link, s->piece_ms);
 }
 

@@ -9,10 +9,6 @@
 #include "base/mem.h"
 #include "http/inbound_parts.h"
 
-/* The client gets one more second for each piece of this size. */
-#define BODY_PIECE_BYTES   (1U << 20)
-#define BODY_PIECE_TIME_MS 1000
-
 /* The memory of a body grows by this factor, up to its Content-Length. So a
  * client does not get much memory for only announcing a large body. */
 #define BODY_GROWTH 16
@@ -349,12 +345,7 @@ accept_head(struct link *l, const struct head *h)
 static void
 await_body(struct link *l, const struct head *h)
 {
-	const struct body *b = &l->request->framing;
-	const uint64_t size = b->stage == BODY_DATA ? b->left : b->allowed;
-
-	link_set_deadline(l,
-			  l->in->settings.body_deadline_ms +
-				  size / BODY_PIECE_BYTES * BODY_PIECE_TIME_MS);
+	link_set_deadline(l, l->in->settings.body_deadline_ms);
 	if (h->is_old || !head_lists(h, "Expect", "100-continue"))
 		return;
 	bytes_append_text(conn_output(&l->conn),

@@ -283,6 +283,23 @@ check_expiry(struct link *l)
 }
 
 static void
+schedule_held(struct inbound *in, uint64_t now_ms)
+{
+	struct link_node *node, *next;
+
+	in->held_ms = NEVER;
+	for (node = in->held.first; node != NULL; node = next) {
+		const uint64_t due_ms = node->link->conn.flow.due_ms;
+
+		next = node->next;
+		if (due_ms <= now_ms)
+			link_schedule(node->link);
+		else if (due_ms < in->held_ms)
+			in->held_ms = due_ms;
+	}
+}
+
+static void
 run_timers(struct inbound *in)
 {
 	const uint64_t now_ms = clock_now_ms();
@@ -295,6 +312,8 @@ run_timers(struct inbound *in)
 	}
 	if (in->starved.count > 0 && now_ms >= in->starved_ms)
 		account_retry(in);
+	if (in->held.count > 0 && now_ms >= in->held_ms)
+		schedule_held(in, now_ms);
 	if (now_ms >= in->reap_ms) {
 		in->reap_ms = NEVER;
 		for_each_link(in, check_expiry);
@@ -351,6 +370,8 @@ inbound_timeout_ms(struct inbound *in)
 		next_ms = in->unnamed_ms;
 	if (in->starved.count > 0 && in->starved_ms < next_ms)
 		next_ms = in->starved_ms;
+	if (in->held.count > 0 && in->held_ms < next_ms)
+		next_ms = in->held_ms;
 	if (next_ms == NEVER)
 		return -1;
 	now_ms = clock_now_ms();
