@@ -215,13 +215,15 @@ reset_state(struct transfer *t)
 {
 	t->is_connected = t->is_unwatched = t->is_revoked = false;
 	t->why[0] = '\0';
+	t->started_ms = clock_now_ms();
+	t->check_ms = 0;
+	t->fd = -1;
 }
 
 void
 transfer_start(struct transfer *t)
 {
 	reset_state(t);
-	t->started_ms = clock_now_ms();
 	transfer_move(t, &t->lane->out->transfers);
 	t->is_added = t->refused == NULL;
 	if (t->is_added)
@@ -239,6 +241,17 @@ transfer_queue(struct transfer *t)
 		end = &(*end)->next;
 	reset_state(t);
 	transfer_move(t, end);
+}
+
+void
+transfer_check_at(struct transfer *t, uint64_t at_ms)
+{
+	struct outbound *out = t->lane->out;
+
+	if (t->check_ms == 0 || at_ms < t->check_ms)
+		t->check_ms = at_ms;
+	if (out->check_ms == 0 || at_ms < out->check_ms)
+		out->check_ms = at_ms;
 }
 
 void
@@ -354,6 +367,8 @@ on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *known)
 				(what != CURL_POLL_IN ? POLLER_OUT : 0U);
 	bool ok;
 
+	if (t != NULL && (what != CURL_POLL_REMOVE || t->fd == fd))
+		t->fd = what != CURL_POLL_REMOVE ? fd : -1;
 	if (what == CURL_POLL_REMOVE) {
 		lane->out->has_left_address |= t == NULL || !t->is_connected;
 		poller_remove(poller, fd);
@@ -637,7 +652,7 @@ outbound_timeout_ms(struct outbound *out)
 {
 	uint64_t now_ms = clock_now_ms();
 	const struct transfer *t;
-	uint64_t due_ms = NEVER;
+	uint64_t due_ms = out->check_ms != 0 ? out->check_ms : NEVER;
 	size_t i;
 
 	for (i = 0; i < out->lane_count; i++) {
@@ -720,6 +735,26 @@ end_faulty(struct outbound *out)
 		}
 		t->end(t, CURLE_RECV_ERROR);
 		t = out->transfers; /* `done` may have ended others. */
+	}
+}
+
+static void
+check_transfers(struct outbound *out, uint64_t now_ms)
+{
+	struct transfer *t = out->transfers;
+
+	out->check_ms = 0;
+	while (t != NULL) {
+		if (t->check_ms > now_ms) {
+			transfer_check_at(t, t->check_ms);
+		} else if (t->check_ms != 0 &&
+			   !outbound_call_check((struct outbound_call *)t,
+						now_ms)) {
+			t->end(t, CURLE_OPERATION_TIMEDOUT);
+			t = out->transfers; /* `done` may have ended others. */
+			continue;
+		}
+		t = t->next;
 	}
 }
 
@@ -815,6 +850,8 @@ outbound_run(struct outbound *out)
 		end_faulty(out);
 	for (i = 0; i < out->lane_count; i++)
 		end_completed(out->lanes[i]);
+	if (out->check_ms != 0 && out->check_ms <= now_ms)
+		check_transfers(out, now_ms);
 	outbound_links_run(out);
 }
 

@@ -14,14 +14,86 @@
 #include "base/mem.h"
 #include "wire/outbound_parts.h"
 
-/* A smaller body is sent together with the request's head. libcurl does that
- * for bodies below 64 KiB that are in one piece of memory. */
-#define SMALL_BODY_BYTES (60U << 10)
+/* A smaller body is sent together with the request's head, whatever the link.
+ * libcurl does that for bodies below 64 KiB that are in one piece of memory. */
+#define SMALL_BODY_BYTES (16U << 10)
 
 /* With libcurl's default of 64 KiB, a body of 1 MiB takes twice the time. */
 #define UPLOAD_BUFFER_BYTES (1L << 20)
 
 #define DOWNLOAD_BUFFER_BYTES (64L << 10)
+
+/* ---- progress ---- */
+
+uint64_t
+outbound_call_moved_ms(struct outbound_call *c)
+{
+	const struct transfer *t = &c->transfer;
+	/* Until it is connected, c->flow is that of an earlier connection. */
+	struct flow fresh = {.moved_ms = 0};
+	const uint64_t ms =
+		flow_moved_ms(t->is_connected ? &c->flow : &fresh, t->fd);
+
+	return ms > t->started_ms ? ms : t->started_ms;
+}
+
+static void
+apply_pauses(struct outbound_call *c)
+{
+	curl_easy_pause(c->transfer.easy,
+			(c->is_paused ? CURLPAUSE_RECV : 0) |
+				(c->is_held ? CURLPAUSE_SEND : 0));
+}
+
+bool
+outbound_call_check(struct outbound_call *c, uint64_t now_ms)
+{
+	struct transfer *t = &c->transfer;
+	uint64_t stalled_ms;
+
+	t->check_ms = 0;
+	if (c->is_held && flow_room(&c->flow, t->fd, 1) == 0) {
+		transfer_check_at(t, c->flow.due_ms);
+	} else if (c->is_held) {
+		c->is_held = false;
+		apply_pauses(c);
+	}
+	if (c->stall_ms == 0)
+		return true;
+	stalled_ms = (c->is_paused ? now_ms : outbound_call_moved_ms(c)) +
+		     c->stall_ms;
+	transfer_check_at(t, stalled_ms);
+	return stalled_ms > now_ms;
+}
+
+static void
+start_watched(struct outbound_call *c)
+{
+	struct transfer *t = &c->transfer;
+
+	c->is_held = c->is_paused = false;
+	transfer_start(t);
+	if (c->stall_ms != 0)
+		transfer_check_at(t, t->started_ms + c->stall_ms);
+}
+
+/* How much of the body libcurl may have now. It names the socket of a reused
+ * connection only when it first waits for it. */
+static size_t
+upload_room(struct outbound_call *c, size_t wanted)
+{
+	struct transfer *t = &c->transfer;
+	const size_t room = t->fd < 0 && c->sent > 0 && !c->was_held
+				    ? 0
+				    : flow_room(&c->flow, t->fd, wanted);
+
+	if (room == 0) {
+		c->is_held = c->was_held = true;
+		transfer_check_at(t,
+				  t->fd < 0 ? t->started_ms : c->flow.due_ms);
+	}
+	return room;
+}
 
 /* ---- callbacks of libcurl ---- */
 
@@ -43,9 +115,13 @@ static size_t
 on_read(char *to, size_t size, size_t count, void *user)
 {
 	struct outbound_call *c = user;
-	size_t space = size * count;
-	size_t done = 0;
+	size_t space, done = 0;
 
+	if (outbound_call_body(c, c->sent).len == 0)
+		return 0;
+	space = upload_room(c, size * count);
+	if (space == 0)
+		return CURL_READFUNC_PAUSE;
 	while (done < space) {
 		struct slice piece = outbound_call_body(c, c->sent);
 		size_t len =
@@ -57,6 +133,7 @@ on_read(char *to, size_t size, size_t count, void *user)
 		c->sent += len;
 		done += len;
 	}
+	flow_wrote(&c->flow, done);
 	return done;
 }
 
@@ -92,7 +169,11 @@ on_send(void *user, char *to, char *from, int to_port, int from_port)
 	(void)to;
 	(void)from;
 	(void)to_port;
-	(void)from_port;
+	if (from_port != c->port)
+		c->flow = (struct flow){.moved_ms = 0};
+	c->port = from_port;
+	c->was_held = false;
+	flow_drained(&c->flow);
 	if (!transfer_check_name(&c->transfer))
 		return CURL_PREREQFUNC_ABORT;
 	c->was_repeated = c->was_sent;
@@ -128,9 +209,11 @@ static size_t
 on_write(char *from, size_t size, size_t count, void *user)
 {
 	struct slice piece = {.data = (uint8_t *)from, .len = size * count};
-	const int status = (int)status_of(user);
+	struct outbound_call *c = user;
+	const int status = (int)status_of(c);
 
-	return outbound_call_take(user, status, piece) ? piece.len : 0;
+	c->flow.moved_ms = clock_now_ms(); /* An old kernel does not say. */
+	return outbound_call_take(c, status, piece) ? piece.len : 0;
 }
 
 static size_t
@@ -240,7 +323,7 @@ resend_encrypted(struct outbound_call *c)
 	c->was_sent = c->was_repeated = false;
 	transfer_set_url(&c->transfer);
 	host_use_address(&c->transfer);
-	transfer_start(&c->transfer);
+	start_watched(c);
 }
 
 static void
@@ -387,7 +470,7 @@ outbound_call_begin(struct outbound_call *c)
 		left_ms = (long)(c->end_ms - now_ms);
 	TRANSFER_SET(t, CURLOPT_TIMEOUT_MS, left_ms);
 	host_use_address(t);
-	transfer_start(t);
+	start_watched(c);
 }
 
 static void
@@ -400,6 +483,7 @@ start_transfer(struct outbound_call *c, const struct outbound_request *request)
 	c->end_ms = request->deadline_ms != 0 && request->deadline_ms < LONG_MAX
 			    ? clock_now_ms() + request->deadline_ms
 			    : 0;
+	c->stall_ms = request->stall_ms;
 	prepare_headers(c, request->headers);
 	prepare_method(c, request);
 	if (t->lane->out->budget != NULL)
@@ -435,8 +519,8 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 void
 outbound_pause(struct outbound_call *call, bool is_paused)
 {
-	curl_easy_pause(call->transfer.easy,
-			is_paused ? CURLPAUSE_RECV : CURLPAUSE_CONT);
+	call->is_paused = is_paused;
+	apply_pauses(call);
 }
 
 bool

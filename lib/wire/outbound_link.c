@@ -293,6 +293,8 @@ outbound_moved_ms(struct outbound_call *call)
 	uint64_t moved_ms = call->started_us / 1000, ms;
 	const struct outbound_link *asked = NULL;
 
+	if (call->transfer.easy != NULL)
+		return outbound_call_moved_ms(call);
 	for (; call != NULL; call = link_call_before(call)) {
 		struct outbound_link *l = call->link;
 

@@ -8,6 +8,7 @@
 #include <sys/un.h>
 
 #include "base/bytes.h"
+#include "base/flow.h"
 #include "base/limits.h"
 #include "tls/trust.h"
 #include "wire/lazy_curl.h"
@@ -64,6 +65,7 @@ struct outbound {
 	struct outbound_host *hosts;
 	struct outbound_tls tls;
 	const struct budget *budget; /* NULL: a run does all that it can. */
+	uint64_t check_ms; /* Not after that of any transfer; 0: never. */
 	bool is_client;
 	bool may_relay;
 	char relay[LIMIT_URL_BYTES]; /* The URL of a socket; "": none. */
@@ -98,7 +100,9 @@ struct transfer {
 	 * must stop the transfer. */
 	void (*end)(struct transfer *t, CURLcode result);
 	uint64_t started_ms;
-	bool is_clear; /* Without TLS. */
+	uint64_t check_ms; /* When outbound_call_check() is due; 0: never. */
+	int fd;            /* The socket that libcurl waits for; -1: none. */
+	bool is_clear;     /* Without TLS. */
 	bool is_in_handshake;
 	bool is_connected;
 	bool is_added;        /* To the lane's multi handle. */
@@ -129,6 +133,8 @@ void transfer_set_url(struct transfer *t);
 void transfer_start(struct transfer *t);
 /* Have a later run give the call to outbound_call_begin(). */
 void transfer_queue(struct transfer *t);
+/* Have outbound_call_check() called at `at_ms`, or earlier. */
+void transfer_check_at(struct transfer *t, uint64_t at_ms);
 void transfer_stop(struct transfer *t);  /* It can be started again. */
 void transfer_close(struct transfer *t); /* Also stops it. */
 
@@ -178,7 +184,13 @@ struct outbound_call {
 	size_t sent;             /* Bytes of head and payload that were sent. */
 	struct bytes reply;
 	size_t max_reply_bytes;
-	uint64_t end_ms;     /* Of a call through libcurl; 0: never. */
+	uint64_t end_ms;   /* Of a call through libcurl; 0: never. */
+	uint64_t stall_ms; /* As in the request. */
+	struct flow flow;  /* Of libcurl's connection from `port`. */
+	int port;
+	bool is_held; /* The upload waits for the window of `flow`. */
+	bool was_held;
+	bool is_paused;      /* See outbound_pause(). */
 	bool once;           /* The request must not be sent twice. */
 	bool was_sent;       /* The request was sent, or may have been. */
 	bool was_repeated;   /* libcurl has sent it again, or tried to. */
@@ -207,7 +219,6 @@ struct outbound_call {
 	struct outbound_link *link; /* NULL: it waits for one, or has ended. */
 	struct outbound_call *behind; /* The next call on that link. */
 	enum outbound_order order;
-	uint64_t stall_ms;   /* As in the request. */
 	uint64_t stalled_ms; /* When to check for that; 0: never. */
 	uint64_t started_us;
 	uint64_t until_ms; /* 0: no deadline. */
@@ -217,6 +228,10 @@ struct outbound_call {
 
 /* Start the transfer, with what is left of its time. */
 void outbound_call_begin(struct outbound_call *c);
+/* Resume an upload that is held. False: the transfer has stalled. */
+bool outbound_call_check(struct outbound_call *c, uint64_t now_ms);
+/* outbound_moved_ms(), for a call through libcurl. */
+uint64_t outbound_call_moved_ms(struct outbound_call *c);
 void outbound_call_free(struct outbound_call *c);
 
 /* The next piece of the request's body after its first `at` bytes; empty at the
