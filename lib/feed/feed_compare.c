@@ -155,7 +155,7 @@ ask(struct node *n, struct feed_peer *r, const char *url)
 	node_ask(n, (struct outbound_request){.url = url,
 					      .path = path,
 					      .lane = LANE_STATUS,
-					      .deadline_ms = TIMEOUT_MS,
+					      .stall_ms = TIMEOUT_MS,
 					      .max_reply_bytes =
 						      LIMIT_ADMIN_BODY_BYTES,
 					      .user = r,

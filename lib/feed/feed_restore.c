@@ -95,10 +95,10 @@ struct restoring {
 	size_t next; /* The next member to ask, in node->addresses. */
 	int fd;
 	uint64_t offset;
-	bool is_saving;       /* A member is saving its state for us. */
-	uint64_t until_ms;    /* The deadline for `is_saving`. */
-	uint64_t progress_ms; /* Time of the last data or request. */
-	struct rk_error err;  /* Why the state is not used; or RK_OK. */
+	bool is_saving;      /* A member is saving its state for us. */
+	uint64_t until_ms;   /* The deadline for `is_saving`. */
+	uint64_t ended_ms;   /* When the last request ended. */
+	struct rk_error err; /* Why the state is not used; or RK_OK. */
 };
 
 static void
@@ -121,7 +121,6 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 	if (file_write(r->fd, piece.data, piece.len, r->offset, &r->err))
 		return false;
 	r->offset += piece.len;
-	r->progress_ms = r->node->now_ms;
 	return true;
 }
 
@@ -163,7 +162,7 @@ on_done(void *user, struct outbound_call *call,
 	if (r->err.code)
 		trace_line(n->trace, TRACE_WARNING, "get a state: %s",
 			   r->err.text);
-	r->progress_ms = n->now_ms;
+	r->ended_ms = n->now_ms;
 	if (n->ending.is_closing)
 		end(r, false);
 }
@@ -180,7 +179,6 @@ ask_next(struct restoring *r)
 	if (r->next >= n->addresses.count)
 		return false;
 	r->offset = 0;
-	r->progress_ms = n->now_ms;
 	r->err.code = RK_OK;
 	if (state_file_receive(n->dir, &r->fd, &r->err)) {
 		trace_line(n->trace, TRACE_WARNING, "%s", r->err.text);
@@ -190,6 +188,7 @@ ask_next(struct restoring *r)
 				      .url = a[r->next++].url,
 				      .path = "/v1/peer/state",
 				      .lane = LANE_STATUS,
+				      .stall_ms = STALL_MS,
 				      .max_reply_bytes = LIMIT_ADMIN_BODY_BYTES,
 				      .user = r,
 				      .done = on_done,
@@ -224,7 +223,7 @@ restore_tick(struct node *n)
 	if (r == NULL)
 		return;
 	if (r->call != NULL) {
-		if (prefers_replay(n) || n->now_ms - r->progress_ms >= STALL_MS)
+		if (prefers_replay(n))
 			outbound_cancel(r->call);
 		return;
 	}
@@ -237,7 +236,7 @@ restore_tick(struct node *n)
 		return;
 	if (!r->is_saving || n->now_ms >= r->until_ms) {
 		end(r, false);
-	} else if (n->now_ms - r->progress_ms >= PAUSE_MS) {
+	} else if (n->now_ms - r->ended_ms >= PAUSE_MS) {
 		r->next = 0;
 		r->is_saving = false;
 	}

@@ -16,8 +16,8 @@
 #include "tls/lists.h"
 #include "tls/trust.h"
 
-#define DEADLINE_MS 10000
-#define RETRY_MS    1000
+#define STALL_MS 10000
+#define RETRY_MS 1000
 
 /* The pause after an answer that a prompt retry would not change. */
 #define REFUSED_MS 30000
@@ -463,7 +463,7 @@ ask(struct node *n, struct exchange *x, const char *url)
 					      .path = "/v1/access",
 					      .lane = LANE_STATUS,
 					      .payload = body,
-					      .deadline_ms = DEADLINE_MS,
+					      .stall_ms = STALL_MS,
 					      .max_reply_bytes = LISTS_BYTES,
 					      .user = x,
 					      .done = on_answer,

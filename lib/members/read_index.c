@@ -172,7 +172,7 @@ ask_leader(struct node *n, const char *url)
 		.lane = LANE_CLIENT,
 		.is_peer = true,
 		.headers = headers,
-		.deadline_ms = n->settings.core.request_timeout_ms,
+		.stall_ms = n->settings.core.request_timeout_ms,
 		.max_reply_bytes = 4096,
 		.user = n,
 		.done = on_reply,

@@ -177,7 +177,7 @@ ask_for_times(struct renewing *w)
 				    .url = n->addresses.members[i].url,
 				    .path = "/v1/leader",
 				    .lane = LANE_STATUS,
-				    .deadline_ms = ASK_MS,
+				    .stall_ms = ASK_MS,
 				    .user = asked,
 				    .done = on_time});
 	}
@@ -226,7 +226,7 @@ ask_others(struct renewing *w)
 				    .path = "/v1/renewal",
 				    .lane = LANE_STATUS,
 				    .head = inbound_body(w->request),
-				    .deadline_ms = ASK_MS,
+				    .stall_ms = ASK_MS,
 				    .user = w,
 				    .done = on_answer});
 	}

@@ -9,7 +9,7 @@
 #include "entry/line.h"
 #include "members/repair_parts.h"
 
-/* The time limit for one reply. */
+/* How long a reply may stall. */
 #define FETCH_MS 30000
 
 /* The pause between two attempts to merge the members' histories, which may be
@@ -25,7 +25,7 @@ ask(struct node *n, const struct rk_member_status *m,
 {
 	request.url = m->address;
 	request.lane = LANE_STATUS;
-	request.deadline_ms = FETCH_MS;
+	request.stall_ms = FETCH_MS;
 	request.max_reply_bytes = LIMIT_PEER_LOG_REPLY_BYTES;
 	request.user = n->repair;
 	n->repair->call = node_ask(n, request);

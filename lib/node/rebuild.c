@@ -10,7 +10,7 @@
 #include "history/merge.h"
 #include "node/reply.h"
 
-/* The time limit for another member's copy. */
+/* How long another member's copy may stall. */
 #define FETCH_MS 30000
 
 /* This disk, an older snapshot, the log, and the histories and the logs of all
@@ -386,7 +386,7 @@ ask_next(struct rebuild *r)
 		.url = r->other.url,
 		.path = path,
 		.lane = LANE_STATUS,
-		.deadline_ms = FETCH_MS,
+		.stall_ms = FETCH_MS,
 		.user = r,
 		.done = on_done,
 		.data = on_data,
@@ -482,7 +482,7 @@ ask_next_log(struct rebuild *r)
 		.url = r->other.url,
 		.path = path,
 		.lane = LANE_STATUS,
-		.deadline_ms = FETCH_MS,
+		.stall_ms = FETCH_MS,
 		.max_reply_bytes = LIMIT_PEER_LOG_REPLY_BYTES,
 		.user = r,
 		.done = on_log,

@@ -562,7 +562,7 @@ ask(struct survey *s, rk_id id, bool voter)
 		.url = addresses_find(&n->addresses, id),
 		.path = "/v1/status",
 		.lane = LANE_STATUS,
-		.deadline_ms = ASK_MS,
+		.stall_ms = ASK_MS,
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.done = on_answer,
 	};

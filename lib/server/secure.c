@@ -26,8 +26,8 @@
 /* The key stays: then there is one file to replace, and no moment in which key
  * and certificate do not match. */
 
-#define PEM_BYTES   (64U << 10)
-#define DEADLINE_MS 5000
+#define PEM_BYTES (64U << 10)
+#define STALL_MS  5000
 
 /* Try again after this part of the time that is left. */
 #define RETRY_PART 20
@@ -166,7 +166,7 @@ ask(struct node *n, const char *url, const struct bytes *cert,
 				       .lane = LANE_STATUS,
 				       .headers = headers,
 				       .head = {body.data, body.len},
-				       .deadline_ms = DEADLINE_MS,
+				       .stall_ms = STALL_MS,
 				       /* Older members add the lists. */
 				       .max_reply_bytes = LISTS_BYTES,
 				       .user = n,

@@ -19,10 +19,7 @@
 #define WAIT_MAX_MS 10000
 #define PAUSE_MS    200
 
-/* Time limits: for a member to take a snapshot; to send it, as it may be large;
- * and for a stalled download. */
-#define TAKE_MS  30000
-#define SEND_MS  UINT64_C(3600000)
+/* How long a member may take for a snapshot, and a download may stall. */
 #define STALL_MS 30000
 
 /* A snapshot that is being written to a file. */
@@ -85,37 +82,28 @@ is_stop_pending(const struct node *n)
 		sigismember(&waiting, SIGINT) == 1);
 }
 
-/* Wait for the download to finish. Cancel it if it stalls, or if this member
- * must stop. */
+/* Wait for the download to finish. Cancel it if this member must stop. */
 static void
 wait_for_download(struct node *n, struct download *d,
 		  struct outbound_call *call)
 {
-	uint64_t progress_ms = clock_now_ms();
-	uint64_t seen = d->offset;
-
 	while (!d->is_done) {
 		outbound_wait(n->out, PAUSE_MS);
-		if (d->offset != seen) {
-			seen = d->offset;
-			progress_ms = clock_now_ms();
-		}
-		if (!d->is_done && (is_stop_pending(n) ||
-				    clock_now_ms() - progress_ms >= STALL_MS))
+		if (!d->is_done && is_stop_pending(n))
 			outbound_cancel(call);
 	}
 }
 
 static enum rk_code
 ask(struct node *n, struct download *d, const char *method, const char *url,
-    const char *path, uint64_t deadline_ms)
+    const char *path)
 {
 	struct outbound_request request = {
 		.method = method,
 		.url = url,
 		.path = path,
 		.lane = LANE_STATUS,
-		.deadline_ms = deadline_ms,
+		.stall_ms = STALL_MS,
 		.user = d,
 		.done = on_done,
 		.data = d->fd >= 0 || d->head != NULL ? on_data : NULL,
@@ -247,8 +235,7 @@ refill_bare(struct node *n, const char *url, rk_index base,
 	struct bytes head = {0};
 	struct download d = {.fd = -1, .head = &head};
 	struct snapshot_header h = {0};
-	enum rk_code rc =
-		ask(n, &d, "GET", url, "/v1/snapshots/latest", TAKE_MS);
+	enum rk_code rc = ask(n, &d, "GET", url, "/v1/snapshots/latest");
 
 	*err = d.err;
 	if (!rc)
@@ -276,7 +263,7 @@ refill_from(struct node *n, const char *url, const char *path, rk_index base,
 	/* Ask the member for a new snapshot, as its last one may end before
 	 * this log begins. If it cannot take one, its last one may still be
 	 * enough. */
-	rc = ask(n, &d, "POST", url, "/v1/snapshots", TAKE_MS);
+	rc = ask(n, &d, "POST", url, "/v1/snapshots");
 	if (rc == RK_UNREACHABLE)
 		return error_set(err, rc, "%s: %s", node_show_url(n, url).text,
 				 d.err.text);
@@ -284,7 +271,7 @@ refill_from(struct node *n, const char *url, const char *path, rk_index base,
 		return refill_bare(n, url, base, err);
 	if (file_open_empty(path, &d.fd, err))
 		return err->code;
-	rc = ask(n, &d, "GET", url, "/v1/snapshots/latest", SEND_MS);
+	rc = ask(n, &d, "GET", url, "/v1/snapshots/latest");
 	*err = d.err;
 	if (!rc)
 		rc = store_snapshot(n, path, d.fd, base, err);

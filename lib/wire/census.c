@@ -121,8 +121,8 @@ start(const struct census *s, struct outbound_request request)
 	request.method = "GET";
 	request.lane = s->options.lane;
 	request.headers = headers;
-	request.deadline_ms =
-		s->options.timeout_ms != 0 ? s->options.timeout_ms : CENSUS_MS;
+	request.deadline_ms = s->options.timeout_ms;
+	request.stall_ms = s->options.timeout_ms == 0 ? CENSUS_MS : 0;
 	request.max_reply_bytes = LIMIT_JSON_BYTES;
 	return outbound_start(s->options.out, &request);
 }
