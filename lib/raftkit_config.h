@@ -48,6 +48,11 @@ RK_API bool rk_client_config_has_timeout(const struct rk_client_config *config);
  * rk_client_open_env() does. */
 RK_API void rk_client_use_full_timeout(struct rk_client *c);
 
+/* Make the timeout count only time without progress, until
+ * rk_client_set_timeout() is called. Renewals of leases are exempt. Use it for
+ * the default timeout, as rk_client_open_env() does. */
+RK_API void rk_client_use_idle_timeout(struct rk_client *c);
+
 #ifdef __cplusplus
 }
 #endif

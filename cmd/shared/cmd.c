@@ -287,6 +287,8 @@ cmd_begin(struct cmd *c, const struct cmd_spec *spec)
 static struct rk_client_config *config;
 /* The timeout that the user has set; 0: none, or no limit. */
 static uint64_t users_timeout_ms;
+/* The timeout if the user has set none; or 0. */
+static uint64_t default_timeout_ms;
 
 #define GIVEN_OPTIONS 7
 #define GIVEN_BYTES   512
@@ -341,6 +343,8 @@ cmd_try_configure(struct cmd *c, struct rk_error *err)
 		c->client.timeout_ms = timeout_ms;
 	if (c->has_timeout || rk_client_config_has_timeout(config))
 		users_timeout_ms = c->client.timeout_ms;
+	else
+		default_timeout_ms = c->client.timeout_ms;
 	return RK_OK;
 }
 
@@ -443,6 +447,8 @@ cmd_open_client(const struct rk_client_options *options,
 
 	if (!rc && options->timeout_ms == users_timeout_ms)
 		rk_client_use_full_timeout(*client);
+	if (!rc && options->timeout_ms == default_timeout_ms)
+		rk_client_use_idle_timeout(*client);
 	return rc;
 }
 

@@ -162,9 +162,21 @@ rk_client_set_timeout(struct rk_client *client, uint64_t timeout_ms)
 	CLIENT_HELD struct client *c = client_begin(client, &ignored);
 	const uint64_t old_ms = c != NULL ? c->timeout_ms : 0;
 
-	if (c != NULL)
+	if (c != NULL) {
 		c->timeout_ms = timeout_ms;
+		c->uses_idle_timeout = false;
+	}
 	return old_ms;
+}
+
+void
+rk_client_use_idle_timeout(struct rk_client *client)
+{
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+
+	if (c != NULL)
+		c->uses_idle_timeout = true;
 }
 
 void
@@ -193,8 +205,9 @@ client_deadline_begin(const struct client *c)
 	uint64_t now_ms = clock_now_ms();
 
 	if (c->timeout_ms == 0 || c->timeout_ms > LIMIT_NUMBER)
-		return (struct client_deadline){now_ms, CLIENT_NEVER};
-	return (struct client_deadline){now_ms, now_ms + c->timeout_ms};
+		return (struct client_deadline){now_ms, CLIENT_NEVER, false};
+	return (struct client_deadline){now_ms, now_ms + c->timeout_ms,
+					c->uses_idle_timeout};
 }
 
 enum rk_code
@@ -379,6 +392,7 @@ clone_new(struct client *c, struct rk_error *err)
 	memcpy(s->members_file, c->members_file, sizeof s->members_file);
 	s->at = c->at;
 	s->timeout_ms = c->timeout_ms;
+	s->uses_idle_timeout = c->uses_idle_timeout;
 	s->uses_full_timeout = c->uses_full_timeout;
 	memcpy(s->cluster, c->cluster, sizeof s->cluster);
 	s->has_cluster = c->has_cluster;

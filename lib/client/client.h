@@ -34,7 +34,7 @@
  * the members, which clients keep up to date. */
 #define CLIENT_FILE "file:"
 
-/* A member that does not reply within this time counts as hung, and the next
+/* A member that is silent for this long counts as hung, and the next
  * one is tried. The time is enough for a committed write on a busy cluster. It
  * doubles after each round through all endpoints. */
 #define CLIENT_ATTEMPT_MS 2000U
@@ -80,6 +80,7 @@ struct client_reply {
 	bool names_members;      /* It has Raft-Members. */
 	bool is_partial;         /* It has a Content-Range. */
 	bool is_witness;         /* A witness has relayed or refused a read. */
+	bool has_progress;       /* It has HEADER_PROGRESS. */
 	bool marks_end;          /* It is whole only if END_LINE comes. */
 	/* Describe the newest entry of a key; 0: absent. */
 	rk_index index;
@@ -126,6 +127,7 @@ struct client {
 	/* A reply from `referrer` has led to `referred`; equal: none has. */
 	size_t referrer, referred;
 	uint64_t timeout_ms;
+	bool uses_idle_timeout; /* See rk_client_use_idle_timeout(). */
 	bool uses_full_timeout; /* See rk_client_use_full_timeout(). */
 	char cluster[LIMIT_SESSION_ID + 1];
 	atomic_bool has_cluster; /* `cluster` is set, and will not change. */
@@ -248,6 +250,7 @@ struct client_request {
 struct client_deadline {
 	uint64_t start_ms;
 	uint64_t end_ms; /* CLIENT_NEVER: none. */
+	bool is_idle;    /* Progress postpones `end_ms`. */
 };
 
 struct client_deadline client_deadline_begin(const struct client *c);

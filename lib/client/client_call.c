@@ -51,7 +51,11 @@
 /* The value of `found` if no other endpoint has replied. */
 #define PROBE_NONE CLIENT_ENDPOINTS
 
-#define HEADERS_MAX 9
+/* The kernel of a member that hangs still takes the first bytes. So those that
+ * move within this time are no progress. */
+#define PROMPT_MS 100
+
+#define HEADERS_MAX 10
 
 /* A probe to one endpoint. */
 struct probe {
@@ -62,8 +66,11 @@ struct probe {
 struct attempt {
 	struct client *c;
 	const struct client_request *request;
-	uint64_t limit_ms;  /* Timeout for the reply, or for the first data. */
-	uint64_t active_ms; /* When it started, or data last arrived. */
+	uint64_t limit_ms; /* The longest silence before the reply or data. */
+	uint64_t total_ms; /* The limit even with progress; 0: none. */
+	uint64_t began_ms;
+	uint64_t active_ms; /* When it began, or last made progress. */
+	uint64_t check_ms;  /* From then on, any event has it look for more. */
 	bool is_done;
 	bool had_data;
 	bool was_stopped; /* The data callback returned false. */
@@ -152,6 +159,32 @@ cancel_probes(struct attempt *a)
 	}
 }
 
+/* The endpoint has taken or sent bytes, so it does not hang. */
+static void
+note_active(struct attempt *a, uint64_t at_ms)
+{
+	a->active_ms = at_ms;
+	if (a->due_ms != CLIENT_NEVER && !a->is_probed)
+		a->due_ms = at_ms + a->silence_ms;
+	a->is_alive = a->is_probed;
+}
+
+/* A link that has needed long may also pause for longer. Answered probes would
+ * have allowed as much silence by now. */
+static void
+check_progress(struct attempt *a, struct outbound_call *call)
+{
+	const uint64_t moved_ms = outbound_moved_ms(call);
+	const uint64_t took_ms = moved_ms - a->began_ms;
+
+	if (moved_ms < a->active_ms + PROMPT_MS)
+		return;
+	if (a->silence_ms < took_ms && a->silence_ms < SILENCE_MAX_MS)
+		a->silence_ms =
+			took_ms < SILENCE_MAX_MS ? took_ms : SILENCE_MAX_MS;
+	note_active(a, moved_ms);
+}
+
 /* Send the probes that are due. */
 static void
 step_probes(struct attempt *a, const struct outbound_call *call)
@@ -234,6 +267,7 @@ note_headers(struct client *c, const struct outbound_call *call)
 	r->ttl_ms = header_number(call, "Raft-Ttl-Ms");
 	r->retry_after_ms = 1000 * header_number(call, "Retry-After");
 	r->is_witness = outbound_reply_header(call, HEADER_WITNESS) != NULL;
+	r->has_progress = outbound_reply_header(call, HEADER_PROGRESS) != NULL;
 	r->marks_end = outbound_reply_header(call, HEADER_END) != NULL;
 	r->is_partial = outbound_reply_header(call, "Content-Range") != NULL;
 	text = outbound_reply_header(call, "Raft-Author");
@@ -263,11 +297,7 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 	a->had_data = true;
 	a->was_stopped = !a->request->data(a->request->user, piece);
 	/* The callback may have waited for a pipe, which is no silence. */
-	a->active_ms = clock_now_ms();
-	/* The endpoint has sent data, so it does not hang. */
-	if (a->due_ms != CLIENT_NEVER && !a->is_probed)
-		a->due_ms = a->active_ms + a->silence_ms;
-	a->is_alive = a->is_probed;
+	note_active(a, clock_now_ms());
 	return !a->was_stopped;
 }
 
@@ -292,19 +322,24 @@ on_done(void *user, struct outbound_call *call,
 	bytes_append(&r->body, reply->body.data, reply->body.len);
 }
 
-/* When the attempt times out unless data arrive. */
+/* When the attempt times out unless bytes move. */
 static uint64_t
 quiet_until_ms(const struct attempt *a)
 {
 	const struct client_request *q = a->request;
+	const uint64_t until_ms = a->active_ms + a->limit_ms;
 
 	if (q->data == NULL)
 		/* outbound_start() has the deadline of the request. */
 		return CLIENT_NEVER;
-	if (!a->had_data)
+	if (a->had_data)
 		return a->active_ms +
-		       (q->first_ms > 0 ? q->first_ms : a->limit_ms);
-	return a->active_ms + (q->idle_ms > 0 ? q->idle_ms : CLIENT_ATTEMPT_MS);
+		       (q->idle_ms > 0 ? q->idle_ms : CLIENT_ATTEMPT_MS);
+	if (q->first_ms > 0)
+		return a->began_ms + q->first_ms;
+	if (a->total_ms != 0 && a->began_ms + a->total_ms < until_ms)
+		return a->began_ms + a->total_ms;
+	return until_ms;
 }
 
 /* Whether to abandon this member because it hangs and another one replies. If a
@@ -354,13 +389,19 @@ wait_for_end(struct attempt *a, struct outbound_call *call)
 	uint64_t until_ms, wake_ms;
 
 	while (!a->is_done) {
+		const uint64_t now_ms = clock_now_ms();
+
+		if (now_ms >= a->check_ms || now_ms >= a->due_ms ||
+		    now_ms >= quiet_until_ms(a) || a->found != PROBE_NONE) {
+			check_progress(a, call);
+			a->check_ms = now_ms + SILENCE_MS;
+		}
 		step_probes(a, call);
 		until_ms = quiet_until_ms(a);
 		wake_ms = keep_up(a, call);
 		if (a->c->is_cancelled)
 			outbound_cancel(call);
-		else if (clock_now_ms() >= until_ms ||
-			 should_fail_over(a, call))
+		else if (now_ms >= until_ms || should_fail_over(a, call))
 			abandon(a, call);
 		else
 			client_wait(a->c,
@@ -390,7 +431,6 @@ run_attempt(struct attempt *a)
 		.head = q->body,
 		.max_reply_bytes = q->max_reply_bytes > 0 ? q->max_reply_bytes
 							  : LIMIT_JSON_BYTES,
-		.deadline_ms = q->data == NULL ? a->limit_ms : 0,
 		.once = q->changes,
 		.user = a,
 		.done = on_done,
@@ -398,14 +438,20 @@ run_attempt(struct attempt *a)
 	};
 	size_t count = 0;
 
+	if (q->data == NULL) {
+		request.stall_ms = a->limit_ms;
+		request.deadline_ms = a->total_ms;
+	}
 	for (; q->headers != NULL && q->headers[count] != NULL; count++) {
-		assert(count < HEADERS_MAX - 3);
+		assert(count < HEADERS_MAX - 4);
 		headers[count] = q->headers[count];
 	}
 	/* A member that waits for a leader should reply "nothing was proposed"
 	 * before this attempt ends. Otherwise the outcome would be unknown. */
 	snprintf(wait, sizeof wait, "Raft-Wait-Ms: %" PRIu64, answer_ms / 2);
 	headers[count++] = wait;
+	if (q->changes)
+		headers[count++] = "Connection: " HEADER_PROGRESS;
 	if (client_wants_members(a->c)) {
 		/* Another process may have learned of them. */
 		client_read_members(a->c);
@@ -413,7 +459,8 @@ run_attempt(struct attempt *a)
 	}
 	headers[count++] = cluster_header(a->c, cluster);
 	headers[count] = NULL;
-	a->active_ms = began_ms;
+	a->began_ms = a->active_ms = began_ms;
+	a->check_ms = began_ms + SILENCE_MS;
 	if (!q->no_failover && !q->is_patient)
 		a->due_ms = a->active_ms + a->silence_ms;
 	a->c->reply.revoked = 0;
@@ -448,8 +495,8 @@ run_attempt(struct attempt *a)
 /* How long to wait for the name server, if the wrong server has answered. */
 #define LOOKUP_MS 500
 
-/* The assumed throughput of a slow network. */
-#define BODY_BYTES_PER_MS 4096
+/* A member is silent while it parses and stores a body that has arrived. */
+#define STORED_BYTES_PER_MS 4096
 
 static const char *
 nothing_done(const struct client_request *q)
@@ -512,6 +559,7 @@ struct tries {
 	unsigned foreign_count; /* Replies from another cluster. */
 	uint64_t pause_ms;
 	uint64_t attempt_ms;
+	uint64_t moving_ms;    /* The longest that an attempt made progress. */
 	bool is_final;         /* All members would deny the request. */
 	bool in_doubt;         /* The request may have been executed. */
 	struct rk_error doubt; /* If in_doubt: the error to return. */
@@ -1030,20 +1078,38 @@ note_call(struct client *c, const struct client_request *q, uint64_t begun_ms)
 	c->patient_until_ms = now_ms + 2 * patience_ms;
 }
 
+/* Time with progress does not count. But an attempt must get further than those
+ * before it, or a request that always fails would be repeated for ever. */
+static void
+postpone(struct client_deadline *deadline, struct tries *t,
+	 const struct attempt *a)
+{
+	const uint64_t moving_ms = a->active_ms - a->began_ms;
+
+	if (a->outcome == OUTBOUND_OK && a->c->reply.has_progress) {
+		deadline->end_ms = clock_now_ms() + a->c->timeout_ms;
+	} else if (moving_ms > t->moving_ms && !a->had_data) {
+		deadline->end_ms += moving_ms - t->moving_ms;
+		t->moving_ms = moving_ms;
+	}
+}
+
 enum rk_code
 client_call(struct client *c, const struct client_request *q,
 	    struct client_deadline *deadline, struct rk_error *err)
 {
 	struct tries t = {.pause_ms = PAUSE_FIRST_MS,
 			  .attempt_ms = CLIENT_ATTEMPT_MS +
-					q->body.len / BODY_BYTES_PER_MS};
+					q->body.len / STORED_BYTES_PER_MS};
 	struct client_deadline own = client_deadline_begin(c);
 	uint64_t now_ms = clock_now_ms();
 	enum step step = STEP_NEXT;
 	struct attempt a;
+	bool is_idle;
 
 	if (deadline == NULL)
 		deadline = &own;
+	is_idle = deadline->is_idle && !q->is_urgent;
 	c->reply.was_cut = c->reply.is_other_cluster = false;
 	c->call_count++;
 	while (!c->is_cancelled) {
@@ -1059,7 +1125,13 @@ client_call(struct client *c, const struct client_request *q,
 			a.limit_ms = INT32_MAX;
 		if (deadline->end_ms - now_ms < a.limit_ms)
 			a.limit_ms = deadline->end_ms - now_ms;
+		if (!is_idle && deadline->end_ms != CLIENT_NEVER)
+			a.total_ms = deadline->end_ms > now_ms
+					     ? deadline->end_ms - now_ms
+					     : a.limit_ms;
 		run_attempt(&a);
+		if (is_idle)
+			postpone(deadline, &t, &a);
 		note_attempt(&t, &a, clock_now_ms() - now_ms);
 		step = after_attempt(&t, &a);
 		if (step == STEP_DONE) {

@@ -513,6 +513,8 @@ rk_client_open_env(struct rk_client **client, struct rk_error *err)
 	rc = client_open_config(config, client, err);
 	if (!rc && rk_client_config_has_timeout(config))
 		rk_client_use_full_timeout(*client);
+	else if (!rc)
+		rk_client_use_idle_timeout(*client);
 	if (rc && is_set(config->sources))
 		error_hint(err, "%s%s%s", err->hint,
 			   is_set(err->hint) ? ". " : "", config->sources);

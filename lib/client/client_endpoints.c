@@ -232,13 +232,12 @@ may_switch_to(struct client *c, struct endpoint *e)
 		return true;
 	if (clock_now_ms() < e->avoid_until_ms)
 		return false;
-	side_call_start(
-		c, &s,
-		(struct outbound_request){
-			.method = "GET",
-			.url = e->url,
-			.path = "/livez",
-			.deadline_ms = PROBE_MS + client_patience_ms(c)});
+	side_call_start(c, &s,
+			(struct outbound_request){
+				.method = "GET",
+				.url = e->url,
+				.path = "/livez",
+				.stall_ms = PROBE_MS + client_patience_ms(c)});
 	side_call_await(c, &s);
 	if (s.status == 0)
 		avoid(e);
@@ -264,7 +263,8 @@ client_discover(struct client *c)
 					       .once = true};
 	uint64_t now_ms = clock_now_ms();
 	struct client_deadline deadline = {
-		now_ms, now_ms + DISCOVER_MS + client_patience_ms(c)};
+		now_ms, now_ms + DISCOVER_MS + client_patience_ms(c),
+		c->uses_idle_timeout};
 	struct rk_error ignored;
 	const char *id, *leader;
 	json_t *addresses, *url;

@@ -21,7 +21,8 @@ client_learn_revoked(struct client *c)
 			.url = c->endpoints[c->at].url,
 			.first_address = c->endpoints[c->at].first_address,
 			.path = "/v1/revoked",
-			.deadline_ms = LEARN_MS});
+			.deadline_ms = c->uses_idle_timeout ? 0 : LEARN_MS,
+			.stall_ms = LEARN_MS});
 	side_call_await(c, &s);
 	if (s.status != 0)
 		c->revoked_tried = c->reply.revoked;

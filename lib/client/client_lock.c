@@ -20,6 +20,7 @@
 #include "base/thread.h"
 #include "client/client.h"
 #include "entry/key.h"
+#include "raftkit_config.h"
 
 #define TTL_DEFAULT_MS 10000
 
@@ -336,6 +337,7 @@ request_lock(struct rk_client *c, struct rk_lock *l, struct request *q,
 	     struct rk_error *err)
 {
 	enum rk_code rc = send_request(c, l, q, err);
+	const bool is_idle = client_of(c)->uses_idle_timeout;
 	uint64_t limit_ms, took_ms;
 	struct rk_error last;
 
@@ -354,6 +356,8 @@ request_lock(struct rk_client *c, struct rk_lock *l, struct request *q,
 			*err = last;
 	} while (rc == RK_UNKNOWN && !rk_client_cancelled(c));
 	rk_client_set_timeout(c, limit_ms);
+	if (is_idle)
+		rk_client_use_idle_timeout(c);
 	return q->in_doubt ? RK_UNKNOWN : rc;
 }
 
@@ -689,6 +693,7 @@ release_by_copy(struct rk_client *client, struct rk_lock *l,
 	c = client_of(copy);
 	if (c->timeout_ms == 0 || c->timeout_ms > l->ttl_ms)
 		c->timeout_ms = l->has_lease ? l->ttl_ms : TTL_DEFAULT_MS;
+	c->uses_idle_timeout = false;
 	rc = release(copy, l, err);
 	rk_client_close(copy);
 	return rc;

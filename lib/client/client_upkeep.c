@@ -254,7 +254,7 @@ client_keep_up(struct client *c, const struct client_deadline *deadline)
 {
 	const struct client_request request = {.path = "/v1/leader"};
 	const uint64_t now_ms = clock_now_ms();
-	struct client_deadline soon = {now_ms, now_ms + RENEW_MS};
+	struct client_deadline soon = {now_ms, now_ms + RENEW_MS, false};
 	struct rk_error ignored;
 	uint64_t wait_ms;
 	bool is_due = false;

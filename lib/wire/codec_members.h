@@ -122,6 +122,12 @@ url_is_path(const char *url)
 #define HEADER_WANT_MEMBERS    "Raft-Want-Members"
 #define HEADER_CURRENT_MEMBERS "Raft-Current-Members"
 
+/* A request with this name in Connection gets `102 Processing` while it waits
+ * for bytes that move between members. A gateway does not pass Connection on,
+ * and may not expect such replies. A 503 with this header says that the member
+ * waits for entries that are moving. */
+#define HEADER_PROGRESS "Raft-Progress"
+
 /* A request with this header asks for a last line after a stream of entries, as
  * a proxy may hide a cut. A reply with it is whole only with that line. */
 #define HEADER_END "Raft-End"

@@ -79,7 +79,11 @@ class Connection:
                      byref(self._handle))
             else:
                 call(lib.rk_client_open, byref(options), byref(self._handle))
-            if self._timeout is not None or lib.rk_client_config_has_timeout(config):
+            self._has_default_timeout = (
+                self._timeout is None and not lib.rk_client_config_has_timeout(config))
+            if self._has_default_timeout:
+                lib.rk_client_use_idle_timeout(self._handle)
+            else:
                 lib.rk_client_use_full_timeout(self._handle)
         finally:
             lib.rk_client_config_free(config)
@@ -123,12 +127,17 @@ class Connection:
         client = connection.handle()
         before = lib.rk_client_set_timeout(client, c_uint64(HASTY_MS))
         if not is_hasty:
-            lib.rk_client_set_timeout(client, c_uint64(before))
+            connection._restore_timeout(before)
         try:
             connection.call(function, handle)
         finally:
             if client:
-                lib.rk_client_set_timeout(client, c_uint64(before))
+                connection._restore_timeout(before)
+
+    def _restore_timeout(self, timeout_ms: int) -> None:
+        lib.rk_client_set_timeout(self._handle, c_uint64(timeout_ms))
+        if self._has_default_timeout:
+            lib.rk_client_use_idle_timeout(self._handle)
 
     def key_author(self) -> str:
         author = ctypes.create_string_buffer(_c.NAME_BYTES)

@@ -273,6 +273,8 @@ try_client(void)
 	KEPT(rk_client_open_tls(&config->options, &config->tls, &c, e));
 	if (rk_client_config_has_timeout(config))
 		rk_client_use_full_timeout(c);
+	else
+		rk_client_use_idle_timeout(c);
 	rk_client_close(c);
 	rk_client_config_free(config);
 	KEPT(rk_client_open_env(&c, e));
