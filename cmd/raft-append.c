@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "append/batch.h"
 #include "append/input.h"
 #include "append/resume.h"
 #include "append/text.h"
@@ -144,6 +145,7 @@ enum {
 struct keyed {
 	struct rk_keyed keyed;
 	char *only_if;   /* The conditions; keyed.only_if points to them. */
+	bool has_if;     /* --if was given. */
 	bool is_single;  /* --if=INDEX: only a single entry makes sense. */
 	bool is_fenced;  /* RAFT_IF has conditions. */
 	bool is_delayed; /* `later` applies. */
@@ -250,6 +252,7 @@ parse_keyed(const struct cmd *c, struct keyed *k, int option)
 		k->keyed.separator = optarg;
 		break;
 	case OPTION_IF:
+		k->has_if = true;
 		if (strchr(optarg, '\n') != NULL)
 			cmd_usage(c, "--if takes one condition; repeat the "
 				     "option for more");
@@ -341,7 +344,6 @@ explain_fence(const struct keyed *k, rk_index there, struct rk_error *err)
 
 #define BATCH_DEFAULT 8192
 #define BATCH_MAX     65536
-#define BATCH_BYTES   (1U << 20)
 
 static const struct cmd_option options[] = {
 	{'1', NULL, NULL, "append all of standard input as one entry"},
@@ -398,6 +400,7 @@ struct append {
 	enum print_mode print;
 	int one; /* '1' or OPTION_ONE: all input is one entry. */
 	size_t batch;
+	struct batch_size size;
 	bool is_whole; /* --all-or-nothing. */
 	struct keyed keyed;
 	struct resume resume;
@@ -486,6 +489,31 @@ explain(const struct append *a, size_t at, size_t count, struct rk_error *err)
 	snprintf(err->hint, sizeof err->hint, "%s%s%.400s", done, gap, hint);
 }
 
+/* An input that fits into one request is not split, so that its entries stay
+ * adjacent. Nor do conditions get more requests, as each one checks them. */
+static size_t
+batch_bytes(const struct append *a)
+{
+	if (a->is_whole)
+		return SIZE_MAX;
+	if (a->keyed.has_if ||
+	    (a->taken == 0 &&
+	     a->input.size_bytes <= BATCH_MOST_BYTES + a->batch))
+		return BATCH_MOST_BYTES;
+	return a->size.bytes;
+}
+
+static void
+note_time(struct append *a, const struct rk_batch *batch, uint64_t began_ms)
+{
+	uint64_t bytes = 0;
+	size_t i;
+
+	for (i = 0; i < batch->count; i++)
+		bytes += batch->entries[i].len;
+	batch_size_note(&a->size, bytes, cmd_now_ms() - began_ms);
+}
+
 /* Append the entries that were read, unless an earlier run has. */
 static enum rk_code
 append(struct append *a, size_t count, struct rk_error *err)
@@ -496,6 +524,7 @@ append(struct append *a, size_t count, struct rk_error *err)
 	char in[48];
 	rk_index there;
 	enum rk_code rc, printed = RK_OK;
+	uint64_t began_ms;
 	size_t skip;
 
 	a->taken += count;
@@ -518,9 +547,11 @@ append(struct append *a, size_t count, struct rk_error *err)
 	batch.count = count - skip;
 	if (a->input.args == NULL && !a->input.at_end)
 		rk_client_watch(a->client, a->input.fd, input_fill, &a->input);
+	began_ms = cmd_now_ms();
 	rc = resume_append(&a->resume, a->client, &batch, &a->keyed.keyed,
 			   a->keyed.is_delayed ? &a->keyed.later : NULL, &done,
 			   &there, err);
+	note_time(a, &batch, began_ms);
 	if (done.count > 0) {
 		resume_summary(&a->resume, in, sizeof in);
 		cmd_done(&a->cmd, "%s", in);
@@ -549,7 +580,7 @@ append_all(struct append *a, struct rk_error *err)
 		if (a->input.args == NULL && isatty(a->input.fd))
 			cmd_progress_end(); /* The user is typing. */
 		count = input_take(&a->input, &a->signals, a->entries, a->batch,
-				   a->is_whole ? SIZE_MAX : BATCH_BYTES);
+				   batch_bytes(a));
 		if (count == 0 && a->signals.count == 0 && a->taken == 0 &&
 		    a->one != 0 && a->input.error == 0)
 			count = count_empty_input(&a->cmd, a->one == '1');
@@ -739,7 +770,7 @@ parse(struct append *a, int argc, char **argv)
 int
 main(int argc, char **argv)
 {
-	struct append a = {.taken = 0};
+	struct append a = {.size.bytes = BATCH_LEAST_BYTES};
 	struct rk_error err;
 	int status;
 
