@@ -16,6 +16,7 @@ struct key_request {
 	struct key_lock lock;
 	struct proposal *w; /* NULL: renew the lease of terms.key. */
 	uint64_t came_ms;
+	rk_index came_after; /* The end of the log then. */
 	bool is_unread;
 	uint64_t unchecked; /* So many keys at the body's end may be invalid. */
 	uint64_t resume_ms; /* A large one does its next step then; or 0. */

@@ -156,8 +156,14 @@ struct inbound_counts {
 	uint64_t reaped;      /* Closed as too slow, or evicted. */
 	uint64_t open;        /* Connections that are open now. */
 	uint64_t held_bytes;  /* The memory that requests hold now. */
+	/* When a part of a member's message last came long after its head. */
+	uint64_t slow_body_ms;
 };
 struct inbound_counts inbound_counts(const struct inbound *in);
+
+/* The request waits for bytes that are moving. Tell its client now and then, if
+ * that has asked for it (HEADER_PROGRESS). */
+void inbound_report_progress(struct inbound_request *r);
 
 /* The parts of a request. Query values are decoded; NULL: the name is missing,
  * "": it has no value. The case of header names does not matter. */

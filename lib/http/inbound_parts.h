@@ -107,6 +107,9 @@ struct inbound_request {
 	struct bytes body;
 	struct bytes headers; /* Of the reply, as lines. */
 	uint64_t stream_size; /* Length of the reply's stream; 0: not known. */
+	uint64_t short_ms;    /* When its body was first found incomplete. */
+	uint64_t report_ms;   /* No progress is reported before this. */
+	unsigned report_count;
 	char text[];
 };
 

@@ -19,6 +19,11 @@
 /* More than the lines have that reply_begin() writes itself. */
 #define OWN_LINES_BYTES 200
 
+/* The pause between reports of progress grows in steps, as does the silence
+ * that a client allows. */
+#define REPORT_STEP_MS UINT64_C(50)
+#define REPORT_STEPS   10
+
 #define DAY_S 86400U
 
 /* The reason may be empty (RFC 9112, 4). */
@@ -212,6 +217,25 @@ inbound_reply(struct inbound_request *r, int status, const char *type,
 	list_move(&l->queue, &l->in->answered);
 	l->charged_bytes = 0;
 	account_update(l);
+}
+
+void
+inbound_report_progress(struct inbound_request *r)
+{
+	const char *wanted = inbound_header(r, "Connection");
+	const uint64_t now_ms = clock_now_ms();
+	struct link *l = r->link;
+
+	if (wanted == NULL || strcasestr(wanted, HEADER_PROGRESS) == NULL ||
+	    r->is_old || now_ms < r->report_ms || l->state != LINK_WAITING ||
+	    l->conn.out.len > 0)
+		return;
+	r->report_count += r->report_count < REPORT_STEPS;
+	r->report_ms = now_ms + r->report_count * REPORT_STEP_MS;
+	bytes_append_text(conn_output(&l->conn),
+			  "HTTP/1.1 102 Processing\r\n\r\n");
+	conn_commit(&l->conn);
+	link_schedule(l);
 }
 
 /* ---- streams ---- */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "http/inbound_parts.h"
 
@@ -16,6 +17,9 @@
 /* If a request may have no body, this much of one is read and ignored, because
  * the client must have sent it before it reads the answer with the error. */
 #define DROPPED_BYTES LIMIT_CLIENT_BODY_BYTES
+
+/* No body takes this long on a local network. */
+#define SLOW_BODY_MS 50
 
 #define PEER_PREFIX "/v1/peer/"
 
@@ -431,6 +435,18 @@ request_receive_body(struct link *l, size_t most)
 	return true;
 }
 
+static void
+note_short_body(struct inbound_request *r)
+{
+	const uint64_t now_ms = clock_now_ms();
+
+	if (r->short_ms == 0)
+		r->short_ms = now_ms;
+	if (now_ms >= r->short_ms + SLOW_BODY_MS && is_of_peer(r) &&
+	    r->link->is_member)
+		r->link->in->counts.slow_body_ms = now_ms;
+}
+
 bool
 request_read_body(struct link *l)
 {
@@ -453,6 +469,7 @@ request_read_body(struct link *l)
 	} else if (r->body.cap > cap && !account_admits(l, 0)) {
 		request_refuse(l, PROBLEM_BUSY, INBOUND_NO_MEMORY);
 	} else if (result == HEAD_SHORT) {
+		note_short_body(r);
 		return false;
 	} else if (in->is_closing) {
 		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);

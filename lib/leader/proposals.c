@@ -680,6 +680,33 @@ proposals_held_us(const struct node *n)
 
 /* ---- results ---- */
 
+static void
+report_progress(const struct proposal_list *list)
+{
+	const struct proposal *w;
+
+	for (w = list->head; w != NULL; w = w->next) {
+		if (w->client != NULL && w->client->progress != NULL)
+			w->client->progress(w);
+	}
+}
+
+void
+proposals_progress_tick(struct node *n)
+{
+	struct proposals *a = n->proposals;
+	const struct proposal *w = a->waiting.head;
+
+	if (n->now_ms < a->report_ms || w == NULL ||
+	    n->now_ms < w->came_ms + NODE_PROGRESS_MS ||
+	    !node_awaits_link(n, w->first + w->count - 1))
+		return;
+	a->report_ms = n->now_ms + NODE_PROGRESS_MS;
+	report_progress(&a->waiting);
+	report_progress(&a->pending);
+	report_progress(&a->large);
+}
+
 void
 proposals_result(struct node *n, const struct effect_result *result)
 {

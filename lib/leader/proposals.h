@@ -32,6 +32,8 @@ struct proposal_client {
 	/* How long the client waits after `w->came_ms`. */
 	uint64_t (*patience_ms)(const struct proposal *w);
 	bool (*has_left)(const struct proposal *w);
+	/* It waits for entries that are moving. May be NULL. */
+	void (*progress)(const struct proposal *w);
 };
 
 /* A request to append. First it is pending; when it is proposed, `first` is
@@ -127,6 +129,8 @@ void proposals_applied(struct node *n, rk_index first, uint64_t count,
 		       const struct machine_reply *replies);
 /* Answer the requests whose entries the user's machine has applied. */
 void proposals_answer_tick(struct node *n);
+/* Tell the clients whose requests wait for a narrow link. */
+void proposals_progress_tick(struct node *n);
 void proposals_stop(struct node *n); /* Answer all requests. */
 
 #endif /* LEADER_PROPOSALS_H */

@@ -60,6 +60,7 @@ struct proposals {
 	size_t copied_cap;
 	struct proposal_list fed; /* Applied; the machine has not answered. */
 	uint64_t look_ms;         /* When to check for the clients of `fed`. */
+	uint64_t report_ms;       /* When to tell clients of progress. */
 };
 
 /* Free `w`. Each function that answers a request does that as well. */

@@ -139,6 +139,17 @@ node_entry_time_ms(struct node *n, rk_index index)
 	return time_ms;
 }
 
+bool
+node_awaits_link(const struct node *n, rk_index index)
+{
+	const uint64_t moved_ms = node_is_leader(n)
+					  ? n->narrow_moved_ms
+					  : inbound_counts(n->in).slow_body_ms;
+
+	return moved_ms != 0 && index > core_commit(n->core) &&
+	       n->now_ms < moved_ms + n->settings.core.request_timeout_ms / 2;
+}
+
 struct outbound_call *
 node_ask(const struct node *n, struct outbound_request request)
 {

@@ -374,6 +374,12 @@ inbound_stream_allow_pause(struct inbound_stream *stream, uint64_t ms)
 }
 
 void
+inbound_report_progress(struct inbound_request *r)
+{
+	(void)r;
+}
+
+void
 inbound_set_length(struct inbound_request *r, uint64_t bytes)
 {
 	(void)r;

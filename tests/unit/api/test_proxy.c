@@ -64,6 +64,7 @@ void __wrap_inbound_add_number(struct inbound_request *r, const char *name,
 void __wrap_reply_send(struct node *n, struct inbound_request *r, int status,
 		       const char *type, struct bytes *body);
 void __wrap_outbound_cancel(struct outbound_call *call);
+uint64_t __wrap_outbound_moved_ms(struct outbound_call *call);
 
 static struct asked *
 find(const struct inbound_request *r)
@@ -222,6 +223,13 @@ __wrap_outbound_start(struct outbound *out,
 		       request->head.len);
 	calls[call_count++] = *request;
 	return (struct outbound_call *)(uintptr_t)call_count;
+}
+
+uint64_t
+__wrap_outbound_moved_ms(struct outbound_call *call)
+{
+	(void)call;
+	return 0;
 }
 
 void
