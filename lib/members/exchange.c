@@ -118,6 +118,18 @@ allow_zstd(struct node *n, rk_id id)
 	id_set_add(&n->take_zstd, id);
 }
 
+void
+exchange_note_moved(struct node *n, const struct exchange *x, uint64_t moved_ms)
+{
+	const char *url = members_url(n, x->to);
+
+	if (moved_ms > n->narrow_moved_ms && url != NULL &&
+	    outbound_is_narrow(n->out, url) &&
+	    configuration_is_voter(&core_configuration(n->core)->configuration,
+				   x->to))
+		n->narrow_moved_ms = moved_ms;
+}
+
 enum rk_code
 exchange_end(struct node *n, const struct exchange *x,
 	     const struct outbound_reply *reply, struct peer_message *m,
@@ -150,6 +162,8 @@ exchange_end(struct node *n, const struct exchange *x,
 		peer_message_close(m);
 		return err->code;
 	}
+	if (x->type == MESSAGE_SNAPSHOT)
+		exchange_note_moved(n, x, n->now_ms);
 	if (m->takes_zstd)
 		allow_zstd(n, x->to);
 	if (members_accept_reply(n, m))

@@ -37,6 +37,10 @@ RK_CHECKED enum rk_code exchange_end(struct node *n, const struct exchange *x,
 				     struct peer_message *m,
 				     struct rk_error *err);
 
+/* Bytes of the message have moved at `moved_ms`: see node_awaits_link(). */
+void exchange_note_moved(struct node *n, const struct exchange *x,
+			 uint64_t moved_ms);
+
 /* Whether the settings allow compression, and libzstd can be loaded. */
 bool exchange_can_compress(const struct node *n);
 

@@ -364,8 +364,10 @@ step_progress(struct node *n, const struct peer_call *c)
 				.is_narrow = url != NULL &&
 					     outbound_is_narrow(n->out, url)}};
 
-	if (moved_ms > c->sent_ms)
-		node_step(n, &ev, NULL);
+	if (moved_ms <= c->sent_ms)
+		return;
+	exchange_note_moved(n, &c->sent, ev.as.progress.moved_ms);
+	node_step(n, &ev, NULL);
 }
 
 /* Tell the core which appends are moving. Cancel large ones that it has given
