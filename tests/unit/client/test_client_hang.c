@@ -12,7 +12,8 @@
 #include "base/clock.h"
 #include "entry/line.h"
 #include "fake_server.h"
-#include "raftkit.h"
+#include "raftkit_config.h"
+#include "raftkit_keys.h"
 
 /* Less than a client waits for a member that answers. */
 #define SOON_MS 1900
@@ -26,6 +27,9 @@ struct member {
 	atomic_bool hangs_appends; /* But answers questions. */
 	atomic_bool is_full;       /* So it refuses appends. */
 	atomic_bool is_busy;       /* An append blocks it for BUSY_MS. */
+	atomic_uint progress_ms;   /* An append first moves for this long. */
+	atomic_bool cuts;          /* It closes the connection of an append. */
+	atomic_uint refusals;      /* So many more appends find it waiting. */
 	atomic_uint appends;
 };
 
@@ -53,6 +57,16 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 	struct member *m = user;
 
 	m->appends += is_append;
+	if (is_append)
+		fake_progress(r, m->progress_ms);
+	if (m->cuts && is_append)
+		return FAKE_CUT;
+	if (m->refusals > 0 && is_append) {
+		m->refusals--;
+		fake_reply(out, 503, "Raft-Progress: 1\r\n",
+			   "{\"type\":\"/v1/problems/no-leader\"}");
+		return FAKE_REPLY;
+	}
 	if (m->hangs || (m->hangs_appends && is_append))
 		return FAKE_HANG;
 	if (m->is_busy && is_append)
@@ -280,10 +294,99 @@ follower_of_the_log_leaves_a_member_that_hangs(void **state)
 	} while (!is_over);
 }
 
+static void
+start_idle(struct pair *p, unsigned progress_ms)
+{
+	start(p, 500);
+	rk_client_use_idle_timeout(p->client);
+	p->first.progress_ms = p->second.progress_ms = progress_ms;
+}
+
+static void
+append_that_moves_is_neither_late_nor_silent(void **state)
+{
+	unsigned tries = 0;
+	struct pair p;
+	bool is_over;
+
+	(void)state;
+	do {
+		start_idle(&p, 1000);
+		is_over = once_in_ten(
+			append(&p, "s") == RK_OK && p.first.appends == 1 &&
+				fake_server_requests(p.second.server) == 0,
+			&tries);
+		stop(&p);
+	} while (!is_over);
+}
+
+static void
+timeout_that_was_set_ends_an_append_that_moves(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	start_idle(&p, 30000);
+	rk_client_set_timeout(p.client, 500);
+	assert_int_not_equal(append(&p, "s"), RK_OK);
+	stop(&p);
+}
+
+static void
+renewal_that_moves_keeps_its_deadline(void **state)
+{
+	struct rk_error err;
+	struct pair p;
+
+	(void)state;
+	start_idle(&p, 30000);
+	assert_int_not_equal(rk_client_key_renew(p.client, "k", 1, NULL, &err),
+			     RK_OK);
+	assert_true(clock_now_ms() < p.began_ms + 30000);
+	stop(&p);
+}
+
+static void
+append_that_moves_and_always_fails_is_given_up(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	start_idle(&p, 600);
+	p.first.cuts = p.second.cuts = true;
+	assert_int_not_equal(append(&p, "s"), RK_OK);
+	assert_in_range(p.first.appends + p.second.appends, 0, 3);
+	stop(&p);
+}
+
+static void
+refusals_that_report_progress_restart_the_timeout(void **state)
+{
+	unsigned tries = 0;
+	struct pair p;
+	bool is_over;
+
+	(void)state;
+	do {
+		start_idle(&p, 100);
+		p.first.refusals = p.second.refusals = 3;
+		is_over = once_in_ten(append(&p, "s") == RK_OK, &tries);
+		stop(&p);
+	} while (!is_over);
+}
+
 int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
+		cmocka_unit_test(append_that_moves_is_neither_late_nor_silent),
+		cmocka_unit_test(
+			timeout_that_was_set_ends_an_append_that_moves),
+		cmocka_unit_test(renewal_that_moves_keeps_its_deadline),
+		cmocka_unit_test(
+			append_that_moves_and_always_fails_is_given_up),
+		cmocka_unit_test(
+			refusals_that_report_progress_restart_the_timeout),
 		cmocka_unit_test(member_that_hangs_is_left_for_one_that_serves),
 		cmocka_unit_test(slow_member_that_answers_is_not_left),
 		cmocka_unit_test(

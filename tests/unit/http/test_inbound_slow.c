@@ -3,6 +3,7 @@
 #include "unit.h"
 
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "http.h"
@@ -156,6 +157,59 @@ client_that_left_before_it_was_heard_is_let_go(void **state)
 	assert_int_equal(inbound_counts(h->in).reaped, 0);
 }
 
+/* The server runs only after a piece was sent, so delays do not matter. */
+static void
+body_that_keeps_coming_outlasts_its_deadline(void **state)
+{
+	static const char piece[10000];
+	struct http *h = *state;
+	struct http_client c;
+	int i;
+
+	h->settings.body_deadline_ms = 1000;
+	h->body_limit = 1U << 20;
+	http_open(h);
+	http_connect(h, &c);
+	http_say(&c, "POST / HTTP/1.1\r\n" HTTP_HOST
+		     "Content-Length: 150000\r\n\r\n");
+	for (i = 0; i < 15; i++) {
+		usleep(100000);
+		http_send(&c, piece, sizeof piece);
+		http_step(h, &c);
+	}
+	http_wait_handled(h, &c, 1);
+	assert_int_equal(inbound_counts(h->in).reaped, 0);
+	http_hang_up(&c);
+}
+
+static void
+progress_is_reported_only_to_clients_that_ask(void **state)
+{
+	static const char *const texts[] = {
+		"GET /a HTTP/1.1\r\n" HTTP_HOST
+		"Connection: Raft-Progress\r\n\r\n",
+		"GET /a HTTP/1.0\r\nConnection: Raft-Progress\r\n\r\n",
+		HTTP_GET("/a")};
+	struct http *h = *state;
+	struct http_client c;
+	unsigned i;
+
+	h->holds = true;
+	http_open(h);
+	for (i = 0; i < LEN(texts); i++) {
+		http_connect(h, &c);
+		http_say(&c, texts[i]);
+		http_wait_handled(h, &c, i + 1);
+		inbound_report_progress(h->held[i]);
+		if (i == 0)
+			http_wait(h, &c, "102 Processing");
+		http_answer(h, i);
+		http_wait(h, &c, "GET /a");
+		assert_int_equal(http_status(&c), i == 0 ? 102 : 200);
+		http_hang_up(&c);
+	}
+}
+
 #define IN(setup, test)                                                        \
 	cmocka_unit_test_setup_teardown(test, setup, http_teardown)
 
@@ -163,6 +217,10 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		IN(http_setup_closed,
+		   body_that_keeps_coming_outlasts_its_deadline),
+		IN(http_setup_closed,
+		   progress_is_reported_only_to_clients_that_ask),
 		IN(open_impatient, dripping_request_line_is_closed),
 		IN(open_impatient, dripping_header_is_closed),
 		IN(open_impatient,

@@ -137,10 +137,22 @@ request_parse(struct bytes *in, struct fake_request *r)
 	return head_len + body_len;
 }
 
+void
+fake_progress(const struct fake_request *r, unsigned for_ms)
+{
+	static const char text[] = "HTTP/1.1 102 Processing\r\n\r\n";
+	unsigned ms;
+
+	for (ms = 0;
+	     ms < for_ms && send(r->fd, text, strlen(text), MSG_NOSIGNAL) > 0;
+	     ms += 50)
+		usleep(50000);
+}
+
 static bool
 connection_serve(struct fake_server *s, struct connection *c)
 {
-	struct fake_request r = {.number = 0};
+	struct fake_request r = {.fd = c->fd};
 	struct bytes out = {.data = NULL};
 	enum fake_action action = FAKE_HANG;
 	size_t len;

@@ -21,6 +21,7 @@ struct fake_request {
 	const char *head;
 	struct slice body;
 	unsigned number; /* 1, 2, ... over all connections. */
+	int fd;
 };
 
 struct fake_server;
@@ -41,6 +42,10 @@ unsigned fake_server_connections(struct fake_server *s);
  * \r\n, or "". */
 void fake_reply(struct bytes *out, int status, const char *headers,
 		const char *body);
+
+/* Send `102 Processing` again and again for this time, or until the client has
+ * left. */
+void fake_progress(const struct fake_request *r, unsigned for_ms);
 
 /* The value of a header of the request, in `value`; false if absent. */
 bool fake_header(const struct fake_request *r, const char *name, char *value,

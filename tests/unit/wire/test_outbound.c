@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "fake_server.h"
 #include "wire/outbound_parts.h"
 
@@ -319,6 +320,35 @@ deadline_ends_a_call_that_hangs(void **state)
 	assert_int_equal(t.r.outcome, OUTBOUND_TIMEOUT);
 	assert_string_equal(t.r.why, "no answer in time");
 	end(&t);
+}
+
+static enum fake_action
+move_and_hang(void *user, const struct fake_request *r, struct bytes *out)
+{
+	(void)user;
+	(void)out;
+	fake_progress(r, 800);
+	return FAKE_HANG;
+}
+
+/* On a busy machine the server may stall too early, but not each time. */
+static void
+transfer_stalls_only_after_its_last_byte(void **state)
+{
+	uint64_t began_ms, took_ms = 0;
+	unsigned tries;
+	struct talk t;
+
+	for (tries = 0; tries < 10 && took_ms < 1000; tries++) {
+		begin(&t, state, move_and_hang);
+		t.q.stall_ms = 400;
+		began_ms = clock_now_ms();
+		ask(&t);
+		took_ms = clock_now_ms() - began_ms;
+		assert_int_not_equal(t.r.outcome, OUTBOUND_OK);
+		end(&t);
+	}
+	assert_in_range(took_ms, 1000, 50000);
 }
 
 static void
@@ -782,6 +812,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(transfer_stalls_only_after_its_last_byte),
 		cmocka_unit_test(reply_comes_with_status_headers_and_body),
 		DIRECT(reply_comes_with_status_headers_and_body),
 		cmocka_unit_test(head_of_the_reply_comes_line_by_line),
