@@ -546,3 +546,11 @@ c" ]
 	run -1 --separate-stderr sh -c 'raft-append <&-'
 	[[ $stderr == *"read standard input: Bad file descriptor" ]]
 }
+
+# The condition would fail for a second request.
+@test "raft-append: a file that fits into one request is not split" {
+	cluster_start 1
+	seq -f 'k%g' 500 | sed "s/\$/=$(printf %0400d 0)/" >input
+	RAFT_IF=k1=0 raft-append -K = <input >indexes
+	printed 500
+}
