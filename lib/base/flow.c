@@ -20,6 +20,9 @@
  * size grows slowly if it has taken no time. */
 #define BURST_BYTES (24U << 10)
 
+/* The round trips in which TCP recovers from a lost retransmission. */
+#define RECOVERY_TRIPS 4
+
 /* A time that is too short to tell from none. */
 #define INSTANT_MS 5
 
@@ -207,5 +210,5 @@ flow_moved_ms(struct flow *f, int fd)
 	flow_note(f, &s);
 	if (s.queued == 0 || s.is_refused)
 		return f->moved_ms;
-	return clamp(f->moved_ms + 2 * s.trip_ms, 0, s.now_ms);
+	return clamp(f->moved_ms + RECOVERY_TRIPS * s.trip_ms, 0, s.now_ms);
 }

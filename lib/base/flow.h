@@ -66,7 +66,7 @@ void flow_wrote(struct flow *f, size_t bytes);
 void flow_drained(struct flow *f);
 
 /* Ask the kernel, and return when bytes last moved. Bytes that are still on
- * their way count as moving for two round trips. */
+ * their way count as moving for a few round trips. */
 uint64_t flow_moved_ms(struct flow *f, int fd);
 
 /* Learn from a sample. The functions above take their own. */
