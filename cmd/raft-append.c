@@ -490,13 +490,14 @@ explain(const struct append *a, size_t at, size_t count, struct rk_error *err)
 }
 
 /* An input that fits into one request is not split, so that its entries stay
- * adjacent. Nor do conditions get more requests, as each one checks them. */
+ * adjacent. Nor is a batch of the size that the user has chosen, or one with
+ * conditions, as each request checks them. */
 static size_t
 batch_bytes(const struct append *a)
 {
 	if (a->is_whole)
 		return SIZE_MAX;
-	if (a->keyed.has_if ||
+	if (a->keyed.has_if || a->batch != BATCH_DEFAULT ||
 	    (a->taken == 0 &&
 	     a->input.size_bytes <= BATCH_MOST_BYTES + a->batch))
 		return BATCH_MOST_BYTES;
