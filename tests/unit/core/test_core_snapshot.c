@@ -426,7 +426,7 @@ peer_that_names_another_log_has_installed_nothing(void **state)
 	assert_int_equal(match_of(l, 2), 0);
 	assert_int_equal(status_of(l->core).streams[0].state, STREAM_LAGGING);
 	/* And it is tried again, after a pause. */
-	lone_pass(l, l->settings.election_timeout_min_ms);
+	lone_pass(l, l->settings.heartbeat_interval_ms);
 	assert_int_equal(l->effects.snapshot_send_count, 1);
 }
 

@@ -165,6 +165,11 @@ witness_has_at_most_two_payloads_in_flight(void **state)
 	idle(l, 50);
 	lone_ack(l, 3);
 	l->sizes[0] = (uint32_t)l->settings.max_payload_bytes;
+	/* Both links prove to be fast. */
+	lone_ack(l, 2);
+	lone_propose(l, 1);
+	lone_ack(l, 3);
+	lone_ack(l, 2);
 	for (i = 0; i < 5; i++)
 		lone_propose(l, 1);
 	assert_true(stream_to(l, 2).inflight_bytes > most);
@@ -212,6 +217,7 @@ witness_skips_only_what_all_data_members_have(void **state)
 	skip_to(l, 101);
 	assert_int_equal(core_commit(l->core), 101);
 	assert_int_equal(l->appends[3].as.append.prev.index, 101);
+	lone_ack(l, 3); /* The first payload has room for one entry. */
 	lone_ack(l, 3);
 	assert_int_equal(core_commit(l->core), 103);
 }

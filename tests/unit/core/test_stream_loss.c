@@ -43,6 +43,7 @@ line_rate_needs_a_snapshot_when_compacted_under_a_lost_window(void **state)
 	assert_int_equal(flow_next(f).type, STREAM_SENDS_APPEND);
 	flow_lose(f, 0);
 	f->view.now_ms += 1000;
+	flow_step(f, (struct stream_event){.type = STREAM_EV_HEARD});
 	assert_int_equal(flow_next(f).type, STREAM_SENDS_SNAPSHOT);
 }
 
@@ -236,6 +237,7 @@ snapshotting_tries_again_after_a_pause_when_it_failed(void **state)
 	assert_int_equal(f->stream.match, 0);
 	assert_int_equal(flow_next(f).type, STREAM_SENDS_NOTHING);
 	f->view.now_ms += 1000;
+	flow_step(f, (struct stream_event){.type = STREAM_EV_HEARD});
 	assert_int_equal(flow_next(f).type, STREAM_SENDS_SNAPSHOT);
 }
 
@@ -251,8 +253,7 @@ end_for_good(struct flow *f)
 	assert_true(f->reports & STREAM_ENDED);
 	assert_true(stream_deadline_ms(&f->stream) == UINT64_MAX);
 	flow_grow(f, 5);
-	for (type = STREAM_EV_REPLICATE; type <= STREAM_EV_SNAPSHOT_FAILED;
-	     type++) {
+	for (type = STREAM_EV_REPLICATE; type <= STREAM_EV_PROGRESS; type++) {
 		flow_step(f, (struct stream_event){.type = type,
 						   .request = f->request,
 						   .match = 100});
