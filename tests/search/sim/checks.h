@@ -18,6 +18,10 @@ enum check {
 	CHECK_NO_LOST_VOTE,
 	CHECK_LEADER_COMPLETE,
 	CHECK_FULL_IS_LED,
+	/* Narrow links (narrow.c). */
+	CHECK_NARROW_IS_LED,
+	CHECK_NARROW_IS_USED,
+	CHECK_SENT_ONCE,
 	/* Logs (check_log.c). */
 	CHECK_TERM_RISES,
 	CHECK_COMMIT_RISES,

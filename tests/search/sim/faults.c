@@ -24,6 +24,9 @@
 /* Of so many seeds one has disks that are slow to its end. */
 #define SLOW_EVERY 8
 
+/* Of so many seeds one has a member behind narrow links. */
+#define NARROW_EVERY 31
+
 /* How often entries are forgotten, in seeds that do that; and the shortest and
  * longest time for which some of these keep entries. */
 #define FORGET        30
@@ -112,6 +115,7 @@ static const struct kind kinds[FAULT_COUNT] = {
 	[FAULT_REPLY_CUT] = {"reply-cut", NULL, 2000, GROUP_ANY},
 	[FAULT_REPEATED] = {"repeated", NULL, 10000, GROUP_ANY},
 	[FAULT_REPLAYED] = {"replayed", NULL, 2000, GROUP_ANY},
+	[FAULT_NARROW] = {"narrow-link", NULL, 0, GROUP_PLANNED},
 	[FAULT_SLOW_SYNC] = {"slow-sync", strike_slow_sync, 0, GROUP_ANY},
 	[FAULT_HUNG_SYNC] = {"hung-sync", strike_hung_sync, 0, GROUP_ANY},
 	[FAULT_SLOW_DISK] = {"slow-disk", NULL, 0, GROUP_ANY},
@@ -229,12 +233,12 @@ faults_while_us(uint64_t from, uint64_t to)
 /* ---- the plan ---- */
 
 /* A cluster near by, or one of a wide area, which does everything more
- * slowly. */
+ * slowly. Narrow links must work with the default times. */
 static void
-plan_times(struct plan *p)
+plan_times(struct plan *p, bool is_narrow)
 {
 	static const uint64_t tempos[] = {1, 1, 1, 4, 10, 40};
-	uint64_t tempo = tempos[world_draw(0, LEN(tempos))];
+	uint64_t tempo = is_narrow ? 1 : tempos[world_draw(0, LEN(tempos))];
 
 	p->election_ms = 500 * tempo;
 	snprintf(p->election_min, sizeof p->election_min, "%ums",
@@ -447,12 +451,13 @@ plan_spoiling(struct plan *p, enum fault kind)
 void
 faults_plan(struct world *w, bool has_witness)
 {
+	const bool is_narrow = w->seed % NARROW_EVERY == 16;
 	struct plan *p = &w->plan;
 
 	p->hosts = world_chance(1, 2) ? 3 : world_chance(1, 8) ? 1 : 5;
 	p->clients = (size_t)world_draw(1, 9);
 	p->listeners = (size_t)world_draw(0, 3);
-	plan_times(p);
+	plan_times(p, is_narrow);
 	plan_sizes(p);
 	plan_faults(p);
 	/* Drawn for these alone, so that others stay what they were. */
@@ -460,6 +465,10 @@ faults_plan(struct world *w, bool has_witness)
 		plan_churn(p);
 	if (w->seed % CHURN_EVERY == 6 && p->hosts > 1)
 		plan_growth(p);
+	if (is_narrow) {
+		narrow_plan(w, has_witness);
+		return;
+	}
 	terms_plan(w);
 	story_plan(w);
 	if (w->seed % SLOW_EVERY == 6)

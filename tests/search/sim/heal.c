@@ -723,5 +723,9 @@ heal_run(struct world *w)
 		ask_for_snapshots(w);
 	see_it_lead_again(w);
 	see_them_equal(w);
+	if (w->plan.narrow_host) {
+		narrow_end(w);
+		see_them_equal(w);
+	}
 	checks_whole();
 }

@@ -42,6 +42,12 @@ set(struct rk_settings *s, const char *name, const char *value)
 		world_fail("%s", err.text);
 }
 
+void
+host_set(struct host *h, const char *name, const char *value)
+{
+	set(h->settings, name, value);
+}
+
 static void
 set_all(struct rk_settings *s, const struct plan *p)
 {
@@ -57,6 +63,7 @@ set_all(struct rk_settings *s, const struct plan *p)
 	set(s, "max-payload-entries", p->payload);
 	set(s, "max-inflight-requests", p->inflight);
 	set(s, "snapshot-max-chunk-size", "4096");
+	set(s, "compression", p->compresses ? "on" : "off");
 	snprintf(wait, sizeof wait, "%" PRIu64 "ms",
 		 SIM_TORN_WAIT * p->election_ms);
 	set(s, "torn-wait", wait);

@@ -17,7 +17,12 @@
 /* What a lost packet costs: TCP sends it again. */
 #define AGAIN_US 200000
 
+/* What a connection sends in its turn. TCP does not share a link evenly. */
+#define SHARE_LEAST 500
+#define SHARE_MOST  1500
+
 struct link {
+	struct parcel *queue; /* If it is narrow. The first has its turn. */
 	bool is_cut;
 	uint64_t clog_us;
 	uint64_t epoch; /* What was sent in an older one does not arrive. */
@@ -28,6 +33,7 @@ struct link {
 
 struct network {
 	struct link links[ENDS][ENDS];
+	uint64_t replicated[ENDS];
 };
 
 static struct link *
@@ -197,6 +203,10 @@ arrive(void *parcel)
 		cut_off(p, l);
 		return;
 	}
+	if (p->order)
+		out_moved(p);
+	if (p->follows && out_hold(p))
+		return;
 	if (p->order && p->order < l->newest)
 		fault_count(FAULT_REORDERED);
 	else if (p->order)
@@ -210,6 +220,12 @@ static void
 drop(void *parcel)
 {
 	parcel_free(parcel);
+}
+
+void
+network_resume(struct parcel *p)
+{
+	world_after(0, NULL, arrive, drop, p);
 }
 
 /* What becomes of it on its way; false: it does not arrive. */
@@ -247,8 +263,8 @@ forge(const struct parcel *p, uint64_t after_us)
 	world_after(after_us, NULL, arrive, drop, copy);
 }
 
-uint64_t
-network_send(struct parcel *p)
+static uint64_t
+travel(struct parcel *p)
 {
 	struct world *w = world_now();
 	struct link *l = link_of(p->from, p->to);
@@ -258,7 +274,6 @@ network_send(struct parcel *p)
 		parcel_free(p);
 		return us;
 	}
-	p->epoch = l->epoch;
 	p->order = ++l->sent;
 	if (fault_happens(FAULT_LATE))
 		us += AGAIN_US;
@@ -273,6 +288,125 @@ network_send(struct parcel *p)
 		forge(p, us + world_draw(0, 500000));
 	world_after(us, NULL, arrive, drop, p);
 	return us;
+}
+
+/* ---- narrow links ---- */
+
+static void
+enqueue(struct link *l, struct parcel *p)
+{
+	struct parcel **at = &l->queue;
+
+	while (*at)
+		at = &(*at)->next;
+	p->next = NULL;
+	*at = p;
+}
+
+static struct parcel *
+dequeue(struct link *l)
+{
+	struct parcel *p = l->queue;
+
+	l->queue = p->next;
+	return p;
+}
+
+static void
+drop_queue(void *link)
+{
+	struct link *l = link;
+
+	while (l->queue)
+		parcel_free(dequeue(l));
+}
+
+/* Whether its connection is still sending the request before it. */
+static bool
+must_wait(const struct link *l, const struct parcel *p)
+{
+	const struct parcel *q = l->queue;
+
+	while (q &&
+	       (q->is_reply || q->life != p->life || q->call != p->follows))
+		q = q->next;
+	return q != NULL;
+}
+
+static size_t
+turn_bytes(const struct parcel *p)
+{
+	return p->len - p->carried < p->share ? p->len - p->carried : p->share;
+}
+
+uint64_t
+network_narrow_us(uint64_t bytes)
+{
+	return bytes * 1000000 / world_now()->plan.narrow_rate;
+}
+
+static void end_turn(void *link);
+
+static void
+begin_turn(struct link *l)
+{
+	while (must_wait(l, l->queue))
+		enqueue(l, dequeue(l));
+	world_after(network_narrow_us(turn_bytes(l->queue)), NULL, end_turn,
+		    drop_queue, l);
+}
+
+static void
+end_turn(void *link)
+{
+	struct link *l = link;
+	struct parcel *p = dequeue(l);
+
+	if (p->replicates)
+		world_now()->network->replicated[p->to] += turn_bytes(p);
+	p->carried += turn_bytes(p);
+	if (l->is_cut || p->epoch != l->epoch)
+		network_resume(p); /* arrive() loses it. */
+	else if (!out_moved(p))
+		parcel_free(p);
+	else if (p->carried < p->len)
+		enqueue(l, p);
+	else
+		travel(p);
+	if (l->queue)
+		begin_turn(l);
+}
+
+uint64_t
+network_replicated(size_t to)
+{
+	return world_now()->network->replicated[to];
+}
+
+bool
+network_is_narrow(size_t from, size_t to)
+{
+	const rk_id id = world_now()->plan.narrow_host;
+
+	return from && to && (from == id || to == id);
+}
+
+uint64_t
+network_send(struct parcel *p)
+{
+	struct link *l = link_of(p->from, p->to);
+
+	p->epoch = l->epoch;
+	if (p->is_reply && p->outcome == OUTBOUND_OK)
+		out_answered(p);
+	if (!network_is_narrow(p->from, p->to))
+		return travel(p);
+	fault_count(FAULT_NARROW);
+	p->share = (size_t)world_draw(SHARE_LEAST, SHARE_MOST + 1);
+	enqueue(l, p);
+	if (l->queue == p)
+		begin_turn(l);
+	return network_narrow_us(p->len);
 }
 
 /* ---- what befalls a link ---- */

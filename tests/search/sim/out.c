@@ -10,6 +10,14 @@
 #include "network.h"
 #include "wire/outbound.h"
 
+/* As in base/flow.c: a longer request shows that a link is narrow, and that is
+ * remembered for so long. */
+#define WINDOW_BYTES  4096
+#define NARROW_FOR_US 30000000
+
+/* As in wire/outbound_peer.c: nothing is pipelined behind so few bytes. */
+#define SHORT_BYTES 2048
+
 struct outbound_call {
 	struct outbound *out;
 	struct outbound_call *next;
@@ -17,6 +25,15 @@ struct outbound_call {
 	struct outbound_request request; /* Strings and headers: not kept. */
 	uint64_t deadline_us;            /* UINT64_MAX: none. */
 	uint64_t start_us;
+	uint64_t moved_us;
+	size_t to;
+	size_t len; /* Of the request. */
+	/* Its neighbours on its connection, if it is pipelined. */
+	struct outbound_call *before;
+	struct outbound_call *behind;
+	struct parcel *held; /* Its request, until `before` is answered. */
+	bool is_answered;
+	bool is_cut;          /* Another call has closed its connection. */
 	struct parcel *reply; /* NULL: none has come. */
 	char header[256];     /* The one asked for last. */
 };
@@ -25,6 +42,7 @@ struct outbound {
 	struct host *host;
 	struct outbound_call *calls; /* The youngest first. */
 	uint64_t next_id;
+	uint64_t narrow_until_us[HOSTS_MOST + 1];
 };
 
 enum rk_code
@@ -35,6 +53,25 @@ outbound_open(struct outbound **out, struct rk_error *err)
 	(*out)->host = world_now()->running;
 	(*out)->host->out = *out;
 	return RK_OK;
+}
+
+/* If one call of a connection fails, all do. */
+static void
+leave_connection(struct outbound_call *c, bool has_failed)
+{
+	struct outbound_call *other;
+
+	for (other = c->before; other; other = other->before)
+		other->is_cut |= has_failed;
+	for (other = c->behind; other; other = other->behind) {
+		other->is_cut |= has_failed;
+		other->moved_us = clock_now_us();
+	}
+	if (c->before)
+		c->before->behind = c->behind;
+	if (c->behind)
+		c->behind->before = c->before;
+	parcel_free(c->held);
 }
 
 static void
@@ -50,6 +87,7 @@ finish(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
 	while (*at != c)
 		at = &(*at)->next;
 	*at = c->next;
+	leave_connection(c, outcome != OUTBOUND_OK);
 	if (outcome == OUTBOUND_OK) {
 		reply.status = c->reply->status;
 		reply.date_ms = c->reply->date_ms;
@@ -122,6 +160,48 @@ take_reply(struct outbound_call *c)
 	}
 }
 
+/* The call that `c` follows, on whichever connection; NULL: none. */
+static struct outbound_call *
+previous(const struct outbound_call *c)
+{
+	struct outbound_call *p = c->next;
+
+	if (c->request.order == OUTBOUND_ANY_ORDER)
+		return NULL;
+	while (p && (!p->request.is_peer || p->to != c->to ||
+		     p->request.lane != c->request.lane))
+		p = p->next;
+	return p;
+}
+
+static uint64_t
+moved_us(const struct outbound_call *c)
+{
+	const struct outbound_call *other;
+	uint64_t us = 0;
+
+	for (other = c; other; other = other->behind)
+		us = other->moved_us > us ? other->moved_us : us;
+	for (other = c; other; other = previous(other))
+		us = other->moved_us > us ? other->moved_us : us;
+	return us;
+}
+
+/* When the call ends. The oldest of a connection decides for the others. */
+static uint64_t
+due_us(const struct outbound_call *c)
+{
+	uint64_t us = UINT64_MAX;
+
+	if (c->before)
+		return UINT64_MAX;
+	if (c->reply || c->is_cut)
+		return 0;
+	if (c->request.stall_ms != 0)
+		us = moved_us(c) + c->request.stall_ms * 1000;
+	return us < c->deadline_us ? us : c->deadline_us;
+}
+
 /* The first call that has something to be done for. */
 static struct outbound_call *
 find_due(const struct outbound *out)
@@ -130,7 +210,7 @@ find_due(const struct outbound *out)
 	struct outbound_call *c;
 
 	for (c = out->calls; c; c = c->next) {
-		if (c->reply || c->deadline_us <= now)
+		if (due_us(c) <= now)
 			return c;
 	}
 	return NULL;
@@ -142,7 +222,9 @@ outbound_run(struct outbound *out)
 	struct outbound_call *c;
 
 	while ((c = find_due(out))) {
-		if (c->reply)
+		if (c->is_cut)
+			finish(c, OUTBOUND_CUT, "connection closed");
+		else if (c->reply)
 			take_reply(c);
 		else
 			finish(c, OUTBOUND_TIMEOUT, "no answer in time");
@@ -192,10 +274,8 @@ outbound_timeout_ms(struct outbound *out)
 	struct outbound_call *c;
 
 	for (c = out->calls; c; c = c->next) {
-		if (c->reply)
-			return 0;
-		if (c->deadline_us < first)
-			first = c->deadline_us;
+		if (due_us(c) < first)
+			first = due_us(c);
 	}
 	if (first == UINT64_MAX)
 		return -1;
@@ -246,6 +326,36 @@ host_of(const char *url)
 	return number;
 }
 
+static bool
+is_narrow(const struct outbound *out, size_t to)
+{
+	return clock_now_us() < out->narrow_until_us[to];
+}
+
+/* Whether a call that should follow `c` takes its connection. */
+static bool
+is_held_back(const struct outbound_call *c)
+{
+	if (is_narrow(c->out, c->to))
+		return c->len > SHORT_BYTES || c->before;
+	return network_is_narrow((size_t)c->out->host->id, c->to) &&
+	       (c->len > WINDOW_BYTES || c->before);
+}
+
+static void
+pipeline(struct outbound_call *c, struct parcel *p)
+{
+	struct outbound_call *before = previous(c);
+
+	if (!before || before->is_cut ||
+	    (c->request.order != OUTBOUND_MUST_FOLLOW && !is_held_back(before)))
+		return;
+	c->before = before;
+	before->behind = c;
+	p->follows = before->id;
+	p->may_repeat = false; /* A copy would overtake. */
+}
+
 struct outbound_call *
 outbound_start(struct outbound *out, const struct outbound_request *request)
 {
@@ -258,20 +368,17 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 	c->out = out;
 	c->id = ++out->next_id;
 	c->request = *request;
-	c->start_us = clock_now_us();
+	c->to = host_of(request->url);
+	c->start_us = c->moved_us = clock_now_us();
 	c->deadline_us = request->deadline_ms
 				 ? c->start_us + request->deadline_ms * 1000
 				 : UINT64_MAX;
-	if (request->stall_ms != 0 &&
-	    c->start_us + request->stall_ms * 1000 < c->deadline_us)
-		c->deadline_us = c->start_us + request->stall_ms * 1000;
 	if (request->payload)
 		payload = payload_slice(payload_ref(request->payload));
 	for (i = 0; request->headers && request->headers[i]; i++)
 		bytes_printf(&headers, "%s\n", request->headers[i]);
 	bytes_append_char(&headers, '\0');
-	p = parcel_new((size_t)out->host->id, host_of(request->url),
-		       out->host->life, c->id);
+	p = parcel_new((size_t)out->host->id, c->to, out->host->life, c->id);
 	parcel_set(p, request->method, request->path,
 		   (const char *)headers.data, request->head, payload);
 	p->may_repeat = strncmp(request->path, "/v1/peer/", 9) == 0 ||
@@ -279,9 +386,12 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 			strstr(p->headers, "Idempotency-Key") != NULL;
 	bytes_close(&headers);
 	checks_request(out->host, p);
-	network_send(p);
+	p->replicates = request->is_peer && request->payload;
+	c->len = p->len;
 	c->next = out->calls;
 	out->calls = c;
+	pipeline(c, p);
+	network_send(p);
 	return c;
 }
 
@@ -301,15 +411,13 @@ outbound_was_sent(const struct outbound_call *call)
 uint64_t
 outbound_moved_ms(struct outbound_call *call)
 {
-	return call->start_us / 1000;
+	return moved_us(call) / 1000;
 }
 
 bool
 outbound_is_narrow(const struct outbound *out, const char *url)
 {
-	(void)out;
-	(void)url;
-	return false;
+	return is_narrow(out, host_of(url));
 }
 
 /* Only local users cause this, and a simulated host has none. */
@@ -331,16 +439,68 @@ outbound_reply_header(const struct outbound_call *call, const char *name)
 	return own->header;
 }
 
+/* The member's call that `p` belongs to; NULL: it is over, or a client's. */
+static struct outbound_call *
+call_of(const struct parcel *p)
+{
+	const size_t asker = p->is_reply ? p->to : p->from;
+	const struct host *h = asker ? &world_now()->hosts[asker - 1] : NULL;
+	struct outbound_call *c;
+
+	if (!h || !h->out || h->life != p->life)
+		return NULL;
+	for (c = h->out->calls; c && c->id != p->call; c = c->next)
+		continue;
+	return c && !c->is_cut ? c : NULL;
+}
+
+bool
+out_moved(const struct parcel *p)
+{
+	struct outbound_call *c = call_of(p);
+
+	if (!c)
+		return false;
+	c->moved_us = host_clock_us(c->out->host);
+	if (c->request.is_peer && p->carried > WINDOW_BYTES)
+		c->out->narrow_until_us[c->to] = c->moved_us + NARROW_FOR_US;
+	return true;
+}
+
+bool
+out_hold(struct parcel *p)
+{
+	struct outbound_call *c = call_of(p);
+
+	if (!c)
+		parcel_free(p);
+	else if (c->before && !c->before->is_answered)
+		c->held = p;
+	else
+		return false;
+	return true;
+}
+
+void
+out_answered(const struct parcel *p)
+{
+	struct outbound_call *c = call_of(p);
+
+	if (!c)
+		return;
+	c->is_answered = true;
+	if (c->behind && c->behind->held) {
+		network_resume(c->behind->held);
+		c->behind->held = NULL;
+	}
+}
+
 void
 out_arrive(struct host *h, struct parcel *p)
 {
-	struct outbound_call *c;
+	struct outbound_call *c = call_of(p);
 
-	for (c = h->out->calls; c; c = c->next) {
-		if (c->id == p->call && !c->reply)
-			break;
-	}
-	if (!c) {
+	if (!c || c->reply) {
 		parcel_free(p);
 		return;
 	}
@@ -358,7 +518,8 @@ out_drop_all(struct host *h)
 		return;
 	for (c = h->out->calls; c; c = c->next) {
 		parcel_free(c->reply);
-		c->reply = NULL;
+		parcel_free(c->held);
+		c->reply = c->held = NULL;
 	}
 	h->out = NULL;
 }

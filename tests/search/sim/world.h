@@ -142,6 +142,8 @@ struct plan {
 	uint64_t slow_us;     /* What slow disks take for a sync, for ever; */
 	rk_id slow_host;      /* this one's is slow; 0: all are. */
 	uint64_t delay_us;    /* Of a message, at most. */
+	rk_id narrow_host;    /* Its links to the others are narrow; 0: none. */
+	uint64_t narrow_rate; /* Bytes per second, each way. */
 	uint64_t think_us;    /* Between a client's requests. */
 	uint64_t fault_every_us; /* Mean. */
 	/* Of the kinds of faults: how often in comparison, or how often of so
@@ -151,6 +153,7 @@ struct plan {
 	rk_term first_term; /* The first leader's is behind it. */
 	bool terms_run_out; /* There are only a few. */
 	bool tells_story;
+	bool compresses;
 	bool forgets;      /* The operator has old entries forgotten. */
 	bool erases;       /* It has the data of single ones erased. */
 	bool has_machines; /* Each member has one of its own. */
@@ -261,6 +264,8 @@ void world_after(uint64_t after_us, struct host *h, void (*run)(void *arg),
 /* ---- host.c ---- */
 
 void host_init(struct world *w, struct host *h, rk_id id);
+/* A setting for its next start. */
+void host_set(struct host *h, const char *name, const char *value);
 void host_start(struct host *h);
 /* End it without a word; `power_cut`: its disk forgets, too. */
 void host_kill(struct host *h, bool power_cut);
@@ -296,6 +301,12 @@ void host_free(struct host *h);
 
 /* No more faults: see it heal and serve. */
 void heal_run(struct world *w);
+
+/* ---- narrow.c ---- */
+
+void narrow_plan(struct world *w, bool has_witness);
+/* When all are equal: see the narrow member catch up with large entries. */
+void narrow_end(struct world *w);
 
 /* ---- terms.c ---- */
 
