@@ -325,7 +325,7 @@ add_append(struct peers *p, struct peer_call *call, const struct message *m)
 
 	for (c = p->appends; c != NULL; c = c->next) {
 		if (c->sent.to == m->to)
-			continues = c->stream == m->stream &&
+			continues = !c->is_stale && c->stream == m->stream &&
 				    c->end == m->as.append.prev.index + 1 &&
 				    m->held.index == 0;
 	}
