@@ -18,7 +18,8 @@
 
 /* A round that begins within this time after the previous one goes only to a
  * majority that answered that one. The other members are asked if it is not
- * confirmed within the same time. */
+ * confirmed within the same time. A narrow link is spared like that in all
+ * rounds. */
 #define ROUND_QUICK_MS 2
 
 struct stream_view
@@ -407,7 +408,8 @@ replication_begin_round(struct core *c)
 		struct stream *s = &lead->streams[i];
 		const bool is_needed = i < sufficient && s->round == previous;
 
-		if (is_quick && !is_needed && answers_heartbeats(c, s)) {
+		if ((is_quick || s->is_narrow) && !is_needed &&
+		    answers_heartbeats(c, s)) {
 			s->left_out = lead->round;
 			lead->widen_ms = c->now_ms + ROUND_QUICK_MS;
 			continue;

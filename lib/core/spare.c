@@ -12,7 +12,9 @@
 #include "core/configuration.h"
 #include "core/replication.h"
 
-/* A data member has a millisecond more for this many bytes in flight. */
+/* A data member has a millisecond more for this many bytes in flight. Nothing
+ * fails on a slower link: the witness is fed, and commits do not wait for that
+ * link. */
 #define BYTES_PER_MS 16384
 
 /* After trouble, a witness is fed for at most this many heartbeat intervals. */

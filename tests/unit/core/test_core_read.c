@@ -187,6 +187,27 @@ quick_rounds_go_only_to_a_majority(void **state)
 }
 
 static void
+rounds_spare_a_narrow_link_that_is_not_needed(void **state)
+{
+	struct lone *l = *state;
+
+	lead(l);
+	ask_in_quick_succession(l, 2);
+	lone_receive(l, answer_to(l, 2));
+	lone_ack(l, 3);
+	lone_propose(l, 1);
+	lone_step(l, (struct event){.type = EVENT_PEER_PROGRESS,
+				    .as.progress = {3, l->appends[3].request,
+						    l->now_ms, true}});
+	lone_pass(l, 10);
+	ask(l, 3);
+	assert_non_null(lone_sent(l, MESSAGE_HEARTBEAT, 2));
+	assert_null(lone_sent(l, MESSAGE_HEARTBEAT, 3));
+	lone_pass(l, 2);
+	assert_non_null(lone_sent(l, MESSAGE_HEARTBEAT, 3));
+}
+
+static void
 stalled_round_goes_to_the_others(void **state)
 {
 	struct lone *l = *state;
@@ -316,6 +337,7 @@ main(void)
 		TEST(silent_member_is_asked_for_few_rounds),
 		TEST(quick_rounds_go_only_to_a_majority),
 		TEST(stalled_round_goes_to_the_others),
+		TEST(rounds_spare_a_narrow_link_that_is_not_needed),
 		TEST(silent_member_is_asked_for_few_rounds_between_quick_ones),
 		TEST(deposed_leader_grants_nothing),
 		TEST(read_names_what_was_committed_when_it_came),
