@@ -526,7 +526,8 @@ RK_API void rk_settings_check(const struct rk_settings *settings,
 			      void (*warn)(void *user, const char *text),
 			      void *user);
 
-/* Get the i-th setting; false if there are fewer. Its strings are borrowed. */
+/* Get the i-th setting; false if there are fewer. Its strings are borrowed.
+ * `compression` is listed only after it was set. */
 RK_API bool rk_settings_get(const struct rk_settings *settings, size_t i,
 			    struct rk_setting *setting);
 /* The placeholder for the value of the i-th setting: `DUR`, `FILE`, `full|off`,

@@ -131,8 +131,6 @@ static const struct row rows[] = {
 	{"snapshot-rate", KIND_BYTES, "0", 0, 64 * GIB,
 	 "bytes per second per transfer; 0: no limit",
 	 AT(snapshot_bytes_per_second)},
-	{"compression", KIND_FLAG, "yes", 0, 1,
-	 "compress entries and snapshots on narrow links", AT(compression)},
 	{"trailing-entries", KIND_COUNT, "20000", 0, LIMIT_NUMBER,
 	 "entries that a compacted log keeps", AT(core.trailing_entries)},
 	{"trailing-bytes", KIND_BYTES, "256MiB", 0, 1024 * GIB,
@@ -166,7 +164,14 @@ static const struct row rows[] = {
 	 AT(torn_wait_ms)},
 	{"sync", KIND_SYNC, "full", 0, 1,
 	 "full, or off: a power cut loses entries", 0},
+	{"compression", KIND_FLAG, "yes", 0, 1,
+	 "compress entries and snapshots on narrow links", AT(compression)},
 };
+
+/* The raft-node of 0.3.0 makes an option of each setting that is listed, and
+ * has no room for more than these. Later rows are listed once one of them is
+ * set. */
+#define FIRST_ROWS 37
 
 /* A value and where it came from. */
 struct value {
@@ -179,6 +184,7 @@ struct settings {
 	struct value values[LEN(rows) + LIMIT_KEEP_RULES];
 	struct keep_rules rules;
 	struct unused_values unused;
+	bool lists_all; /* See FIRST_ROWS. */
 	char path[PATH_MAX];
 };
 
@@ -443,6 +449,22 @@ set_rule(struct settings *s, const char *text, const char *origin,
 	return RK_OK;
 }
 
+/* Describe values[i]; false if it is not in use. */
+static bool
+describe(const struct settings *s, size_t i, struct rk_setting *setting)
+{
+	const struct row *row = &rows[i < LEN(rows) ? i : find_row("keep")];
+
+	if (i >= LEN(rows) + s->rules.count)
+		return false;
+	setting->name = row->name;
+	setting->value = s->values[i].text;
+	setting->initial = row->initial;
+	setting->origin = s->values[i].origin;
+	setting->help = row->help;
+	return true;
+}
+
 bool
 settings_is_given(const struct rk_settings *handle, const char *name,
 		  const char *text, struct rk_setting *given)
@@ -455,13 +477,11 @@ settings_is_given(const struct rk_settings *handle, const char *name,
 	if (i == LEN(rows))
 		return false;
 	if (!is_rule(i, text))
-		return rk_settings_get(handle, i, given) &&
+		return describe(s, i, given) &&
 		       strcmp(given->origin, "default") != 0;
 	return keep_rule_read(text, &rule, &ignored) == RK_OK &&
-	       rk_settings_get(handle,
-			       LEN(rows) +
-				       keep_rules_position(&s->rules, &rule),
-			       given);
+	       describe(s, LEN(rows) + keep_rules_position(&s->rules, &rule),
+			given);
 }
 
 enum rk_code
@@ -488,6 +508,7 @@ rk_settings_set(struct rk_settings *handle, const char *name, const char *text,
 				 name, text, rows[i].min, rows[i].max,
 				 rows[i].kind == KIND_DURATION ? " ms" : "");
 	replace(s, i, name, text, origin);
+	s->lists_all |= i >= FIRST_ROWS;
 	return RK_OK;
 }
 
@@ -496,16 +517,12 @@ rk_settings_get(const struct rk_settings *handle, size_t i,
 		struct rk_setting *setting)
 {
 	const struct settings *s = settings_of(handle);
-	const struct row *row = &rows[i < LEN(rows) ? i : find_row("keep")];
 
-	if (i >= LEN(rows) + s->rules.count)
+	if (i >= LEN(s->values))
 		return false;
-	setting->name = row->name;
-	setting->value = s->values[i].text;
-	setting->initial = row->initial;
-	setting->origin = s->values[i].origin;
-	setting->help = row->help;
-	return true;
+	if (i >= FIRST_ROWS && !s->lists_all)
+		i += LEN(rows) - FIRST_ROWS;
+	return describe(s, i, setting);
 }
 
 const char *
