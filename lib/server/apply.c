@@ -11,6 +11,7 @@
 #include "snapshots/erase.h"
 #include "snapshots/installs.h"
 #include "snapshots/snapshots.h"
+#include "store/file.h"
 #include "store/log_begun.h"
 
 /* The most bytes to apply in one step. */
@@ -35,12 +36,14 @@ struct applier {
 	uint64_t flushed_ms; /* When the history was written last. */
 	/* The history's size as noted in DIR/log.begun. */
 	uint64_t checkpoint_bytes;
+	int begun_fd; /* That file; -1 before the first checkpoint. */
 };
 
 void
 apply_open(struct node *n)
 {
 	n->applier = mem_alloc(1, sizeof *n->applier);
+	n->applier->begun_fd = -1;
 }
 
 /* The index after the next slice. A slice ends at each index at which a
@@ -160,7 +163,7 @@ note_checkpoint(struct node *n)
 	if (now.bytes == n->applier->checkpoint_bytes)
 		return;
 	n->applier->checkpoint_bytes = now.bytes;
-	log_begun_checkpoint(n->dir, now, n->now_ms);
+	log_begun_checkpoint(n->dir, &n->applier->begun_fd, now, n->now_ms);
 }
 
 static bool
@@ -241,6 +244,7 @@ apply_close(struct node *n)
 	if (n->machine != NULL && !n->apply.is_paused &&
 	    history_flush(machine_history(n->machine), &ignored) == RK_OK)
 		note_checkpoint(n);
+	file_close(n->applier->begun_fd);
 	bytes_close(&n->applier->slice);
 	mem_free(n->applier);
 }

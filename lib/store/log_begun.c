@@ -217,22 +217,19 @@ log_begun_sync(int fd, const struct log_note *note, struct rk_error *err)
 }
 
 void
-log_begun_checkpoint(const char *dir, struct log_checkpoint checkpoint,
+log_begun_checkpoint(const char *dir, int *fd, struct log_checkpoint checkpoint,
 		     uint64_t now_ms)
 {
 	uint64_t slot = now_ms / CHECKPOINT_MS % LOG_CHECKPOINTS;
-	struct path path = path_join(dir, LOG_BEGUN_NAME);
 	uint8_t data[CHECKPOINT_BYTES];
 	struct rk_error ignored;
-	int fd;
 
+	if (*fd < 0 && file_open(path_join(dir, LOG_BEGUN_NAME).text,
+				 FILE_WRITE, fd, &ignored))
+		return;
 	bytes_put_u64(data, checkpoint.bytes);
 	bytes_put_u32(data + 8, checkpoint.crc32c);
 	put_checksum(data, sizeof data);
-	if (file_open(path.text, FILE_WRITE, &fd, &ignored) == RK_OK) {
-		(void)!file_write(fd, data, sizeof data,
-				  CHECKPOINTS_AT + slot * sizeof data,
-				  &ignored);
-		file_close(fd);
-	}
+	(void)!file_write(*fd, data, sizeof data,
+			  CHECKPOINTS_AT + slot * sizeof data, &ignored);
 }

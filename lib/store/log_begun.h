@@ -98,8 +98,9 @@ RK_CHECKED enum rk_code log_begun_sync(int fd, const struct log_note *note,
 				       struct rk_error *err);
 
 /* Write a checkpoint that may be lost, at the time `now_ms`. Earlier ones stay
- * for some minutes, as a power cut may truncate the history. */
-void log_begun_checkpoint(const char *dir, struct log_checkpoint checkpoint,
-			  uint64_t now_ms);
+ * for some minutes, as a power cut may truncate the history. If `*fd` is -1,
+ * the file is opened first; the caller closes it. */
+void log_begun_checkpoint(const char *dir, int *fd,
+			  struct log_checkpoint checkpoint, uint64_t now_ms);
 
 #endif /* STORE_LOG_BEGUN_H */

@@ -225,6 +225,7 @@ write_history(struct life *l)
 	struct bytes second = {0};
 	struct bytes lines = {0};
 	char path[256];
+	int fd = -1;
 
 	snprintf(path, sizeof path, "%s/machine", l->f.dir);
 	assert_int_equal(mkdir(path, 0700), 0);
@@ -235,10 +236,11 @@ write_history(struct life *l)
 	history_path_of(l, path);
 	store_write_file(path, &lines);
 	log_begun_checkpoint(
-		l->f.dir,
+		l->f.dir, &fd,
 		(struct log_checkpoint){lines.len,
 					crc32c(0, lines.data, lines.len)},
 		0);
+	close(fd);
 	bytes_close(&second);
 	bytes_close(&lines);
 }
