@@ -286,6 +286,12 @@ stream_deadline_ms(const struct stream *s)
 /* How long a new commit index waits to be piggybacked on an append. */
 #define COMMIT_DELAY_MS 1
 
+/* It waits longer if it has advanced by this many entries. Their clients need a
+ * moment to send more, and a heartbeat for each batch would double the
+ * messages. */
+#define BUSY_ENTRIES  8
+#define BUSY_DELAY_MS 3
+
 /* A target that is not needed for commits is throttled: after each request it
  * pauses for this multiple of the request's duration, up to THROTTLE_MAX_MS. */
 #define THROTTLE_FACTOR 3
@@ -573,10 +579,16 @@ installed(struct stream *s, const struct stream_view *v,
 static void
 update_commit(struct stream *s, const struct stream_view *v)
 {
-	uint64_t from_ms = s->is_watched ? s->commit_sent_ms : v->now_ms;
+	rk_index commit = stream_heartbeat_commit(s, v);
 
-	if (stream_heartbeat_commit(s, v) > s->commit_sent && s->commit_ms == 0)
-		s->commit_ms = from_ms + COMMIT_DELAY_MS;
+	if (commit <= s->commit_sent || s->commit_ms != 0)
+		return;
+	if (s->is_watched)
+		s->commit_ms = s->commit_sent_ms + COMMIT_DELAY_MS;
+	else if (commit - s->commit_sent < BUSY_ENTRIES)
+		s->commit_ms = v->now_ms + COMMIT_DELAY_MS;
+	else
+		s->commit_ms = v->now_ms + BUSY_DELAY_MS;
 }
 
 static void

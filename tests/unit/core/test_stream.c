@@ -370,6 +370,23 @@ commit_is_told_soon_when_no_append_carries_it(void **state)
 }
 
 static void
+commit_of_many_entries_waits_longer(void **state)
+{
+	const struct stream_event ev = {.type = STREAM_EV_UPDATE_COMMIT_INDEX};
+	struct flow *f = *state;
+
+	flow_prove(f);
+	f->view.commit = 99;
+	flow_step(f, ev);
+	assert_int_equal(stream_deadline_ms(&f->stream), f->view.now_ms + 3);
+	f->view.now_ms += 3;
+	assert_true(stream_heartbeat(&f->stream, &f->view, false));
+	f->view.commit = 100;
+	flow_step(f, ev);
+	assert_int_equal(stream_deadline_ms(&f->stream), f->view.now_ms + 1);
+}
+
+static void
 commit_is_told_at_once_where_somebody_waits(void **state)
 {
 	struct stream_event ev = {.type = STREAM_EV_ACKED, .match = 100};
@@ -501,6 +518,7 @@ main(void)
 		TEST(fault_l11_fault_l19_heartbeat_has_a_timer_of_its_own),
 		TEST(heartbeat_tells_no_more_than_is_proven),
 		TEST(commit_is_told_soon_when_no_append_carries_it),
+		TEST(commit_of_many_entries_waits_longer),
 		TEST(commit_is_told_at_once_where_somebody_waits),
 		TEST(fault_l9_old_snapshot_is_sent_all_the_same),
 		TEST(fault_l10_large_payload_has_longer_to_arrive),
