@@ -116,9 +116,13 @@ flow_note(struct flow *f, const struct flow_sample *s)
 	if (f->timed.end == 0)
 		begin_timing(f, s);
 	if (s->is_refused) {
-		/* The reader is the limit, so nothing waits in the network. */
-		f->window = MOST_BYTES;
-		f->timed.end = f->took_ms = 0;
+		/* The reader is the limit, so nothing waits in the network. But
+		 * when it resumes, a narrow link gets all that was written. */
+		if (f->narrow_until_ms == 0) {
+			f->window = MOST_BYTES;
+			f->took_ms = 0;
+		}
+		f->timed.end = 0;
 	} else if (f->timed.end > s->acked) {
 		f->timed.least_ms = s->now_ms - f->timed.began_ms;
 	} else if (f->timed.end != 0) {

@@ -141,6 +141,22 @@ slow_reader_is_no_narrow_link(void **state)
 }
 
 static void
+narrow_link_keeps_its_window_while_the_reader_pauses(void **state)
+{
+	struct model m = {.bytes_per_ms = 125, .trip_ms = 30};
+	struct flow_sample s = {.now_ms = 10 * RUN_MS,
+				.segment_bytes = SEGMENT,
+				.is_refused = true};
+
+	(void)state;
+	run(&m);
+	s.acked = m.flow.acked;
+	s.queued = m.flow.window;
+	flow_note(&m.flow, &s);
+	assert_int_equal(m.flow.window, s.queued);
+}
+
+static void
 acknowledgement_of_no_new_bytes_is_no_progress(void **state)
 {
 	struct flow_sample s = {.now_ms = 50, .acked = 7, .acked_ms = 40};
@@ -184,6 +200,8 @@ main(void)
 			link_that_widens_to_a_gigabit_is_filled_and_not_narrow),
 		cmocka_unit_test(link_is_filled_after_its_round_trip_has_grown),
 		cmocka_unit_test(slow_reader_is_no_narrow_link),
+		cmocka_unit_test(
+			narrow_link_keeps_its_window_while_the_reader_pauses),
 		cmocka_unit_test(
 			acknowledgement_of_no_new_bytes_is_no_progress),
 		cmocka_unit_test(unix_socket_always_has_room),
