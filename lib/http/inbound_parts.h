@@ -110,6 +110,7 @@ struct inbound_request {
 	uint64_t short_ms;    /* When its body was first found incomplete. */
 	uint64_t report_ms;   /* No progress is reported before this. */
 	unsigned report_count;
+	bool is_slow; /* It counts in `slow_bodies`. */
 	char text[];
 };
 
@@ -174,6 +175,7 @@ struct inbound {
 	uint64_t held_ms;            /* When the first of `held` is due. */
 	struct link_list unnamed;    /* They wait for the name of their user. */
 	uint64_t unnamed_ms;         /* When `unnamed` is tried again. */
+	uint64_t slow_bodies;        /* Of members, since one was whole. */
 	uint64_t reap_ms;   /* The earliest deadline, or an earlier time. */
 	struct head head;   /* Of the request that is being parsed. */
 	struct bytes piece; /* The output of a stream's source. */

@@ -21,6 +21,9 @@
 /* No body takes this long on a local network. */
 #define SLOW_BODY_MS 50
 
+/* If so many slow bodies begin and none ends, they are no progress. */
+#define SLOW_BODIES_MAX 8
+
 #define PEER_PREFIX "/v1/peer/"
 
 static const char *const method_name[] = {
@@ -439,12 +442,17 @@ static void
 note_short_body(struct inbound_request *r)
 {
 	const uint64_t now_ms = clock_now_ms();
+	struct inbound *in = r->link->in;
 
 	if (r->short_ms == 0)
 		r->short_ms = now_ms;
-	if (now_ms >= r->short_ms + SLOW_BODY_MS && is_of_peer(r) &&
-	    r->link->is_member)
-		r->link->in->counts.slow_body_ms = now_ms;
+	if (now_ms < r->short_ms + SLOW_BODY_MS || !is_of_peer(r) ||
+	    !r->link->is_member)
+		return;
+	in->slow_bodies += !r->is_slow;
+	r->is_slow = true;
+	if (in->slow_bodies <= SLOW_BODIES_MAX)
+		in->counts.slow_body_ms = now_ms;
 }
 
 bool
@@ -475,6 +483,8 @@ request_read_body(struct link *l)
 		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);
 	} else {
 		link_become(l, LINK_WAITING);
+		if (r->is_slow)
+			in->slow_bodies = 0;
 		r->is_handled = true;
 		in->counts.requests++;
 		in->writes +=

@@ -52,7 +52,8 @@ struct peers {
 	struct held_list held;
 	struct peer_call *appends; /* Those in flight, oldest first. */
 	uint64_t checked_ms;       /* When their progress was checked. */
-	struct effect_send *gated; /* Ascending by gate. */
+	struct id_set failed_once, failed_twice; /* See note_outcome(). */
+	struct effect_send *gated;               /* Ascending by gate. */
 	size_t gated_count;
 	size_t gated_cap;
 	struct early_append *early;
@@ -301,8 +302,10 @@ struct peer_call {
 	struct peer_call *next;
 	struct outbound_call *call;
 	rk_term term;
-	rk_index end;  /* The entry after its last one. */
-	bool is_stale; /* The stream has started again. */
+	rk_index end;   /* The entry after its last one. */
+	bool is_stale;  /* The stream has started again. */
+	bool continues; /* It was sent behind another one. */
+	bool has_moved;
 };
 
 /* The pointer to `c` in the list of appends; NULL is after the last. */
@@ -331,6 +334,7 @@ add_append(struct peers *p, struct peer_call *call, const struct message *m)
 	}
 	for (c = p->appends; c != NULL && !continues; c = c->next)
 		c->is_stale |= c->sent.to == m->to;
+	call->continues = continues;
 	call->term = m->term;
 	call->end = m->as.append.prev.index + 1 + m->as.append.count;
 	*place_of(p, NULL) = call;
@@ -350,8 +354,22 @@ progress_due_ms(const struct node *n)
 	       n->settings.core.request_timeout_ms / PROGRESS_CHECKS + 1;
 }
 
+/* Entries that have moved twice in vain may do so for ever. Clients must not
+ * take that for progress. */
 static void
-step_progress(struct node *n, const struct peer_call *c)
+note_outcome(struct peers *p, const struct peer_call *c, bool is_answered)
+{
+	if (is_answered) {
+		id_set_remove(&p->failed_once, c->sent.to);
+		id_set_remove(&p->failed_twice, c->sent.to);
+	} else if (c->has_moved && !c->continues &&
+		   !id_set_add(&p->failed_once, c->sent.to)) {
+		id_set_add(&p->failed_twice, c->sent.to);
+	}
+}
+
+static void
+step_progress(struct node *n, struct peer_call *c)
 {
 	const uint64_t moved_ms = outbound_moved_ms(c->call);
 	const char *url = members_url(n, c->sent.to);
@@ -366,7 +384,9 @@ step_progress(struct node *n, const struct peer_call *c)
 
 	if (moved_ms <= c->sent_ms)
 		return;
-	exchange_note_moved(n, &c->sent, ev.as.progress.moved_ms);
+	c->has_moved = true;
+	if (!id_set_contains(&n->peers->failed_twice, c->sent.to))
+		exchange_note_moved(n, &c->sent, ev.as.progress.moved_ms);
 	node_step(n, &ev, NULL);
 }
 
@@ -475,8 +495,10 @@ on_reply(void *user, struct outbound_call *call,
 	struct rk_error err;
 
 	(void)call;
-	if (c->sent.type == MESSAGE_APPEND)
+	if (c->sent.type == MESSAGE_APPEND) {
 		*place_of(n->peers, c) = c->next;
+		note_outcome(n->peers, c, reply->status == 200);
+	}
 	if (reply->outcome == OUTBOUND_CANCELLED) {
 		mem_free(c);
 		return;

@@ -270,6 +270,32 @@ released() { # ID...
 	[ "$SECONDS" -le 12 ]
 }
 
+# Reset each connection to HOST before it has carried the largest entry.
+reset_long_connections() { # HOST
+	on "$1" nft -f - <<-END
+		add table ip t
+		add chain ip t c { type filter hook input priority 0; }
+		add rule ip t c meta length > 1200 ct original bytes > 200000 reject with tcp reset
+	END
+}
+
+@test "futile-write: a writer gives up if its entry moves, but never arrives" {
+	members_start
+	narrow 3 1000 500 30
+	member_kill 2
+	reset_long_connections 3
+	PATIENCE=60 run -6 append_largest 0
+}
+
+@test "futile-read: so does a reader that waits for such an entry" {
+	members_start
+	narrow 3 1000 500 30
+	reset_long_connections 3
+	append_largest 0
+	for id in 1 2; do on 4 ip route add unreachable "10.9.0.$id"; done
+	run -5 on 4 timeout 90 raft-dump -e 10.9.0.3:7400
+}
+
 # After 15 s, TCP alone would wait about as long again.
 @test "dead-member: a transfer goes on soon after its link was dead" {
 	leave_behind log 10000
