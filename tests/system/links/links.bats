@@ -428,6 +428,35 @@ reset_long_connections() { # HOST
 	[ "$(bytes_to 3)" -lt $(($(history_bytes 1) / 20)) ]
 }
 
+# ---- compression, and the rate ----
+
+shows_rate() {
+	[[ $(on 0 raft-status -v 2>&1) == *'member 3 is catching up at '*B/s* ]]
+}
+
+@test "quick-compressed: a narrow link carries fewer bytes than the log has" {
+	COMPRESSION=on
+	leave_behind log 5000 "$STEADY" --heartbeat-interval=1s
+	narrow 3 512 2000
+	catches_up log
+	[ "$(bytes_to 3)" -lt "$(history_bytes 1)" ]
+}
+
+@test "quick-plain: not if the follower has turned compression off" {
+	COMPRESSION=on leave_behind log 3000 "$STEADY" --heartbeat-interval=1s
+	narrow 3 1000 2000
+	COMPRESSION=off catches_up log
+	[ "$(bytes_to 3)" -gt "$(history_bytes 1)" ]
+}
+
+# The transfer would outlast the test.
+@test "quick-rate: raft-status -v says how fast a member is catching up" {
+	leave_behind log 20000 "$STEADY"
+	narrow 3 256 2000
+	member_start 3
+	wait_for shows_rate
+}
+
 # ---- released members, beside new ones that would compress ----
 
 @test "released-log: a released follower on a narrow link catches up from the log" {
