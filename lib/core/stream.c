@@ -457,18 +457,27 @@ note_arrivals(struct stream *s, const struct stream_view *v, rk_index last)
 	}
 }
 
+/* A link is idle if no byte has moved for this long. */
+#define IDLE_MS 50
+
 /* While the oldest request moves, none behind it is late. */
 static void
 progressed(struct stream *s, const struct stream_view *v,
 	   const struct stream_event *ev)
 {
 	struct window_request *r = s->window.requests;
+	bool waits_for_disk;
 
 	if (s->window.count == 0 || r->number != ev->request ||
 	    ev->moved_ms > v->now_ms)
 		return;
 	s->is_narrow = ev->is_narrow;
+	/* Pipelined requests wait unread while the target writes the oldest.
+	 * That time must not shrink them, as each costs a sync. */
+	waits_for_disk = r->has_arrived && v->now_ms >= ev->moved_ms + IDLE_MS;
 	for (; r < s->window.requests + s->window.count; r++) {
+		if (waits_for_disk && r->sent_ms + IDLE_MS <= v->now_ms)
+			note_arrivals(s, v, r->last);
 		if (r->deadline_ms < ev->moved_ms + r->timeout_ms)
 			r->deadline_ms = ev->moved_ms + r->timeout_ms;
 	}

@@ -234,6 +234,16 @@ released() { # ID...
 	gets_all 1
 }
 
+@test "slow-disk: a distant follower that syncs once a second gets large appends" {
+	members_start
+	narrow 3 100000 100 30
+	spawn 3 strace -f -o /dev/null -p "${members[3]}" -e trace=fdatasync \
+		-e inject=fdatasync:delay_enter=1000000 2>strace.trace
+	wait_for grep attached strace.trace
+	append 0 30000
+	PATIENCE=40 gets_all 3
+}
+
 @test "start: a cluster with a member on the worst link begins, and is healthy" {
 	worst 3
 	members_start
