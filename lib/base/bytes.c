@@ -335,6 +335,19 @@ bytes_utf8_code(const uint8_t *p, size_t len)
 	return code;
 }
 
+void
+bytes_utf8_trim(char *text)
+{
+	const uint8_t *p = (const uint8_t *)text;
+	const size_t len = strlen(text);
+	size_t at = len != 0 ? len - 1 : 0;
+
+	while (at > 0 && (p[at] & 0xc0) == 0x80)
+		at--;
+	if (p[at] >= 0xc0 && bytes_utf8_length(p + at, len - at) == 0)
+		text[at] = '\0';
+}
+
 bool
 bytes_is_utf8(const void *data, size_t len)
 {

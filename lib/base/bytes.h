@@ -105,6 +105,9 @@ const char *bytes_list_part(const char *list, struct slice *part);
  * codes above U+10FFFF. */
 bool bytes_is_utf8(const void *data, size_t len);
 
+/* Remove the last character of a truncated string, if it is incomplete. */
+void bytes_utf8_trim(char *text);
+
 /* bytes_utf8_length() without its shortcut. */
 size_t bytes_utf8_any_length(const uint8_t *p, size_t len);
 

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/line_text.h"
+#include "base/mem.h"
 
 /* Find the first offset that is nested too deeply, before the parser recurses
  * into it; text.len if there is none. Also count the commas between values. The
@@ -268,6 +269,33 @@ append_piece(const char *text, size_t len, void *out)
 {
 	bytes_append(out, text, len);
 	return 0;
+}
+
+json_t *
+json_text_n(const void *text, size_t len)
+{
+	json_t *value = json_stringn(len != 0 ? text : "", len);
+	size_t at, step;
+	uint8_t *copy;
+
+	if (value != NULL)
+		return value;
+	copy = mem_dup(text, len);
+	for (at = 0; at < len; at += step != 0 ? step : 1) {
+		step = copy[at] < 0x80 ? 1
+				       : bytes_utf8_length(copy + at, len - at);
+		if (step == 0)
+			copy[at] = '?';
+	}
+	value = json_stringn((const char *)copy, len);
+	mem_free(copy);
+	return value;
+}
+
+json_t *
+json_text(const char *text)
+{
+	return json_text_n(text, strlen(text));
 }
 
 void

@@ -56,6 +56,11 @@ RK_CHECKED enum rk_code json_get_object(const json_t *object, const char *name,
 /* A string field; "" if it is missing or has another type. */
 const char *json_optional_text(const json_t *object, const char *name);
 
+/* A string of any text; never NULL. Each byte that is not UTF-8 becomes `?`.
+ * jansson's own functions, and "s" in json_pack(), fail on such a byte. */
+json_t *json_text(const char *text);
+json_t *json_text_n(const void *text, size_t len);
+
 /* Append `root` as compact JSON, with the fields in the order in which they
  * were added; then release it. */
 void json_write_steal(struct bytes *out, json_t *root);

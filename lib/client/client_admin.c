@@ -170,16 +170,14 @@ rk_client_member_add(struct rk_client *c, rk_id id, const char *url,
 {
 	struct admin_request d = {
 		.method = "POST", .path = "/v1/members", .dry_run = dry_run};
-	json_t *text;
 
 	if ((size_t)kind >= LEN(kind_name))
 		return error_set(err, RK_USAGE,
 				 "%d is not an enum rk_member_kind", (int)kind);
-	/* json_string() fails if the URL is not UTF-8. Then send another
-	 * invalid URL, so that the server reports the error. */
-	text = json_string(url);
-	d.body = json_pack("{s:I, s:o, s:s}", "id", (json_int_t)id, "url",
-			   text != NULL ? text : json_string("?"), "role",
+	/* For a URL that is not UTF-8, send another invalid one, so that the
+	 * server reports the error. */
+	d.body = json_pack("{s:I, s:s, s:s}", "id", (json_int_t)id, "url",
+			   bytes_is_utf8(url, strlen(url)) ? url : "?", "role",
 			   kind_name[kind]);
 	return call_change(c, &d, change, err);
 }
@@ -244,8 +242,7 @@ rk_client_member_set(struct rk_client *c, const char *list, bool dry_run,
 	members = json_object();
 	for (i = 0; i < a.count; i++) {
 		snprintf(name, sizeof name, "%" PRIu64, a.members[i].id);
-		json_object_set_new(members, name,
-				    json_string(a.members[i].url));
+		json_object_set_new(members, name, json_text(a.members[i].url));
 	}
 	d.body = json_pack("{s:o}", "members", members);
 	return call_change(c, &d, change, err);
@@ -363,7 +360,7 @@ rk_client_invite_client(struct rk_client *client, const char *name,
 	if (keys != NULL) {
 		patterns = json_array();
 		for (; *keys != NULL; keys++)
-			json_array_append_new(patterns, json_string(*keys));
+			json_array_append_new(patterns, json_text(*keys));
 		json_object_set_new(body, "keys", patterns);
 	}
 	return invite(client, body, invitation, err);
@@ -413,13 +410,12 @@ ask_inviter(const struct invitation *i, const char *address,
 	c = client_of(*client);
 	if (client_use_trust(c, trust_new_pinned(i->pin), err))
 		return err->code;
-	d.body = json_pack("{s:s, s:s#}", "secret", i->secret, "request",
-			   request->data, (int)request->len);
-	if (address != NULL &&
-	    json_object_set_new(d.body, "address", json_string(address)) < 0) {
-		json_decref(d.body);
+	if (address != NULL && !bytes_is_utf8(address, strlen(address)))
 		return refuse_address(address, err);
-	}
+	d.body = json_pack("{s:o, s:s#}", "secret", json_text(i->secret),
+			   "request", request->data, (int)request->len);
+	if (address != NULL)
+		json_object_set_new(d.body, "address", json_text(address));
 	if (admin_send(c, &d, err))
 		return err->code;
 	reply = c->reply.json;
@@ -475,7 +471,7 @@ forget_body(const struct rk_forget *what)
 	put_number(body, "keep_ms", what->keep_ms);
 	if (what->before_ms > 0) {
 		line_format_time(what->before_ms, time);
-		json_object_set_new(body, "before_time", json_string(time));
+		json_object_set_new(body, "before_time", json_text(time));
 	}
 	if (what->erase_count > 0) {
 		erase = json_array();

@@ -92,7 +92,7 @@ put_json(struct bytes *out, const struct queued *e)
 	bytes_append_char(out, '{');
 	if (e->keyed.key != NULL) {
 		bytes_append_text(out, "\"key\":");
-		json_write_steal(out, json_string(e->keyed.key));
+		json_write_steal(out, json_text(e->keyed.key));
 		bytes_append_char(out, ',');
 	}
 	bytes_append_text(out, "\"data_base64\":\"");

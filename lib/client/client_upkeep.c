@@ -197,8 +197,9 @@ ask_for_certificate(struct client *c, const char *url, unsigned first_address,
 	json_t *o = NULL;
 
 	if (renewal_begin(outbound_trust(c->out), wait_ms, &old, &request))
-		o = json_pack("{s:s%, s:s%}", "cert", old.data, old.len,
-			      "request", request.data, request.len);
+		o = json_pack("{s:o, s:s%}", "cert",
+			      json_text_n(old.data, old.len), "request",
+			      request.data, request.len);
 	if (o != NULL) {
 		json_write_steal(&body, o);
 		c->is_renewing = c->awaits_renewal = true;

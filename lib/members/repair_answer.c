@@ -50,12 +50,12 @@ repair_write_status(const struct node *n, struct bytes *out)
 	if (n->diverged != 0)
 		json_object_set_new(o, "diverged",
 				    json_integer((json_int_t)n->diverged));
-	json_object_set_new(o, "cluster", json_string(n->self.cluster));
-	json_object_set_new(o, "version", json_string(rk_version()));
-	json_object_set_new(o, "role", json_string("repairing"));
-	json_object_set_new(o, "address", json_string(n->url));
-	json_object_set_new(o, "disk", json_string("ok"));
-	json_object_set_new(o, "error", json_string(r->trouble));
+	json_object_set_new(o, "cluster", json_text(n->self.cluster));
+	json_object_set_new(o, "version", json_text(rk_version()));
+	json_object_set_new(o, "role", json_text("repairing"));
+	json_object_set_new(o, "address", json_text(n->url));
+	json_object_set_new(o, "disk", json_text("ok"));
+	json_object_set_new(o, "error", json_text(r->trouble));
 	json_write_steal(out, o);
 	bytes_append_char(out, '\n');
 }

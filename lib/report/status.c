@@ -55,7 +55,7 @@ put_known(json_t *o, const char *name, bool is_known, uint64_t n)
 static void
 put_text(json_t *o, const char *name, const char *text)
 {
-	put(o, name, text != NULL ? json_string(text) : json_null());
+	put(o, name, text != NULL ? json_text(text) : json_null());
 }
 
 static json_t *
@@ -235,11 +235,11 @@ error_text(struct node *n)
 	if (text == NULL && n->owed.index == 0)
 		text = overwritten_trouble(n, own, sizeof own);
 	if (text != NULL)
-		return json_string(text);
+		return json_text(text);
 	if (n->owed.index == 0)
 		return json_null();
 	put_back_describe(n, &debt);
-	value = json_stringn((const char *)debt.data, debt.len);
+	value = json_text_n(debt.data, debt.len);
 	bytes_close(&debt);
 	return value;
 }
@@ -291,7 +291,7 @@ time_text(uint64_t unix_ms)
 	char time[25];
 
 	line_format_time(unix_ms, time);
-	return json_string(time);
+	return json_text(time);
 }
 
 static void
@@ -628,10 +628,11 @@ event_object(const struct recent_event *e, uint64_t now_ms, uint64_t wall_ms)
 	char time[25];
 
 	line_format_time(wall_ms > ago_ms ? wall_ms - ago_ms : 0, time);
-	return json_pack("{s:I, s:s, s:s, s:I, s:I, s:s}", "ms_ago",
+	return json_pack("{s:I, s:s, s:s, s:I, s:I, s:o}", "ms_ago",
 			 (json_int_t)ago_ms, "time", time, "type",
 			 recent_kind_name(e->kind), "term", (json_int_t)e->term,
-			 "member", (json_int_t)e->member, "text", e->text);
+			 "member", (json_int_t)e->member, "text",
+			 json_text(e->text));
 }
 
 json_t *

@@ -156,9 +156,10 @@ ask(struct node *n, const char *url, const struct bytes *cert,
 					      NULL};
 	struct bytes body = {0};
 
-	json_write_steal(&body, json_pack("{s:s#, s:s#}", "cert", cert->data,
-					  (int)cert->len, "request",
-					  request->data, (int)request->len));
+	json_write_steal(&body, json_pack("{s:o, s:s#}", "cert",
+					  json_text_n(cert->data, cert->len),
+					  "request", request->data,
+					  (int)request->len));
 	outbound_start(n->out, &(struct outbound_request){
 				       .method = "POST",
 				       .url = url,

@@ -272,5 +272,5 @@ lost_keys_report(const struct node *n, const struct change *c,
 			   text);
 	/* The keys are from a line that was scanned, so they are UTF-8. */
 	bytes_append_text(body, ",\"lost\":");
-	json_write_steal(body, json_string(text));
+	json_write_steal(body, json_text(text));
 }

@@ -228,6 +228,7 @@ set_error(struct rk_member_status *m, const char *why)
 {
 	snprintf(m->error, sizeof m->error, "%.*s", (int)sizeof m->error - 1,
 		 why);
+	bytes_utf8_trim(m->error);
 }
 
 static int

@@ -112,6 +112,7 @@ status_decode(const json_t *root, struct rk_member_status *m,
 
 		if (end != NULL)
 			*end = '\0';
+		bytes_utf8_trim(m->error);
 	}
 	return RK_OK;
 }
@@ -166,6 +167,8 @@ rk_member_value(const struct rk_member_status *member, const char *name,
 	else if (is_there)
 		snprintf(value, size, "%lld",
 			 (long long)json_integer_value(found));
+	if (is_there && size != 0)
+		bytes_utf8_trim(value);
 	json_decref(found);
 	return is_there;
 }
@@ -584,6 +587,7 @@ rk_cluster_status_text(const struct rk_cluster_status *status, char *text,
 	}
 	add_older(&to, status);
 	add_indirect(&to, status);
+	bytes_utf8_trim(text);
 }
 
 /* ---- how many more failures a cluster survives ---- */

@@ -105,25 +105,6 @@ problem_code(enum problem_kind kind)
 	return problem_of(kind)->code;
 }
 
-/* Add a text field. The text may quote a client, and so may not be UTF-8; then
- * non-ASCII bytes are replaced. */
-static void
-set_text(json_t *object, const char *name, const char *text)
-{
-	char *copy;
-	char *p;
-
-	if (json_object_set_new(object, name, json_string(text)) == 0)
-		return;
-	copy = mem_strdup(text);
-	for (p = copy; *p != '\0'; p++) {
-		if ((unsigned char)*p >= 0x80)
-			*p = '?';
-	}
-	json_object_set_new(object, name, json_string(copy));
-	mem_free(copy);
-}
-
 static void
 encode(struct bytes *out, enum problem_kind kind, const char *outcome,
        const char *detail, const char *leader, const char *hint)
@@ -133,13 +114,13 @@ encode(struct bytes *out, enum problem_kind kind, const char *outcome,
 
 	object = json_pack("{s:s+, s:s, s:i}", "type", TYPE_PREFIX, p->slug,
 			   "title", p->title, "status", p->status);
-	set_text(object, "detail", detail);
-	set_text(object, "outcome", outcome);
+	json_object_set_new(object, "detail", json_text(detail));
+	json_object_set_new(object, "outcome", json_text(outcome));
 	json_object_set_new(object, "retryable", json_boolean(p->is_retryable));
 	if (leader != NULL)
-		set_text(object, "leader", leader);
+		json_object_set_new(object, "leader", json_text(leader));
 	if (hint != NULL)
-		set_text(object, "hint", hint);
+		json_object_set_new(object, "hint", json_text(hint));
 	json_write_steal(out, object);
 	bytes_append_char(out, '\n');
 }

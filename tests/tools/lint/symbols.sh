@@ -36,6 +36,9 @@ b=${B:-build/plain}
 		grep -E ' U (malloc|calloc|realloc|free|strdup)$' |
 		grep -vE '/(wire|base/json)' |
 		sed 's/$/: use mem_alloc and mem_free/'
+	nm -uA "$b"/lib/*/*.o | grep -vE '/base/json\.o' |
+		grep -E ' U json_(stringn?|v?sprintf)$' |
+		sed 's/$/: fails unless the text is UTF-8; use json_text/'
 	nm -uA "$b"/lib/*/*.o | grep -E ' U (printf|puts|putchar|perror)$' |
 		sed 's/$/: a library does not print/'
 } | awk '1; END { exit NR > 0 }'

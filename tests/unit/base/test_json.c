@@ -430,6 +430,26 @@ valid_bounds_the_depth(void **state)
 	assert_false(json_is_valid((struct slice){text, sizeof text}));
 }
 
+static void
+text_replaces_only_the_bytes_that_are_not_utf8(void **state)
+{
+	static const char *const rows[][2] = {
+		{"", ""},
+		{"\xd0\x9e\xd1", "\xd0\x9e?"},
+		{"\xff-\xe2\x82\xac", "?-\xe2\x82\xac"},
+		{"\xed\xa0\x80", "???"},
+	};
+	json_t *value;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < LEN(rows); i++) {
+		value = json_text(rows[i][0]);
+		assert_string_equal(json_string_value(value), rows[i][1]);
+		json_decref(value);
+	}
+}
+
 int
 main(void)
 {
@@ -449,6 +469,8 @@ main(void)
 		cmocka_unit_test(u64_takes_integers_in_range_alone),
 		cmocka_unit_test(members_have_the_type_asked_for),
 		cmocka_unit_test(text_with_nul_is_refused),
+		cmocka_unit_test(
+			text_replaces_only_the_bytes_that_are_not_utf8),
 		cmocka_unit_test(
 			written_text_ends_before_a_byte_that_is_no_text),
 		cmocka_unit_test(write_keeps_the_order_and_adds_no_space),
