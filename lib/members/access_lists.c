@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "base/mem.h"
+#include "members/certificates.h"
 #include "node/parser.h"
 #include "node/reply.h"
 #include "tls/lists.h"
@@ -32,8 +33,8 @@
 struct exchange {
 	struct node *node;
 	rk_id id;
-	uint64_t sent; /* n->trust_count at the last request. */
-	uint64_t done; /* n->trust_count at the last request that succeeded. */
+	uint64_t sent;     /* The count of reloads at the last request. */
+	uint64_t done;     /* Likewise, at the last one that succeeded. */
 	uint64_t retry_ms; /* Do not send the same before this time. */
 	bool is_busy;
 	struct bytes answer; /* As far as it has come. */
@@ -63,8 +64,8 @@ struct lists_job {
 
 struct exchanges {
 	struct lists_job *jobs; /* The first one is running. */
-	/* n->trust_count when the lists in memory were stored. They stay there
-	 * if the files cannot be read again. */
+	/* The count of reloads when the lists in memory were stored. They stay
+	 * there if the files cannot be read again. */
 	uint64_t stored;
 	uint64_t store_ms; /* The next attempt. */
 	char error[160];   /* See access_lists_error(). */
@@ -205,7 +206,7 @@ static bool
 has_unstored(const struct node *n)
 {
 	return !lists_are_empty(trust_unstored(n->trust)) &&
-	       n->exchanges->stored != n->trust_count;
+	       n->exchanges->stored != certificates_reloads(n)->count;
 }
 
 /* Report in the status that the lists could not be stored. */
@@ -232,7 +233,7 @@ use_stored(struct node *n, struct lists_result *r)
 		n->exchanges->error[0] = '\0';
 	n->duties->use_trust(n, &r->load);
 	if (!r->error.code)
-		n->exchanges->stored = n->trust_count;
+		n->exchanges->stored = certificates_reloads(n)->count;
 }
 
 static void
@@ -320,7 +321,8 @@ run_jobs(struct node *n)
 		j->has_unstored = has_unstored(n);
 		j->result = (struct lists_result){
 			.load = {.old = trust_ref(n->trust),
-				 .has_revoked = n->has_revoked}};
+				 .has_revoked =
+					 certificates_reloads(n)->has_revoked}};
 		if (!is_small(n, j) && !j->was_overtaken &&
 		    parser_submit(n, &j->job))
 			return;
@@ -457,7 +459,7 @@ ask(struct node *n, struct exchange *x, const char *url)
 	lists_encode(&json, trust_lists(n->trust));
 	body = payload_new_take(&json);
 	x->is_busy = true;
-	x->sent = n->trust_count;
+	x->sent = certificates_reloads(n)->count;
 	node_ask(n, (struct outbound_request){.method = "POST",
 					      .url = url,
 					      .path = "/v1/access",
@@ -489,8 +491,9 @@ access_lists_tick(struct node *n)
 			continue;
 		if (x->id != id)
 			*x = (struct exchange){.node = n, .id = id};
-		if (x->done == n->trust_count ||
-		    (x->sent == n->trust_count && n->now_ms < x->retry_ms))
+		if (x->done == certificates_reloads(n)->count ||
+		    (x->sent == certificates_reloads(n)->count &&
+		     n->now_ms < x->retry_ms))
 			continue;
 		ask(n, x, n->addresses.members[i].url);
 		if (portion_is_over(portion)) {

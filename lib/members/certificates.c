@@ -35,6 +35,7 @@ struct look {
 };
 
 struct certificates {
+	struct reloads reloads;
 	uint64_t look_ms;
 	bool is_looking;
 	uint64_t trust_count; /* That of the node at the last tick. */
@@ -172,6 +173,12 @@ certificates_last_id(struct node *n, rk_id *id)
 	return false;
 }
 
+struct reloads *
+certificates_reloads(const struct node *n)
+{
+	return &n->certificates->reloads;
+}
+
 void
 certificates_tick(struct node *n)
 {
@@ -181,8 +188,8 @@ certificates_tick(struct node *n)
 	if (n->trust == NULL || c->is_looking)
 		return;
 	/* There may be new revocations. */
-	if (c->trust_count != n->trust_count) {
-		c->trust_count = n->trust_count;
+	if (c->trust_count != c->reloads.count) {
+		c->trust_count = c->reloads.count;
 		c->last.issued_ns = c->look_ms = c->used_count = 0;
 		c->url[0] = '\0';
 	}

@@ -47,4 +47,13 @@ void certificates_ending(const struct node *n, struct ending_clients *out);
 bool certificates_warning(const struct node *n,
 			  char text[CERTIFICATES_TEXT_BYTES]);
 
+/* How n->trust has followed its files. */
+struct reloads {
+	uint64_t count;   /* How often n->trust was replaced. */
+	bool has_revoked; /* There was a list of revoked certificates. */
+	char error[160];  /* Why n->trust is older than its files; or "". */
+};
+
+struct reloads *certificates_reloads(const struct node *n);
+
 #endif /* MEMBERS_CERTIFICATES_H */

@@ -144,6 +144,12 @@ is_ahead(const struct node *n, struct log_end theirs)
 	       (theirs.term == own.term && theirs.index > own.index);
 }
 
+void
+members_note_vote(struct node *n)
+{
+	n->members->has_voted = true;
+}
+
 /* Whether this directory is blank: it has no entries and has never voted. A
  * first member may have voted before it has an entry; then it is not blank. A
  * term alone does not count, as a new directory also gets it from a leader. A
@@ -154,7 +160,7 @@ is_blank(const struct node *n)
 	const struct configuration_at *at = core_configuration(n->core);
 
 	return bootstrap_is_pending(n) &&
-	       (!n->has_voted ||
+	       (!n->members->has_voted ||
 		!configuration_has(&at->configuration, n->self.id));
 }
 

@@ -21,6 +21,8 @@ bool members_accept_reply(struct node *n, const struct peer_message *m);
  * refused votes: their term would change its state, so that it would not look
  * blank any more. */
 bool members_may_step_reply(const struct node *n, const struct message *reply);
+/* This member has voted, so its directory is not blank. */
+void members_note_vote(struct node *n);
 /* Another member has refused a message from this one. */
 void members_note_refusal(struct node *n, rk_id by, struct slice problem,
 			  const char *why);

@@ -57,9 +57,10 @@ struct versions {
 	uint64_t known[LIMIT_MEMBERS * 2];
 };
 
-/* The entries up to n->diverged, which a leader lacks: same_log.c. */
+/* Committed entries that a leader lacks: same_log.c. */
 struct diverged {
 	rk_index first;  /* 0: not known. */
+	rk_index last;   /* 0: there are none. */
 	bool is_unsaved; /* The file says something else. */
 	uint64_t retry_ms;
 };
@@ -83,6 +84,7 @@ struct members {
 	struct addresses seen;
 	rk_term seen_term;
 	char own_url[LIMIT_URL_BYTES];
+	bool has_voted; /* In any term, with this directory. */
 	bool joining;
 	bool told_removed; /* Another member said that this one was removed. */
 	/* Another member or a leader said that this one was replaced. */

@@ -553,7 +553,7 @@ would_drop(const struct log_salvaged *s, struct log_end owed)
 static bool
 has_diverged(const struct node *n)
 {
-	return n->diverged != 0;
+	return diverged_last(n) != 0;
 }
 
 /* Whether a newer log, which ends at `end`, has all that this member knows to

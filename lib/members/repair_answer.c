@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "members/members.h"
 #include "members/repair_parts.h"
+#include "members/same_log.h"
 #include "node/rebuild.h"
 #include "node/reply.h"
 
@@ -47,9 +48,9 @@ repair_write_status(const struct node *n, struct bytes *out)
 	for (i = 0; i < LEN(numbers); i++)
 		json_object_set_new(o, numbers[i].name,
 				    json_integer((json_int_t)numbers[i].value));
-	if (n->diverged != 0)
+	if (diverged_last(n) != 0)
 		json_object_set_new(o, "diverged",
-				    json_integer((json_int_t)n->diverged));
+				    json_integer((json_int_t)diverged_last(n)));
 	json_object_set_new(o, "cluster", json_text(n->self.cluster));
 	json_object_set_new(o, "version", json_text(rk_version()));
 	json_object_set_new(o, "role", json_text("repairing"));

@@ -48,7 +48,7 @@ diverged_read(struct node *n)
 		    json_get_u64(root, "last", LIMIT_NUMBER, &last, &ignored) ==
 			    RK_OK) {
 			n->members->diverged.first = first;
-			n->diverged = last;
+			n->members->diverged.last = last;
 		}
 		json_decref(root);
 	}
@@ -56,24 +56,29 @@ diverged_read(struct node *n)
 	mem_free(path);
 }
 
+rk_index
+diverged_last(const struct node *n)
+{
+	return n->members->diverged.last;
+}
+
 void
 diverged_note(struct node *n, rk_index first)
 {
 	struct diverged *d = &n->members->diverged;
 
-	if (n->diverged != 0 && (d->first != 0 || first == 0))
+	if (d->last != 0 && (d->first != 0 || first == 0))
 		return; /* Nothing new. */
 	*d = (struct diverged){.first = first, .is_unsaved = true};
-	n->diverged = core_commit(n->core);
+	d->last = core_commit(n->core);
 	node_wake(n);
 }
 
 void
 diverged_agreed(struct node *n, rk_index index)
 {
-	if (n->diverged == 0 || index < n->diverged)
+	if (diverged_last(n) == 0 || index < diverged_last(n))
 		return;
-	n->diverged = 0;
 	n->members->diverged = (struct diverged){.is_unsaved = true};
 }
 
@@ -85,7 +90,7 @@ diverged_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 	const struct diverged *d = &n->members->diverged;
 	char first[24] = "up";
 
-	if (n->diverged == 0)
+	if (d->last == 0)
 		return NULL;
 	if (d->first != 0)
 		snprintf(first, sizeof first, "%" PRIu64, d->first);
@@ -94,20 +99,21 @@ diverged_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 		 "; see \"Entries that others lost\" in raftkit-operations(7); "
 		 "if the leader's log is the one to "
 		 "keep: " MEMBERS_REJOIN_ADVICE,
-		 first, n->diverged);
+		 first, d->last);
 	return text;
 }
 
 static enum rk_code
 save(const struct node *n, struct rk_error *err)
 {
+	const struct diverged *d = &n->members->diverged;
 	char *path = file_path(n->dir, DIVERGED);
 	struct bytes line = {.data = NULL};
 	enum rk_code rc;
 
 	bytes_printf(&line, "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 "}\n",
-		     n->members->diverged.first, n->diverged);
-	rc = n->diverged != 0
+		     d->first, d->last);
+	rc = d->last != 0
 		     ? file_replace(n->dir, DIVERGED,
 				    (struct slice){line.data, line.len}, err)
 		     : file_unlink(path, err);
@@ -124,11 +130,11 @@ diverged_tick(struct node *n)
 	struct rk_error err;
 
 	/* The commit index only passes them with a majority. */
-	if (core_commit(n->core) > n->diverged)
-		diverged_agreed(n, n->diverged);
+	if (core_commit(n->core) > d->last)
+		diverged_agreed(n, d->last);
 	if (!d->is_unsaved || n->now_ms < d->retry_ms)
 		return;
-	if (n->diverged != 0)
+	if (d->last != 0)
 		trace_line(n->trace, TRACE_ERROR, "%s",
 			   diverged_trouble(n, text));
 	d->is_unsaved = save(n, &err) != RK_OK;

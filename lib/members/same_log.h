@@ -47,6 +47,9 @@ bool members_is_sole_voter(const struct node *n);
 
 void diverged_read(struct node *n); /* Call this at the start. */
 
+/* The last of these entries; 0: there are none. */
+rk_index diverged_last(const struct node *n);
+
 /* The leader lacks the entries that are committed here, from `first` on; 0: the
  * first one is unknown. */
 void diverged_note(struct node *n, rk_index first);

@@ -584,7 +584,7 @@ find_agreed(const struct rebuild *r)
 
 	/* The others may agree on entries that are not this member's. */
 	if (begin->index <= 1 || r->piece.from != begin->offset ||
-	    r->node->diverged != 0)
+	    r->node->duties->diverged_last(r->node) != 0)
 		return NULL;
 	for (i = 0; i < r->count; i++) {
 		text = r->copies[i];

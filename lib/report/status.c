@@ -15,6 +15,7 @@
 #include "members/certificates.h"
 #include "members/incarnations.h"
 #include "members/members.h"
+#include "members/same_log.h"
 #include "members/standing.h"
 #include "members/versions.h"
 #include "node/overwritten.h"
@@ -143,8 +144,8 @@ status_trust_error(const struct node *n)
 {
 	if (access_lists_error(n) != NULL)
 		return access_lists_error(n);
-	if (n->trust_error[0] != '\0')
-		return n->trust_error;
+	if (certificates_reloads(n)->error[0] != '\0')
+		return certificates_reloads(n)->error;
 	return n->trust != NULL ? trust_own_fault(n->trust) : NULL;
 }
 
@@ -397,7 +398,7 @@ status_object(struct node *n)
 				      stream_object(status_stream(n, &s, i)));
 	put(o, "streams", streams);
 	add_machine(o, n);
-	put_known(o, "diverged", n->diverged, n->diverged);
+	put_known(o, "diverged", diverged_last(n), diverged_last(n));
 	put(o, "error", error_text(n));
 	return o;
 }

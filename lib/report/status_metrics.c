@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "leader/key_room.h"
 #include "members/certificates.h"
+#include "members/same_log.h"
 #include "node/scrub.h"
 #include "report/status.h"
 #include "services/keep_warning.h"
@@ -492,7 +493,7 @@ print_disk(struct view *v)
 		label(v, "state=\"%s\"", states[i]);
 		sample(v, strcmp(state, states[i]) == 0);
 	}
-	gauge(v, "raftkit_diverged_index", v->node->diverged,
+	gauge(v, "raftkit_diverged_index", diverged_last(v->node),
 	      "The last committed entry that this member has and its leader "
 	      "lacks; 0: none.");
 	print_certificate(v);

@@ -15,6 +15,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "entry/line.h"
+#include "members/certificates.h"
 #include "tls/authority.h"
 #include "tls/cert_dir.h"
 #include "tls/lists.h"
@@ -383,7 +384,7 @@ static void
 hold(struct node *n, struct tls_files *files)
 {
 	trust_hold(n->trust, files);
-	n->trust_count++;
+	certificates_reloads(n)->count++;
 	n->reply_lines.len = 0; /* They have the size of the list. */
 }
 
@@ -438,7 +439,8 @@ secure_open(struct node *n, const struct rk_member *member,
 		tls_files_free(&files);
 		return rc;
 	}
-	n->has_revoked = tls_files_revoked(&files) != NULL;
+	certificates_reloads(n)->has_revoked =
+		tls_files_revoked(&files) != NULL;
 	hold(n, &files);
 	outbound_use_tls(n->out, &files,
 			 member->insecure && s->require_tls == 0);
@@ -449,12 +451,13 @@ secure_open(struct node *n, const struct rk_member *member,
 static void
 note_error(struct node *n, const struct rk_error *err)
 {
+	struct reloads *r = certificates_reloads(n);
 	size_t len = strlen(n->settings.tls);
 	const char *text = err->text;
 
 	if (len != 0 && strncmp(text, n->settings.tls, len) == 0)
 		text += len + strspn(text + len, "/");
-	snprintf(n->trust_error, sizeof n->trust_error,
+	snprintf(r->error, sizeof r->error,
 		 "certificates not read again: %.120s", text);
 	trace_line(n->trace, TRACE_WARNING,
 		   "%s; the old certificates stay in use", err->text);
@@ -508,8 +511,9 @@ secure_use(struct node *n, struct trust_load *l)
 	if (l->error.code)
 		note_error(n, &l->error);
 	if (was_read) {
-		n->trust_error[0] = '\0';
-		n->has_revoked = tls_files_revoked(&l->files) != NULL;
+		certificates_reloads(n)->error[0] = '\0';
+		certificates_reloads(n)->has_revoked =
+			tls_files_revoked(&l->files) != NULL;
 	}
 	if (l->trust != NULL)
 		replace_trust(n, l->trust, &l->files);
@@ -522,7 +526,8 @@ enum rk_code
 secure_reload(struct node *n, struct rk_error *err)
 {
 	struct trust_load l = {.old = n->trust,
-			       .has_revoked = n->has_revoked,
+			       .has_revoked =
+				       certificates_reloads(n)->has_revoked,
 			       .reads_files = true};
 
 	if (n->trust == NULL)

@@ -16,6 +16,7 @@
 #include "entry/line.h"
 #include "members/bootstrap.h"
 #include "members/exchange.h"
+#include "members/incarnations.h"
 #include "members/join.h"
 #include "members/members.h"
 #include "members/repair.h"
@@ -534,7 +535,8 @@ start_core(struct node *n, struct recovery *r)
 		start.commit = last;
 	if (start.commit < start.snapshot.last.index)
 		start.commit = start.snapshot.last.index;
-	n->has_voted = r->log.has_voted;
+	if (r->log.has_voted)
+		members_note_vote(n);
 	n->settings.core.id = n->identity.node;
 	/* A recording can only have numbers up to LIMIT_NUMBER. */
 	n->settings.core.seed = prng_entropy() & LIMIT_NUMBER;

@@ -83,7 +83,7 @@ landmark_find(struct node *n)
 
 	if (commit != 0)
 		l.time_ms = node_entry_time_ms(n, commit);
-	l.is_disputed = n->diverged > 0;
+	l.is_disputed = diverged_last(n) > 0;
 	memcpy(l.leader, members_leader(n), sizeof l.leader);
 	return l;
 }

@@ -14,6 +14,7 @@
 
 #include "base/mem.h"
 #include "core/configuration.h"
+#include "members/same_log.h"
 #include "node/disk.h"
 #include "node/scrub.h"
 #include "snapshots/erase_parts.h"
@@ -104,7 +105,7 @@ static bool
 must_wait(const struct node *n)
 {
 	return scrub_trouble(n) != NULL || n->owed.index != 0 ||
-	       n->diverged != 0 || n->apply.is_paused ||
+	       diverged_last(n) != 0 || n->apply.is_paused ||
 	       n->erasing->stage != ERASING_NOTHING || space_is_out(n) ||
 	       has_lagging_member(n);
 }

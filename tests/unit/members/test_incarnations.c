@@ -163,7 +163,7 @@ empty_log_votes_for_entries_only_if_it_voted_before(void **state)
 	(void)state;
 	for (i = 0; i < LEN(rows); i++) {
 		n = node_with(3, (struct hard_state){rows[i].term, 0}, 0);
-		n->has_voted = rows[i].has_voted;
+		n->members->has_voted = rows[i].has_voted;
 		pm.expects[0] = '\0';
 		assert_int_equal(refuses(n, &pm), rows[i].refuses);
 		memcpy(pm.expects, OWN, sizeof OWN);
@@ -393,10 +393,10 @@ entries_are_named_until_a_leader_has_them(void **state)
 	assert_true(refuses_entries(n, (struct log_end){1, 7}));
 	pm.message.as.heartbeat.commit = 2;
 	assert_false(refuses(n, &pm));
-	assert_int_equal(n->diverged, 3);
+	assert_int_equal(diverged_last(n), 3);
 	pm.message.as.heartbeat.commit = 3;
 	assert_false(refuses(n, &pm));
-	assert_int_equal(n->diverged, 0);
+	assert_int_equal(diverged_last(n), 0);
 	node_end_of(n);
 }
 

@@ -209,9 +209,18 @@ __wrap_outbound_start(struct outbound *out,
 	return (struct outbound_call *)&world;
 }
 
+static rk_index
+nothing_diverged(const struct node *n)
+{
+	(void)n;
+	return 0;
+}
+
 static int
 setup(void **state)
 {
+	static const struct node_hooks hooks = {.diverged_last =
+							nothing_diverged};
 	struct fixture *f = mem_alloc(1, sizeof *f);
 	struct sample_start start = {.dir = NULL};
 	struct node *n = &f->node;
@@ -221,6 +230,7 @@ setup(void **state)
 	rk_index i;
 
 	memset(&world, 0, sizeof world);
+	n->duties = &hooks;
 	member_init(&f->member);
 	start.dir = f->member.dir;
 	assert_int_equal(sample_machine_open(&start, &f->member.machine, &err),

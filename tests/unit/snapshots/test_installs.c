@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "members/members.h"
+#include "members/members_parts.h"
 #include "members/same_log.h"
 #include "taker.h"
 
@@ -223,7 +224,7 @@ witness_refuses_only_the_leader_with_another_log(void **state)
 	snapshot_header_close(&h);
 
 	n->settings.witness = 1;
-	n->diverged = 5;
+	n->members->diverged.last = 5;
 	strcpy(n->witness.leader, "earlier");
 	taker_chunk(f, &skip, 2, 1, 0, skip.bytes.len);
 	assert_true(taker_said.refused);
