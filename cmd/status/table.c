@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "records/problem_field.h"
 #include "shared/table.h"
 #include "status/table.h"
 
@@ -14,24 +15,27 @@ known(bool is_known, uint64_t number)
 	return is_known ? number : TABLE_NONE;
 }
 
+/* The member's first warning; NULL if it has none. */
 static const char *
-warning_of(const struct rk_member_status *m, char text[CELL_BYTES])
+warning_of(const struct rk_member_status *m, bool with_brief,
+	   char text[CELL_BYTES])
 {
-	static const char *const names[] = {
-		"disk_warning", "keep_warning",        "clock_warning",
-		"keys_warning", "certificate_warning", NULL};
-	const char *const *name = names;
+	enum problem_field f;
 
-	while (*name != NULL && !rk_member_value(m, *name, text, CELL_BYTES))
-		name++;
-	return *name != NULL ? text : NULL;
+	for (f = STATUS_FIRST_WARNING; f < PROBLEM_FIELDS; f++) {
+		if ((with_brief || !problem_fields[f].may_be_brief) &&
+		    rk_member_value(m, problem_fields[f].name, text,
+				    CELL_BYTES))
+			return text;
+	}
+	return NULL;
 }
 
 /* The column ERROR of a member without an error; NULL: nothing. */
 static const char *
 remark_on(const struct rk_member_status *m, char text[CELL_BYTES])
 {
-	if (warning_of(m, text) != NULL)
+	if (warning_of(m, true, text) != NULL)
 		return text;
 	return m->indirect ? "not reachable from here" : NULL;
 }
@@ -208,7 +212,7 @@ status_for_plugin(const struct rk_cluster_status *s)
 	size_t i;
 
 	for (i = 0; i < s->count && s->verdict == RK_HEALTHY; i++) {
-		if (warning_of(&s->members[i], text) != NULL)
+		if (warning_of(&s->members[i], false, text) != NULL)
 			return RK_DEGRADED;
 	}
 	return (int)s->verdict;

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "entry/line.h"
 #include "page/markup.h"
+#include "records/problem_field.h"
 #include "tls/secret.h"
 #include "wire/codec_status.h"
 #include "wire/copies.h"
@@ -74,30 +75,25 @@ advise_down(struct bytes *out, const struct view *v,
 			     m->id);
 }
 
-/* The command for the member's problem in the field `name` of its status. */
+/* The command for the member's problem in this field of its status. */
 static void
 write_remedy(struct bytes *out, const struct rk_member_status *m,
-	     const char *name, const char *text)
+	     enum problem_field field, const char *text)
 {
 	/* A member that lost its disk comes back as a new member. */
 	bool is_new = strcmp(m->role, "replaced") == 0 && m->last == 0;
+	bool is_error = field == STATUS_ERROR;
 
-	if (strcmp(name, "certificate_warning") == 0) {
-		bytes_append_text(out, "man raft-cert");
-	} else if (strcmp(name, "keep_warning") == 0) {
-		bytes_append_text(out, strstr(text, "the group ") != NULL
-					       ? "raft-status --work"
-					       : "man raft-node");
-	} else if (strcmp(name, "keys_warning") == 0) {
-		bytes_append_text(out, "man raft-http");
-	} else if (strcmp(name, "clock_warning") == 0) {
-		bytes_append_text(out, "timedatectl");
-	} else if (strcmp(name, "disk_warning") == 0 ||
-		   strcmp(m->disk, "full") == 0) {
+	if (field == STATUS_KEEP_WARNING &&
+	    strstr(text, "the group ") != NULL) {
+		bytes_append_text(out, "raft-status --work");
+	} else if (field == STATUS_DISK_WARNING ||
+		   (is_error && strcmp(m->disk, "full") == 0)) {
 		bytes_append_text(
-			out, m->witness ? "df -h"
-					: "raft-forget --dry-run --keep=30d");
-	} else if (is_new || strcmp(m->role, "removed") == 0) {
+			out,
+			m->witness ? problem_fields[STATUS_DISK_WARNING].command
+				   : "raft-forget --dry-run --keep=30d");
+	} else if (is_error && (is_new || strcmp(m->role, "removed") == 0)) {
 		if (is_new)
 			bytes_printf(out,
 				     "raft-member remove %" PRIu64
@@ -106,26 +102,24 @@ write_remedy(struct bytes *out, const struct rk_member_status *m,
 		bytes_printf(out, "raft-member add %" PRIu64 " ", m->id);
 		markup_shell(out, status_short_url(m->address));
 	} else {
-		bytes_append_text(out, "man raftkit-operations");
+		bytes_append_text(out, problem_fields[field].command);
 	}
 }
 
 static void
 advise_up(struct bytes *out, const struct rk_member_status *m)
 {
-	static const char *const names[] = {
-		"error",         "disk_warning", "keep_warning",
-		"clock_warning", "keys_warning", "certificate_warning"};
 	char text[TEXT_BYTES];
-	size_t i;
+	enum problem_field f;
 
-	for (i = 0; i < LEN(names); i++) {
-		if (!rk_member_value(m, names[i], text, sizeof text))
+	for (f = 0; f < PROBLEM_FIELDS; f++) {
+		if (!rk_member_value(m, problem_fields[f].name, text,
+				     sizeof text))
 			continue;
 		bytes_printf(out, "<dt><b>Member %" PRIu64 "</b>: ", m->id);
 		markup_string(out, text);
 		bytes_append_text(out, "." COMMAND);
-		write_remedy(out, m, names[i], text);
+		write_remedy(out, m, f, text);
 		bytes_append_text(out, END);
 	}
 }

@@ -9,20 +9,15 @@
 #include "core/configuration.h"
 #include "entry/line.h"
 #include "feed/feed.h"
-#include "leader/key_room.h"
 #include "members/access_lists.h"
-#include "members/bootstrap.h"
 #include "members/certificates.h"
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/same_log.h"
 #include "members/standing.h"
 #include "members/versions.h"
-#include "node/overwritten.h"
-#include "node/put_back.h"
-#include "node/scrub.h"
+#include "report/health.h"
 #include "report/status.h"
-#include "services/keep_warning.h"
 #include "services/signing.h"
 #include "snapshots/reclaim.h"
 #include "snapshots/transfers.h"
@@ -139,16 +134,6 @@ status_disk(const struct node *n, const struct core_status *s)
 	return space_is_out(n) ? "full" : "ok";
 }
 
-const char *
-status_trust_error(const struct node *n)
-{
-	if (access_lists_error(n) != NULL)
-		return access_lists_error(n);
-	if (certificates_reloads(n)->error[0] != '\0')
-		return certificates_reloads(n)->error;
-	return n->trust != NULL ? trust_own_fault(n->trust) : NULL;
-}
-
 /* A witness never calls itself the leader: programs of all versions would
  * conclude that entries can be appended. */
 static const char *
@@ -200,49 +185,28 @@ add_raft(json_t *o, const struct node *n, const struct core_status *s)
 	put(o, "applied", number(machine_applied(n->machine)));
 }
 
-/* The reason why this member cannot do its work; NULL if it can. */
-static const char *
-trouble(const struct node *n, char own[MEMBERS_TROUBLE_BYTES])
+/* Add a field that is null unless add_problems() fills it. */
+static void
+reserve(json_t *o, enum problem_field field)
 {
-	const char *text = members_trouble(n, own);
-
-	if (n->ending.fatal.code)
-		return n->ending.fatal.text;
-	if (n->ending.retired.code)
-		return n->ending.retired.text;
-	if (text == NULL)
-		text = status_trust_error(n);
-	if (text == NULL && space_is_out(n))
-		text = "disk full: free space for the data directory";
-	if (text == NULL)
-		text = feed_error(n);
-	if (text == NULL)
-		text = scrub_trouble(n);
-	if (text == NULL)
-		text = signing_state(n).difference;
-	if (text == NULL)
-		text = campaign_trouble(n);
-	return text != NULL ? text : bootstrap_trouble(n);
+	put(o, problem_fields[field].name, json_null());
 }
 
-static json_t *
-error_text(struct node *n)
+static void
+add_problems(json_t *o, struct node *n)
 {
-	char own[MEMBERS_TROUBLE_BYTES];
-	const char *text = trouble(n, own);
-	struct bytes debt = {0};
-	json_t *value;
+	char text[HEALTH_TEXT_BYTES];
+	const char *name, *found;
+	size_t i;
 
-	if (text == NULL && n->owed.index == 0)
-		text = overwritten_trouble(n, own, sizeof own);
-	if (text != NULL)
-		return json_text(text);
-	if (n->owed.index == 0)
-		return json_null();
-	put_back_describe(n, &debt);
-	value = json_text_n(debt.data, debt.len);
-	bytes_close(&debt);
-	return value;
+	for (i = 0; i < health_check_count; i++) {
+		name = problem_fields[health_checks[i].field].name;
+		if (json_is_string(json_object_get(o, name)))
+			continue;
+		found = health_checks[i].find(n, text);
+		if (found != NULL)
+			put_text(o, name, found);
+	}
 }
 
 /* Add which version of the cluster's format this member supports; for a leader,
@@ -265,25 +229,14 @@ static void
 add_fullness(json_t *o, const struct node *n)
 {
 	const struct fullness *f = &n->fullness;
-	char text[FULLNESS_TEXT_BYTES], keys[KEY_ROOM_TEXT_BYTES];
 
 	put_known(o, "disk_used_bytes", f->is_known, f->used_bytes);
 	put_known(o, "disk_free_bytes", f->is_known, f->free_bytes);
 	put_known(o, "disk_lasts_ms",
 		  f->is_known && f->lasts_ms != GROWTH_NO_TIME, f->lasts_ms);
-	put_text(o, "disk_warning", fullness_warns(n, text) ? text : NULL);
-	put_text(o, "keys_warning", key_room_warns(n, keys) ? keys : NULL);
+	reserve(o, STATUS_DISK_WARNING);
+	reserve(o, STATUS_KEYS_WARNING);
 	put_text(o, "freeing", reclaim_waits_for(n));
-}
-
-/* What keeps entries from expiring in time. */
-static void
-add_expiry(json_t *o, const struct node *n)
-{
-	char keep[KEEP_WARNING_BYTES], clock[CLOCKS_TEXT_BYTES];
-
-	put_text(o, "keep_warning", keep_warning(n, keep) ? keep : NULL);
-	put_text(o, "clock_warning", clocks_warning(n, clock) ? clock : NULL);
 }
 
 static json_t *
@@ -298,7 +251,6 @@ time_text(uint64_t unix_ms)
 static void
 add_certificates(json_t *o, const struct node *n)
 {
-	char warning[CERTIFICATES_TEXT_BYTES];
 	struct ending_clients e;
 	json_t *clients;
 	size_t i;
@@ -306,8 +258,7 @@ add_certificates(json_t *o, const struct node *n)
 	if (n->trust == NULL)
 		return;
 	put(o, "certificate_until", time_text(trust_until_ms(n->trust)));
-	put_text(o, "certificate_warning",
-		 certificates_warning(n, warning) ? warning : NULL);
+	reserve(o, STATUS_CERTIFICATE_WARNING);
 	put(o, "can_sign", json_boolean(certificates_can_sign(n)));
 	certificates_ending(n, &e);
 	clients = json_object();
@@ -337,7 +288,7 @@ add_head(json_t *o, const struct node *n)
 	if (n->settings.sign_head_ms == 0 || n->settings.witness != 0)
 		return;
 	put_known(o, "head_verified", s.last, s.last);
-	put_text(o, "head_warning", s.warning);
+	reserve(o, STATUS_HEAD_WARNING);
 }
 
 /* The last entry that a user's machine has applied, and the one on which it
@@ -383,7 +334,8 @@ status_object(struct node *n)
 	put(o, "uptime_ms", number(n->now_ms - n->started_ms));
 	put_text(o, "disk", status_disk(n, &s));
 	add_fullness(o, n);
-	add_expiry(o, n);
+	reserve(o, STATUS_KEEP_WARNING);
+	reserve(o, STATUS_CLOCK_WARNING);
 	add_certificates(o, n);
 	add_lists(o, n);
 	add_head(o, n);
@@ -399,7 +351,8 @@ status_object(struct node *n)
 	put(o, "streams", streams);
 	add_machine(o, n);
 	put_known(o, "diverged", diverged_last(n), diverged_last(n));
-	put(o, "error", error_text(n));
+	reserve(o, STATUS_ERROR);
+	add_problems(o, n);
 	return o;
 }
 

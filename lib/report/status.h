@@ -36,9 +36,6 @@ struct stream_numbers status_stream(const struct node *n,
 
 /* "ok", "full" or "failed". */
 const char *status_disk(const struct node *n, const struct core_status *s);
-/* Why the files of --tls were not read again, or others do not accept this
- * member's certificate; NULL: all is well. */
-const char *status_trust_error(const struct node *n);
 
 /* ---- all numbers of this member, for Prometheus ---- */
 

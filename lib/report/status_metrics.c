@@ -13,6 +13,7 @@
 #include "members/certificates.h"
 #include "members/same_log.h"
 #include "node/scrub.h"
+#include "report/health.h"
 #include "report/status.h"
 #include "services/keep_warning.h"
 #include "services/signing.h"
@@ -457,7 +458,7 @@ print_certificate(struct view *v)
 	      (until_ms - trust_from_ms(t)) / 1000,
 	      "For how long in all it is valid.");
 	gauge(v, "raftkit_certificate_error",
-	      status_trust_error(v->node) != NULL,
+	      health_trust_error(v->node) != NULL,
 	      "1 if the files with certificates, revocations and tokens could "
 	      "not be read again, or others refuse the certificate.");
 	gauge(v, "raftkit_can_sign", certificates_can_sign(v->node),

@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "records/problem_field.h"
 #include "wire/copies.h"
 
 /* ---- reading ---- */
@@ -500,20 +501,18 @@ rk_cluster_signer_text(const struct rk_cluster_status *status, char *text,
 static void
 add_warnings(struct sentence *to, const struct rk_cluster_status *s)
 {
-	static const char *const names[] = {"disk_warning", "keep_warning",
-					    "clock_warning", "keys_warning",
-					    "certificate_warning"};
 	const struct rk_member_status *m;
 	bool needs_signer = false;
 	char text[WARNING_BYTES];
 	size_t i;
 
 	for (m = s->members; m < s->members + s->count; m++) {
-		for (i = 0; i < LEN(names); i++) {
-			if (!rk_member_value(m, names[i], text, sizeof text))
+		for (i = STATUS_FIRST_WARNING; i < PROBLEM_FIELDS; i++) {
+			if (!rk_member_value(m, problem_fields[i].name, text,
+					     sizeof text))
 				continue;
 			add(to, "member %" PRIu64 ": %s; ", m->id, text);
-			needs_signer |= i == LEN(names) - 1;
+			needs_signer |= i == STATUS_CERTIFICATE_WARNING;
 		}
 	}
 	if (needs_signer && status_lacks_signer(s))

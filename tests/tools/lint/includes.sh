@@ -13,13 +13,13 @@ core base/(bytes|mem|prng|trace|limits)
 history core/types entry base records
 store core/(types|message) history/(sums|parts|merge|linefile) entry base
 tls raftkit_tls store/file entry base
-wire tls core/(types|message) entry base
+wire tls core/(types|message) entry base records/problem_field
 http tls wire/(problem|codec_members) entry base
 machine raftkit_machine core/(types|message) history entry base
 client raftkit_[a-z]+ wire tls entry base records
 worker raftkit_[a-z]+ client entry base records
 offline raftkit_(keys|authors|head) store wire machine history tls/secret core/types entry base
-page wire/(codec_status|copies) tls/secret entry base
+page wire/(codec_status|copies) tls/secret entry base records/problem_field
 node $below_node
 feed raftkit_machine node $below_node
 members offline node $below_node
