@@ -241,7 +241,7 @@ print_raft(struct view *v)
 	gauge(v, "raftkit_commit_index", s->commit,
 	      "Last entry known to be committed.");
 	gauge(v, "raftkit_applied_index", machine_applied(v->node->machine),
-	      "Last entry that the machine has applied.");
+	      "Last entry in the history of this member.");
 	gauge(v, "raftkit_last_index", s->last.index, "Last entry of the log.");
 	gauge(v, "raftkit_first_index", s->first,
 	      "First entry that the log still holds.");
@@ -609,6 +609,21 @@ print_http(struct view *v)
 		"Connections closed as too slow, or to make room for others.");
 }
 
+static void
+print_problems(struct view *v)
+{
+	const struct health_check *c = health_checks;
+	char text[HEALTH_TEXT_BYTES];
+
+	family(v, "raftkit_problem", GAUGE,
+	       "1 if this member has a problem of that kind.");
+	for (; c < health_checks + health_check_count; c++) {
+		label(v, "kind=\"%s\",level=\"%s\"", c->kind,
+		      c->field == STATUS_ERROR ? "error" : "warning");
+		sample(v, c->find(v->node, text) != NULL);
+	}
+}
+
 void
 metrics_write(struct node *n, struct bytes *out)
 {
@@ -626,4 +641,5 @@ metrics_write(struct node *n, struct bytes *out)
 	print_machine(&v);
 	print_keys(&v);
 	print_http(&v);
+	print_problems(&v);
 }

@@ -171,6 +171,46 @@ groups:
             signer and the entries. Keep the directories of both, and check them
             against a head that was kept elsewhere, as raftkit-audit(7) describes.
 
+      # Every error, except those that are harmless or have a rule of their own.
+      - alert: RaftkitMemberProblem
+        expr: |
+          (
+            raftkit_problem{
+              level="error",
+              kind!~"joining|removed|diverged|certificate-refused|disk-full|head-differs"
+            } == 1
+          )
+          * on (job, instance) group_left (cluster, node) raftkit_info
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            Member {{ $labels.node }} of cluster {{ $labels.cluster }} reports the error
+            {{ $labels.kind }}.
+          description: >-
+            Run raft-status, and see "Kinds of problems" in raftkit-troubleshooting(7).
+
+      # Every warning that has no rule of its own.
+      - alert: RaftkitMemberWarning
+        expr: |
+          (
+            raftkit_problem{
+              level="warning",
+              kind!~"disk-filling|key-limits|keep-waits|clock|certificate"
+            } == 1
+          )
+          * on (job, instance) group_left (cluster, node) raftkit_info
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Member {{ $labels.node }} of cluster {{ $labels.cluster }} reports the warning
+            {{ $labels.kind }}.
+          description: >-
+            Run raft-status, and see "Kinds of problems" in raftkit-troubleshooting(7).
+
       # The next three rules are about forgetting. Only the leader compares.
       - alert: RaftkitClockDiffers
         expr: |
