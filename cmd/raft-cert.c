@@ -464,8 +464,6 @@ static const struct cmd_spec spec = {
 		    "  raft-cert client --keys='web/*' /etc/raft-tls web\n",
 };
 
-#define NO_LIBRARY "cannot load "
-
 /* Find the cluster as other programs do. */
 static enum rk_code
 configure(struct cert_cmd *o, const struct cmd_command *c, struct rk_error *err)
@@ -540,7 +538,7 @@ main(int argc, char **argv)
 		return cmd_finish(&o.cmd, RK_OK);
 	status = cmd_fail(&o.cmd, &err);
 	/* Without GnuTLS, exit as the dynamic linker would. */
-	if (strncmp(err.text, NO_LIBRARY, strlen(NO_LIBRARY)) == 0)
+	if (rc == RK_FAILED && !rk_tls_available())
 		status = 127;
 	return cmd_finish(&o.cmd, status);
 }

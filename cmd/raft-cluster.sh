@@ -115,6 +115,11 @@ read_members() {
 	done <"$dir/members"
 }
 
+# Whether a socket has the port, other than one in state 6, TIME_WAIT.
+is_port_taken() { # PORT
+	grep -qsE ": [0-9A-F]+:$(printf %04X "$1") [0-9A-F:]+ 0[^6] " /proc/net/tcp /proc/net/tcp6
+}
+
 # The ports are below those that the kernel assigns by itself.
 choose_ports() {
 	port=$(shuf -n 1 -i 20000-32000)
@@ -304,7 +309,7 @@ up() {
 	load_cluster
 	until start_members "$ids"; do
 		tries=$((tries - 1))
-		if [ "$tries" -eq 0 ] || ! grep -q 'in use' "$dir/$failed.trace"; then
+		if [ "$tries" -eq 0 ] || ! is_port_taken $((port + failed)); then
 			die_of_failed_start
 		fi
 		stop_members KILL "$ids"

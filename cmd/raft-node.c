@@ -58,7 +58,7 @@ read_status(void *user)
 			continue;
 		status += strlen(name);
 		status[strcspn(status, "\n")] = '\0';
-		if (strncmp(status, "Serving", 7) == 0)
+		if (strstr(text, "X_RAFTKIT_SERVING=1\n") != NULL)
 			status = "";
 		cmd_progress(m->cmd, "%s", status);
 	}

@@ -446,6 +446,12 @@ do_invite() { # [CLIENT]
 	invite ${scope:+"--scope=$scope"} ${keys:+"--keys=$keys"} -- "$@"
 }
 
+# Whether the saved authority has each issued certificate, unchanged.
+is_saved_issued() {
+	differing=$(as_member env -C $tls/issued find . -type f \
+		! -exec cmp -s {} "$saved/issued/{}" ';' -print) && [ -z "$differing" ]
+}
+
 is_listed() { # PATTERN
 	raft-cert list $tls | grep -q "$1"
 }
@@ -532,7 +538,7 @@ do_authority() { # save | load | drop
 			# Two other copies are proven: the input, and that of a member.
 			as_member cmp -s $saved/ca-key.pem $tls/ca-key.pem ||
 				fail 7 'the saved key differs from this one; nothing was changed'
-			! as_member diff -rq $tls/issued $saved/issued | grep -qv "^Only in $saved" ||
+			is_saved_issued ||
 				fail 7 'the copy lacks newer certificates; nothing was changed' \
 					'save the authority again, and load that on the other host'
 			signer_ids | grep -qvx "$id" ||

@@ -42,6 +42,8 @@ RK_API void rk_client_config_free(struct rk_client_config *config);
 
 /* Whether the file or the environment sets the timeout. */
 RK_API bool rk_client_config_has_timeout(const struct rk_client_config *config);
+/* Whether any setting in effect is from the file. */
+RK_API bool rk_client_config_uses_file(const struct rk_client_config *config);
 
 /* Make calls try until the timeout, even if no endpoint has ever replied and
  * all refuse the connection. Use it for a timeout that the user has set, as

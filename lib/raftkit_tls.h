@@ -187,6 +187,9 @@ rk_cert_enforce(const char *dir, const struct rk_client_config *config,
 			     enum rk_cert_effect effect, const char *why),
 		void *user, struct rk_error *err);
 
+/* Whether GnuTLS can be loaded. This loads it. */
+RK_API bool rk_tls_available(void);
+
 #ifdef __cplusplus
 }
 #endif

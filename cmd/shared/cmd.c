@@ -383,7 +383,7 @@ is_refused_user(const struct rk_error *err)
 
 	return err->code == RK_DENIED && endpoints != NULL &&
 	       strncmp(endpoints, "unix:", strlen("unix:")) == 0 &&
-	       strstr(config->sources, " nothing from ") != NULL;
+	       !rk_client_config_uses_file(config);
 }
 
 void

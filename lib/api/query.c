@@ -258,8 +258,7 @@ try_to_ask(struct node *n, struct query *q)
 	size_t thread;
 
 	if (why != NULL) {
-		reply_problem(n, q->held.request, PROBLEM_INTERNAL,
-			      "ask another member", "%s", why);
+		reply_ask_another(n, q->held.request, why);
 		return true;
 	}
 	if (q->mark.index == 0 && !find_mark(n, q))

@@ -16,6 +16,7 @@
 #include "raftkit_tls.h"
 #include "wire/codec_members.h"
 #include "wire/codec_status.h"
+#include "wire/problem.h"
 
 static bool
 is_set(const char *text)
@@ -245,13 +246,13 @@ client_call_json(struct client *c, const struct client_request *q,
 
 /* Whether `err` is about this member's machine, not about the query. */
 static bool
-lacks_machine(const struct client_request *q, const struct rk_error *err)
+lacks_machine(const struct client *c, const struct client_request *q,
+	      const struct rk_error *err)
 {
 	static const char query[] = "/v1/query";
 
 	return strncmp(q->path, query, sizeof query - 1) == 0 &&
-	       (err->code == RK_ABSENT ||
-		strcmp(err->hint, "ask another member") == 0);
+	       (err->code == RK_ABSENT || problem_asks_another(client_body(c)));
 }
 
 void
@@ -286,7 +287,7 @@ client_call_capable(struct client *c, const struct client_request *q,
 			client_explain_old(c, lacks, &last);
 			error_hint(&last, "no newer member replied. Upgrade at "
 					  "least one");
-		} else if (!lacks_machine(q, &last)) {
+		} else if (!lacks_machine(c, q, &last)) {
 			first = last;
 			break;
 		}

@@ -490,6 +490,18 @@ rk_client_config_has_timeout(const struct rk_client_config *config)
 	return ((const struct config *)config)->values[SETTING_TIMEOUT] != NULL;
 }
 
+bool
+rk_client_config_uses_file(const struct rk_client_config *config)
+{
+	enum setting s;
+
+	for (s = 0; s < SETTING_COUNT; s++) {
+		if (((const struct config *)config)->lines[s] != 0)
+			return true;
+	}
+	return false;
+}
+
 enum rk_code
 client_open_config(const struct rk_client_config *config,
 		   struct rk_client **client, struct rk_error *err)

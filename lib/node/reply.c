@@ -204,6 +204,16 @@ reply_error(struct node *n, struct inbound_request *r, enum problem_kind kind,
 }
 
 void
+reply_ask_another(struct node *n, struct inbound_request *r, const char *detail)
+{
+	struct bytes body = {0};
+
+	problem_encode_ask_another(&body, detail, leader_url(n));
+	reply_send(n, r, problem_status(PROBLEM_INTERNAL),
+		   "application/problem+json", &body);
+}
+
+void
 reply_problem_partial(struct node *n, struct inbound_request *r,
 		      enum problem_kind kind, const char *hint,
 		      const char *detail)

@@ -38,6 +38,9 @@ void reply_error(struct node *n, struct inbound_request *r,
 void reply_problem_partial(struct node *n, struct inbound_request *r,
 			   enum problem_kind kind, const char *hint,
 			   const char *detail);
+/* This member has failed, but another one may be able to answer. */
+void reply_ask_another(struct node *n, struct inbound_request *r,
+		       const char *detail);
 
 /* Answer 200 with `root` on one line, and release it. */
 void reply_json(struct node *n, struct inbound_request *r, json_t *root);

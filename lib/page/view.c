@@ -75,6 +75,17 @@ advise_down(struct bytes *out, const struct view *v,
 			     m->id);
 }
 
+static bool
+waits_for_group(const struct rk_member_status *m, const char *warning)
+{
+	char cause[16];
+
+	if (rk_member_value(m, "keep_cause", cause, sizeof cause))
+		return strcmp(cause, "group") == 0;
+	/* An older member has only the message. */
+	return strstr(warning, "the group ") != NULL;
+}
+
 /* The command for the member's problem in this field of its status. */
 static void
 write_remedy(struct bytes *out, const struct rk_member_status *m,
@@ -84,8 +95,7 @@ write_remedy(struct bytes *out, const struct rk_member_status *m,
 	bool is_new = strcmp(m->role, "replaced") == 0 && m->last == 0;
 	bool is_error = field == STATUS_ERROR;
 
-	if (field == STATUS_KEEP_WARNING &&
-	    strstr(text, "the group ") != NULL) {
+	if (field == STATUS_KEEP_WARNING && waits_for_group(m, text)) {
 		bytes_append_text(out, "raft-status --work");
 	} else if (field == STATUS_DISK_WARNING ||
 		   (is_error && strcmp(m->disk, "full") == 0)) {

@@ -18,6 +18,7 @@
 #include "members/versions.h"
 #include "report/health.h"
 #include "report/status.h"
+#include "services/keep_warning.h"
 #include "services/signing.h"
 #include "snapshots/reclaim.h"
 #include "snapshots/transfers.h"
@@ -353,6 +354,9 @@ status_object(struct node *n)
 	put_known(o, "diverged", diverged_last(n), diverged_last(n));
 	reserve(o, STATUS_ERROR);
 	add_problems(o, n);
+	if (json_is_string(json_object_get(o, "keep_warning")))
+		put_text(o, "keep_cause",
+			 keep_waits_for_group(n) ? "group" : "other");
 	return o;
 }
 

@@ -401,7 +401,7 @@ refuse_own(const struct node *n, const struct tls_files *files,
 				       "member' makes another one");
 	err->code = RK_FAILED;
 	line_format_time(trust_from_ms(n->trust), from);
-	return error_hint(err, SECURE_EARLY " %s", from);
+	return error_hint(err, "it is valid from %s", from);
 }
 
 enum rk_code

@@ -11,10 +11,6 @@ RK_CHECKED enum rk_code secure_open(struct node *n,
 				    const struct rk_member *member,
 				    struct rk_error *err);
 
-/* How the hint of secure_open() begins if the certificate is not valid yet, as
- * on a host that has not set its clock. */
-#define SECURE_EARLY "it is valid from"
-
 /* Read the files again. If one of them is wrong or cannot be read, the previous
  * files stay in effect, including their revocations, and the member reports the
  * error. */

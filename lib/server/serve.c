@@ -43,6 +43,7 @@ struct service {
 	/* When to report progress next; 0: there is no terminal. */
 	uint64_t show_ms;
 	bool is_busy;      /* The last report was of a long operation. */
+	bool is_early;     /* See struct server_start. */
 	bool awaits_clock; /* It has said so. */
 };
 
@@ -186,11 +187,12 @@ describe_progress(const struct node *n, char *text, size_t size)
 
 /* ---- the service manager ---- */
 
+/* The private field is for raft-node, which shows the status until then. */
 static bool
 notify_serving(const struct node *n, const char *before)
 {
-	return notify_send("%sSTATUS=Serving at %s", before,
-			   node_show_url(n, n->url).text);
+	return notify_send("%sX_RAFTKIT_SERVING=1\nSTATUS=Serving at %s",
+			   before, node_show_url(n, n->url).text);
 }
 
 /* Without this message, the service manager ends the member after a while. */
@@ -302,9 +304,9 @@ await_clock(struct service *s, enum rk_code *rc, const struct rk_error *err)
 	struct pollfd order = {.fd = s->reactor.order_fd, .events = POLLIN};
 	struct signalfd_siginfo info;
 
-	if (*rc != RK_FAILED ||
-	    strncmp(err->hint, SECURE_EARLY, strlen(SECURE_EARLY)) != 0)
+	if (*rc != RK_FAILED || !s->is_early)
 		return false;
+	s->is_early = false;
 	if (!s->awaits_clock)
 		trace_line(&s->trace, TRACE_WARNING, "%s; %s. Waiting",
 			   err->text, err->hint);
@@ -325,6 +327,7 @@ serve(const struct rk_member *member, bool new_cluster,
 				      .new_cluster = new_cluster,
 				      .machine = machine,
 				      .trace = &s.trace,
+				      .is_early = &s.is_early,
 				      .raises_limits = true},
 			    .order_fd = -1,
 			    .take_orders = take_signals},

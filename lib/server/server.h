@@ -47,6 +47,9 @@ struct server_start {
 	bool raises_limits;      /* It may raise the limit of open files. */
 	uint16_t port;           /* To use in place of port 0; or 0. */
 	struct repair_need need; /* Of the repair before this start. */
+	/* Set if the start fails as the certificate is not valid yet; or NULL.
+	 */
+	bool *is_early;
 };
 RK_CHECKED enum rk_code server_open(const struct server_start *start,
 				    struct node **node, struct rk_error *err);

@@ -69,3 +69,12 @@ keep_warning(const struct node *n, char text[KEEP_WARNING_BYTES])
 		 names);
 	return true;
 }
+
+bool
+keep_waits_for_group(const struct node *n)
+{
+	const struct older *o = &n->forgetting->older;
+	struct rk_error err;
+
+	return o->is_held_by_group && find_reason(n, &err) == o->held;
+}

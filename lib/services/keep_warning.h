@@ -14,4 +14,7 @@ bool keep_waits(const struct node *n, char text[KEEP_WARNING_BYTES]);
  * compared. */
 bool keep_warning(const struct node *n, char text[KEEP_WARNING_BYTES]);
 
+/* Whether a group of workers is what holds it up. */
+bool keep_waits_for_group(const struct node *n);
+
 #endif /* SERVICES_KEEP_WARNING_H */

@@ -11,7 +11,9 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/lazy.h"
 #include "base/mem.h"
+#include "raftkit_tls.h"
 #include "store/file.h"
 #include "tls/authority.h"
 #include "tls/secret.h"
@@ -200,6 +202,19 @@ tls_files_free(struct tls_files *files)
 
 /* ---- verifying ---- */
 
+/* Whether a certificate with this status becomes valid by itself. */
+static bool
+is_only_early(unsigned status)
+{
+	const unsigned lasting = GNUTLS_CERT_REVOKED | GNUTLS_CERT_EXPIRED |
+				 GNUTLS_CERT_SIGNER_NOT_FOUND |
+				 GNUTLS_CERT_SIGNATURE_FAILURE |
+				 GNUTLS_CERT_PURPOSE_MISMATCH;
+
+	return (status & GNUTLS_CERT_NOT_ACTIVATED) != 0 &&
+	       (status & lasting) == 0;
+}
+
 static const char *
 reason(unsigned status)
 {
@@ -212,8 +227,7 @@ reason(unsigned status)
 		return "is of another authority";
 	if ((status & GNUTLS_CERT_PURPOSE_MISMATCH) != 0)
 		return "is for another purpose";
-	/* Last, as only this passes by itself. */
-	if ((status & GNUTLS_CERT_NOT_ACTIVATED) != 0)
+	if (is_only_early(status))
 		return "is not valid yet; compare the clocks";
 	return "is not valid";
 }
@@ -240,9 +254,10 @@ trust_read_owner(gnutls_x509_crt_t crt, struct who *who)
 	}
 }
 
-bool
-trust_verify(const struct trust *t, gnutls_x509_crt_t *chain, unsigned count,
-	     bool is_server, struct who *who, char why[TLS_WHY_BYTES])
+/* What GnuTLS finds wrong with the chain; 0: nothing. */
+static unsigned
+chain_status(const struct trust *t, gnutls_x509_crt_t *chain, unsigned count,
+	     bool is_server)
 {
 	gnutls_typed_vdata_st purpose = {
 		.type = GNUTLS_DT_KEY_PURPOSE_OID,
@@ -251,15 +266,25 @@ trust_verify(const struct trust *t, gnutls_x509_crt_t *chain, unsigned count,
 						       : GNUTLS_KP_TLS_WWW_CLIENT),
 	};
 	unsigned status = GNUTLS_CERT_INVALID;
+
+	if (count == 0 ||
+	    gnutls_x509_trust_list_verify_crt2(t->list, chain, count, &purpose,
+					       1, 0, &status, NULL) < 0)
+		status |= GNUTLS_CERT_INVALID;
+	return status;
+}
+
+bool
+trust_verify(const struct trust *t, gnutls_x509_crt_t *chain, unsigned count,
+	     bool is_server, struct who *who, char why[TLS_WHY_BYTES])
+{
+	const unsigned status = chain_status(t, chain, count, is_server);
 	const char *wrong;
 
 	*who = (struct who){.scope = SCOPE_NONE};
 	if (count > 0)
 		(void)trust_read_owner(chain[0], who);
-	if (count == 0 ||
-	    gnutls_x509_trust_list_verify_crt2(t->list, chain, count, &purpose,
-					       1, 0, &status, NULL) < 0 ||
-	    status != 0)
+	if (status != 0)
 		wrong = reason(status);
 	else if (cert_is_revoked(chain[0], &t->revocations))
 		wrong = reason(GNUTLS_CERT_REVOKED);
@@ -598,7 +623,8 @@ trust_verify_own(struct trust *t, struct rk_error *err)
 		1000 * (uint64_t)gnutls_x509_crt_get_activation_time(crts[0]);
 	t->until_ms =
 		1000 * (uint64_t)gnutls_x509_crt_get_expiration_time(crts[0]);
-	(void)trust_verify(t, crts, count, false, &t->own, t->fault);
+	t->is_early = !trust_verify(t, crts, count, false, &t->own, t->fault) &&
+		      is_only_early(chain_status(t, crts, count, false));
 	while (count > 0)
 		gnutls_x509_crt_deinit(crts[--count]);
 	gnutls_free(crts);
@@ -699,7 +725,7 @@ trust_own_fault(const struct trust *t)
 bool
 trust_is_early(const struct trust *t)
 {
-	return strstr(t->fault, reason(GNUTLS_CERT_NOT_ACTIVATED)) != NULL;
+	return t->is_early;
 }
 
 bool
@@ -718,4 +744,12 @@ trust_accepts(const struct trust *t, struct slice cert, char why[TLS_WHY_BYTES])
 		ok = false;
 	}
 	return ok;
+}
+
+bool
+rk_tls_available(void)
+{
+	struct rk_error ignored;
+
+	return lazy_load(LAZY_GNUTLS, &ignored) == RK_OK;
 }

@@ -45,6 +45,7 @@ struct trust {
 	char *kept; /* As in struct tls_files. */
 	struct who own;
 	char fault[TLS_WHY_BYTES]; /* Of its certificate; "": none. */
+	bool is_early;             /* See trust_is_early(). */
 	uint64_t from_ms;          /* Unix time. */
 	uint64_t until_ms;
 	struct token *tokens;         /* In the order of the list. */

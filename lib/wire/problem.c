@@ -13,6 +13,9 @@
 
 #define TYPE_PREFIX "/v1/problems/"
 
+/* Older members say it only by this hint, and older clients look for it. */
+#define ASK_ANOTHER "ask another member"
+
 struct problem {
 	int status;
 	enum rk_code code;
@@ -107,7 +110,8 @@ problem_code(enum problem_kind kind)
 
 static void
 encode(struct bytes *out, enum problem_kind kind, const char *outcome,
-       const char *detail, const char *leader, const char *hint)
+       bool ask_another, const char *detail, const char *leader,
+       const char *hint)
 {
 	const struct problem *p = problem_of(kind);
 	json_t *object;
@@ -117,6 +121,8 @@ encode(struct bytes *out, enum problem_kind kind, const char *outcome,
 	json_object_set_new(object, "detail", json_text(detail));
 	json_object_set_new(object, "outcome", json_text(outcome));
 	json_object_set_new(object, "retryable", json_boolean(p->is_retryable));
+	if (ask_another)
+		json_object_set_new(object, "ask_another", json_true());
 	if (leader != NULL)
 		json_object_set_new(object, "leader", json_text(leader));
 	if (hint != NULL)
@@ -130,14 +136,22 @@ problem_encode(struct bytes *out, enum problem_kind kind, const char *detail,
 	       const char *leader, const char *hint)
 {
 	encode(out, kind, kind == PROBLEM_OUTCOME_UNKNOWN ? "unknown" : "none",
-	       detail, leader, hint);
+	       false, detail, leader, hint);
 }
 
 void
 problem_encode_partial(struct bytes *out, enum problem_kind kind,
 		       const char *detail, const char *leader, const char *hint)
 {
-	encode(out, kind, "partial", detail, leader, hint);
+	encode(out, kind, "partial", false, detail, leader, hint);
+}
+
+void
+problem_encode_ask_another(struct bytes *out, const char *detail,
+			   const char *leader)
+{
+	encode(out, PROBLEM_INTERNAL, "none", true, detail, leader,
+	       ASK_ANOTHER);
 }
 
 /* The code for a reply without a problem object of ours. It did not come from a
@@ -251,4 +265,16 @@ problem_is(struct slice body, enum problem_kind kind)
 
 	json_decref(root);
 	return is;
+}
+
+bool
+problem_asks_another(struct slice body)
+{
+	json_t *root = parse(body);
+	const bool asks =
+		json_is_true(json_object_get(root, "ask_another")) ||
+		strcmp(json_optional_text(root, "hint"), ASK_ANOTHER) == 0;
+
+	json_decref(root);
+	return asks;
 }

@@ -71,4 +71,9 @@ void problem_decode(int status, struct slice body, struct rk_error *err,
 bool problem_is_any(struct slice body);
 bool problem_is(struct slice body, enum problem_kind kind);
 
+/* A PROBLEM_INTERNAL that only this member has, and the test for one. */
+void problem_encode_ask_another(struct bytes *out, const char *detail,
+				const char *leader);
+bool problem_asks_another(struct slice body);
+
 #endif /* WIRE_PROBLEM_H */

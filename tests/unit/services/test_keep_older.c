@@ -257,6 +257,7 @@ entry_stays_in_place_until_its_group_has_done_it(void **state)
 	assert_int_equal(first(f), place);
 	assert_int_equal(alone_ask(f, "GET /v1/status", ""), 200);
 	assert_true(alone_has_said(f, "the group busy is at entry"));
+	assert_true(alone_has_said(f, "\"keep_cause\":\"group\""));
 	put(f, "@each/busy", "99 next=99");
 	after(f, 1);
 	assert_int_equal(count(f, "behind"), 0);
