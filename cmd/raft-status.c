@@ -326,8 +326,8 @@ check(struct status *st)
 		/* A refusal, or too few answers, say nothing about the
 		 * cluster's state; but no answer at all is critical. */
 		status = err.code == RK_DENIED ||
-					 strstr(err.text, "cannot tell") ==
-						 err.text
+					 (err.code == RK_UNREACHABLE &&
+					  rk_client_status_partial(st->client))
 				 ? CMD_PLUGIN_UNKNOWN
 				 : RK_NO_QUORUM;
 		printf("RAFT %s - %s\n", word[status], err.text);

@@ -333,6 +333,9 @@ RK_CALL rk_client_status_wait(
 	struct rk_client *c,
 	bool (*is_final)(void *user, const struct rk_cluster_status *status),
 	void *user, struct rk_cluster_status **status, struct rk_error *err);
+/* After RK_UNREACHABLE from these two: whether some members replied, but too
+ * few to tell whether there is a quorum. */
+RK_API bool rk_client_status_partial(const struct rk_client *c);
 RK_API void rk_cluster_status_free(struct rk_cluster_status *status);
 
 /* Get a field of the member's reply, such as `disk_free_bytes`; false: none. */

@@ -237,9 +237,11 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 }
 
 static void
-refuse_unreachable(struct node *n, struct inbound_request *r, const char *why)
+refuse_unreachable(struct node *n, struct inbound_request *r, enum cause cause,
+		   const char *why)
 {
 	inbound_add_header(r, HEADER_RELAY_FAILED, why);
+	inbound_add_header(r, HEADER_RELAY_CAUSE, cause_name(cause));
 	reply_problem(n, r, PROBLEM_NO_LEADER, NULL,
 		      "cannot reach the other member: %s", why);
 }
@@ -311,7 +313,7 @@ answer(struct relay *y, const struct outbound_reply *reply)
 		reply_problem(y->node, y->request, PROBLEM_OUTCOME_UNKNOWN,
 			      NULL, "no reply from the other member: %s", why);
 	} else if (y->to == 0) {
-		refuse_unreachable(y->node, y->request, why);
+		refuse_unreachable(y->node, y->request, reply->cause, why);
 	} else if (inbound_has_left(y->request) || !ask_data_member(y)) {
 		refer(y->node, y->request, why);
 	}
@@ -441,9 +443,11 @@ relay_handle(struct node *n, struct inbound_request *r, const char *url)
 	    (own != NULL && strcmp(url, own) == 0))
 		return false;
 	if (!is_member_url(n, url))
-		refuse_unreachable(n, r, "not a member that this host knows");
+		refuse_unreachable(n, r, CAUSE_OTHER,
+				   "not a member that this host knows");
 	else if (!make_room(n))
-		refuse_unreachable(n, r, "too many reads through this socket");
+		refuse_unreachable(n, r, CAUSE_OTHER,
+				   "too many reads through this socket");
 	else if (reply_charge(n, r, WAITING_BYTES))
 		start(relay_new(n, r), url);
 	return true;

@@ -50,10 +50,11 @@ struct endpoint {
 	 * `avoid_until_ms`, which was `avoid_ms` later. 0: it has replied
 	 * since. */
 	uint64_t avoid_ms, avoid_until_ms;
-	bool is_given;   /* Given by the user, not learned from the cluster. */
-	bool has_denied; /* Its last reply was RK_DENIED. */
-	bool is_silent;  /* Its last attempt without a reply has timed out. */
-	char why[128];   /* Why the last attempt to reach it failed, or "". */
+	bool is_given;    /* Given by the user, not learned from the cluster. */
+	bool has_denied;  /* Its last reply was RK_DENIED. */
+	bool is_silent;   /* Its last attempt without a reply has timed out. */
+	char why[128];    /* Why the last attempt to reach it failed, or "". */
+	enum cause cause; /* Of `why`. */
 };
 
 /* The watched descriptors: client_watch.c. */
@@ -139,6 +140,11 @@ struct client {
 	uint64_t patience_ms, patient_until_ms;
 	struct own_session session; /* For locks and deletions. */
 	atomic_bool is_cancelled;
+	/* Why the last request for the cluster's status has failed. */
+	struct status_failure {
+		bool is_partial; /* See rk_client_status_partial(). */
+		bool has_timed_out;
+	} status_failure;
 	struct prng prng;
 	struct watches *watches; /* Shared with clones. */
 	struct client_reply reply;

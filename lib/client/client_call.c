@@ -13,7 +13,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "client/side_call.h"
 #include "entry/line.h"
 #include "records/run_due.h"
 #include "wire/codec_members.h"
@@ -76,6 +75,7 @@ struct attempt {
 	bool was_stopped; /* The data callback returned false. */
 	enum outbound_outcome outcome;
 	char why[128];
+	enum cause cause;
 
 	uint64_t due_ms;     /* Of the next probe; CLIENT_NEVER: none. */
 	uint64_t silence_ms; /* How long a silence may last without a probe. */
@@ -310,6 +310,7 @@ on_done(void *user, struct outbound_call *call,
 
 	a->is_done = true;
 	a->outcome = reply->outcome;
+	a->cause = reply->cause;
 	snprintf(a->why, sizeof a->why, "%s",
 		 reply->why != NULL ? reply->why : "");
 	r->status = reply->status;
@@ -362,6 +363,7 @@ abandon(struct attempt *a, struct outbound_call *call)
 
 	outbound_cancel(call);
 	a->outcome = was_sent ? OUTBOUND_TIMEOUT : OUTBOUND_UNREACHABLE;
+	a->cause = was_sent ? CAUSE_LATE : CAUSE_CONNECT_LATE;
 	snprintf(a->why, sizeof a->why, "%s",
 		 was_sent ? "no answer in time" : OUTBOUND_CONNECT_LATE);
 }
@@ -611,13 +613,13 @@ after_no_reply(struct tries *t, const struct attempt *a)
 	const struct client_request *q = a->request;
 
 	snprintf(e->why, sizeof e->why, "%s", a->why);
-	e->is_silent = a->outcome == OUTBOUND_TIMEOUT ||
-		       strcmp(a->why, OUTBOUND_CONNECT_LATE) == 0;
+	e->cause = a->cause;
+	e->is_silent = cause_is_silence(a->cause);
 	if (a->outcome == OUTBOUND_DISTRUSTED) {
 		e->has_denied = true;
 		error_set(&t->last, RK_DENIED, "%s is not trusted: %s",
 			  status_short_url(e->url), a->why);
-		if (strstr(a->why, TRUST_OTHER_NAMES) != NULL)
+		if (a->cause == CAUSE_OTHER_NAMES)
 			error_hint(&t->last, OTHER_NAMES_HINT);
 		return STEP_NEXT;
 	}
@@ -829,6 +831,7 @@ after_attempt(struct tries *t, const struct attempt *a)
 	t->reply_count++;
 	c->was_reached = true;
 	c->endpoints[c->at].why[0] = '\0';
+	c->endpoints[c->at].cause = CAUSE_OTHER;
 	if (is_from_stranger(c)) {
 		(void)has_moved(c); /* For the next attempt. */
 		return after_stranger(t, a);
@@ -898,6 +901,19 @@ no_leader(struct client *c, const struct client_request *q,
 		rk_shell_word(c->endpoints[0].url, word, sizeof word));
 }
 
+/* Whether the certificate of any endpoint is for other hosts. */
+static bool
+has_other_names(const struct client *c)
+{
+	size_t i;
+
+	for (i = 0; i < c->endpoint_count; i++) {
+		if (c->endpoints[i].cause == CAUSE_OTHER_NAMES)
+			return true;
+	}
+	return false;
+}
+
 /* Whether all usable endpoints replied RK_DENIED. */
 static bool
 all_deny(const struct client *c, const struct client_request *q)
@@ -931,9 +947,8 @@ denied(const struct client *c, const struct client_request *q,
 		  (const char *)text.data);
 	bytes_close(&text);
 	return error_hint(err, "%s. %s", nothing_done(q),
-			  strstr(err->text, TRUST_OTHER_NAMES) != NULL
-				  ? OTHER_NAMES_HINT
-				  : "Try again when they are back");
+			  has_other_names(c) ? OTHER_NAMES_HINT
+					     : "Try again when they are back");
 }
 
 /* Fill `err` with the reason why the call has failed. */
@@ -1045,11 +1060,11 @@ note_attempt(struct tries *t, const struct attempt *a, uint64_t took_ms)
 {
 	if (a->outcome == OUTBOUND_OK)
 		client_note_silence(a->c, false);
-	else if (side_found_silence(a->why) && !a->had_data)
+	else if (cause_is_silence(a->cause) && !a->had_data)
 		client_note_silence(a->c, true);
 	/* Where no address has accepted the connection, all were tried. */
 	if (a->outcome == OUTBOUND_OK ? a->c->reply.status / 100 != 2
-				      : !side_found_nothing(a->why))
+				      : !cause_is_absence(a->cause))
 		client_add_addresses(a->c);
 	if (a->found != PROBE_NONE && t->failovers < DOUBLINGS_MAX)
 		t->failovers++;

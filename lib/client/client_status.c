@@ -79,6 +79,7 @@ begin_next_round(struct client *c, struct census *s,
 struct outcome {
 	struct rk_cluster_status *status; /* NULL: see `err`. */
 	struct rk_error err;
+	struct status_failure failure;
 };
 
 /* Replace `o` with the outcome of this round. One that was cut short says less
@@ -97,12 +98,15 @@ take_outcome(struct census *s, bool is_whole, struct outcome *o)
 		rk_cluster_status_free(o->status);
 		o->status = NULL;
 	}
+	o->failure.is_partial = o->status == NULL && census_has_answer(s);
+	o->failure.has_timed_out = o->status == NULL && census_has_timed_out(s);
 }
 
 static enum rk_code
-deliver(const struct client *c, const struct outcome *o,
+deliver(struct client *c, const struct outcome *o,
 	struct rk_cluster_status **out, struct rk_error *err)
 {
+	c->status_failure = o->failure;
 	if (c->is_cancelled) {
 		rk_cluster_status_free(o->status);
 		return error_set(err, RK_FAILED, "interrupted");

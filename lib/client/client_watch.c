@@ -55,15 +55,32 @@ rk_client_watch(struct rk_client *client, int fd,
 	all->items[all->count++] = (struct watch){fd, false, ready, user};
 }
 
-bool
-rk_client_cancelled(const struct rk_client *client)
+/* The client of this process; NULL if it has made no call yet. */
+static const struct client *
+find_own(const struct rk_client *client)
 {
 	const struct client *c = client_of(client);
 
 	/* A forked child uses a clone, and starts uncancelled. */
 	while (c != NULL && c->process != getpid())
 		c = c->clone;
+	return c;
+}
+
+bool
+rk_client_cancelled(const struct rk_client *client)
+{
+	const struct client *c = find_own(client);
+
 	return c != NULL && c->is_cancelled;
+}
+
+bool
+rk_client_status_partial(const struct rk_client *client)
+{
+	const struct client *c = find_own(client);
+
+	return c != NULL && c->status_failure.is_partial;
 }
 
 /* Call the function of a descriptor that has had an event. */

@@ -9,6 +9,7 @@
 #include "base/lazy.h"
 #include "base/mem.h"
 #include "tls/cert_dir.h"
+#include "wire/census.h"
 
 /* A member that the leader has not heard from for this long is not in touch
  * with it. */
@@ -40,6 +41,7 @@ offer(struct sending *s, struct side_call *call, const char *url)
 
 	lists_encode(&body, &s->lists);
 	error_set(&call->why, RK_UNREACHABLE, OUTBOUND_LATE);
+	call->cause = CAUSE_LATE;
 	side_call_start(
 		s->c, call,
 		(struct outbound_request){.method = "POST",
@@ -264,7 +266,7 @@ judge_running(const struct sending *s, struct delivery *d,
 		d->is_open = false;
 	} else if (d->status != 0) {
 		d->is_open = tells;
-	} else if (side_found_stranger(d->call.why.text) &&
+	} else if (cause_is_stranger(d->call.cause) &&
 		   !has_any_replied(s, false) &&
 		   sending_use(s, s->status) != USE_SOME) {
 		d->effect = RK_CERT_DOWN; /* The authority is not in use. */
@@ -286,25 +288,24 @@ judge_running(const struct sending *s, struct delivery *d,
  * the error for a host that is off takes longer than a member waits. */
 static void
 judge_absent(const struct sending *s, struct delivery *d,
-	     const struct rk_member_status *m)
+	     const struct rk_member_status *m, enum cause cause)
 {
 	const bool is_in_touch =
 		m->has_stream && m->stream.contact_ms_ago < CONTACT_MS;
-	bool is_gone = side_found_nothing(m->error);
+	bool is_gone = cause_is_absence(cause);
 
 	if (d->status != 0)
 		return;
 	if (has_any_replied(s, true))
 		is_gone = d->call.call == NULL &&
-			  (is_gone || side_found_no_host(d->why.text));
+			  (is_gone || d->call.cause == CAUSE_NO_HOST);
 	if (!is_gone) {
-		d->is_open =
-			d->call.call != NULL || side_found_silence(m->error);
+		d->is_open = d->call.call != NULL || cause_is_silence(cause);
 		if (m->error[0] != '\0')
 			error_set(&d->why, RK_UNREACHABLE, "%s", m->error);
 		return;
 	}
-	if (side_found_nothing(m->error))
+	if (cause_is_absence(cause))
 		error_set(&d->why, RK_UNREACHABLE, "%s", m->error);
 	d->is_open = is_in_touch && (s->flags & RK_CERT_REVOKING) != 0;
 	if (!is_in_touch && (s->flags & RK_CERT_REVOKING) != 0)
@@ -328,7 +329,7 @@ judge(const struct sending *s, size_t i, const struct rk_cluster_status *now)
 	else if (m->reachable)
 		judge_running(s, d, m);
 	else
-		judge_absent(s, d, m);
+		judge_absent(s, d, m, census_cause(now, m));
 }
 
 static void

@@ -36,6 +36,7 @@ struct sending {
 	struct client *c;
 	bool is_by_gateway; /* `c` has the user's credentials. */
 	/* Why the user's credentials have not helped. */
+	bool is_gateway_late; /* Its error is a timeout. */
 	struct rk_error gateway_error;
 	bool is_unused; /* The endpoints lead to members of no or another
 			   authority. */

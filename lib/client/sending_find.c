@@ -91,6 +91,7 @@ find_by_gateway(struct sending *s)
 				  ? "the lists are not sent in clear text"
 				  : "the members do not name this authority");
 	}
+	s->is_gateway_late = c->status_failure.has_timed_out;
 	s->is_unused = use == USE_NONE;
 	if (use != USE_SOME || !is_safe) {
 		rk_cluster_status_free(status);
@@ -124,7 +125,7 @@ probe_endpoints(struct sending *s)
 		side_call_await(s->c, call);
 		if (call->status == 200)
 			error_set(&call->why, RK_DENIED, "it gives no status");
-		has_stranger |= side_found_stranger(call->why.text);
+		has_stranger |= cause_is_stranger(call->cause);
 	}
 	return has_stranger;
 }
@@ -138,13 +139,11 @@ may_appear(const struct sending *s)
 	const struct side_call *call = s->endpoints;
 	const struct rk_error *why = &s->gateway_error;
 
-	if (why->code == RK_UNREACHABLE &&
-	    (waits || strstr(why->text, OUTBOUND_LATE) != NULL ||
-	     strstr(why->text, OUTBOUND_CONNECT_LATE) != NULL))
+	if (why->code == RK_UNREACHABLE && (waits || s->is_gateway_late))
 		return true;
 	for (; call < s->endpoints + s->c->endpoint_count; call++) {
-		if (side_found_silence(call->why.text) || call->status == 200 ||
-		    (waits && side_found_nothing(call->why.text)))
+		if (cause_is_silence(call->cause) || call->status == 200 ||
+		    (waits && cause_is_absence(call->cause)))
 			return true;
 	}
 	return false;
@@ -177,10 +176,12 @@ sending_report_endpoints(const struct sending *s)
 	size_t i;
 
 	for (i = 0; i < s->c->endpoint_count; i++) {
+		const enum cause cause = s->endpoints[i].cause;
+
 		why = s->endpoints[i].why;
-		is_down = side_found_nothing(why.text) ||
-			  (side_found_stranger(why.text) && s->is_unused);
-		if (side_found_stranger(why.text) && s->gateway_error.code)
+		is_down = cause_is_absence(cause) ||
+			  (cause_is_stranger(cause) && s->is_unused);
+		if (cause_is_stranger(cause) && s->gateway_error.code)
 			error_set(&why, why.code,
 				  "%.60s; with the client's settings: %.160s",
 				  s->endpoints[i].why.text,

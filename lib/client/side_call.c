@@ -2,7 +2,6 @@
 
 #include "client/side_call.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,6 +30,7 @@ on_reply(void *user, struct outbound_call *call,
 	s->status = reply->outcome == OUTBOUND_OK ? reply->status : 0;
 	s->is_refused = s->status / 100 == 4;
 	s->body.len = 0;
+	s->cause = reply->cause;
 	if (s->status == 0)
 		error_set(&s->why, RK_UNREACHABLE, "%s", reply->why);
 	else if (s->status == 200)
@@ -64,35 +64,4 @@ side_call_close(struct side_call *s)
 		outbound_cancel(s->call);
 	bytes_close(&s->body);
 	*s = (struct side_call){.call = NULL};
-}
-
-static bool
-is_why(const char *why, const char *text)
-{
-	return strcasecmp(why, text) == 0;
-}
-
-bool
-side_found_nothing(const char *why)
-{
-	return is_why(why, strerror(ECONNREFUSED)) || side_found_no_host(why) ||
-	       is_why(why, strerror(ENOENT)) || is_why(why, OUTBOUND_NO_NAME);
-}
-
-bool
-side_found_silence(const char *why)
-{
-	return is_why(why, OUTBOUND_LATE) || is_why(why, OUTBOUND_CONNECT_LATE);
-}
-
-bool
-side_found_stranger(const char *why)
-{
-	return is_why(why, OUTBOUND_NO_TLS) || is_why(why, OUTBOUND_FOREIGN);
-}
-
-bool
-side_found_no_host(const char *why)
-{
-	return is_why(why, strerror(EHOSTUNREACH));
 }

@@ -15,6 +15,7 @@ struct side_call {
 	char cluster[LIMIT_SESSION_ID + 1];
 	struct bytes body;
 	struct rk_error why; /* Unless the status is 200. */
+	enum cause cause;    /* Of `why`. */
 };
 
 void side_call_start(struct client *c, struct side_call *s,
@@ -22,13 +23,5 @@ void side_call_start(struct client *c, struct side_call *s,
 void side_call_await(struct client *c, const struct side_call *s);
 /* Cancels the call, if it has not ended. */
 void side_call_close(struct side_call *s);
-
-/* What the text of a failure shows: that nothing runs at the address; that no
- * host has it; that the answer is overdue; that a server has answered without a
- * certificate of this authority. */
-bool side_found_nothing(const char *why);
-bool side_found_no_host(const char *why);
-bool side_found_silence(const char *why);
-bool side_found_stranger(const char *why);
 
 #endif /* CLIENT_SIDE_CALL_H */

@@ -503,6 +503,8 @@ on_answer(void *user, struct outbound_call *call,
 		json_decref(status);
 		status = NULL;
 	}
+	if (status == NULL)
+		put_text(q->member, "cause", cause_name(reply->cause));
 	note_member(s, q->member, status, status != NULL ? NULL : why);
 	mem_free(q);
 	if (s->waiting == 0)

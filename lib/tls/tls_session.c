@@ -27,6 +27,7 @@ struct tls_session {
 	bool is_verified;  /* The client has accepted the server. */
 	const char *fault; /* Why the client has refused it; or NULL. */
 	char fault_text[TLS_WHY_BYTES];
+	enum cause cause; /* Of `fault`. */
 	/* The caller's, during a call. */
 	struct slice in;
 	struct bytes *out;
@@ -97,7 +98,8 @@ verify_server(gnutls_session_t gnutls)
 {
 	struct tls_session *s = gnutls_transport_get_ptr(gnutls);
 
-	s->fault = trust_server_fault(s->trust, gnutls, s->host, s->fault_text);
+	s->fault = trust_server_fault(s->trust, gnutls, s->host, s->fault_text,
+				      &s->cause);
 	s->is_verified = s->fault == NULL;
 	return s->is_verified ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
@@ -130,6 +132,12 @@ const char *
 tls_session_server_fault(const struct tls_session *s)
 {
 	return s->fault;
+}
+
+enum cause
+tls_session_cause(const struct tls_session *s)
+{
+	return s->fault != NULL ? s->cause : CAUSE_NO_TLS;
 }
 
 void

@@ -6,6 +6,7 @@
 #ifndef TLS_TLS_SESSION_H
 #define TLS_TLS_SESSION_H
 
+#include "base/cause.h"
 #include "tls/trust.h"
 
 struct tls_session;
@@ -45,6 +46,8 @@ void tls_session_end(struct tls_session *s, struct bytes *out);
 /* After TLS_BAD: why the client has refused the server's certificate; NULL if
  * it has not. */
 const char *tls_session_server_fault(const struct tls_session *s);
+/* Why a client's handshake has failed. */
+enum cause tls_session_cause(const struct tls_session *s);
 
 /* Verify the client's certificate. Without one the client is anonymous, with
  * SCOPE_NONE. False: the certificate is rejected, and `why` has the reason for

@@ -281,7 +281,7 @@ name_others(gnutls_session_t session, char text[TLS_WHY_BYTES])
  * name a member. */
 static const char *
 chain_fault(gnutls_session_t session, const char *host,
-	    char text[TLS_WHY_BYTES])
+	    char text[TLS_WHY_BYTES], enum cause *cause)
 {
 	gnutls_typed_vdata_st wanted[] = {
 		{.type = GNUTLS_DT_DNS_HOSTNAME,
@@ -297,8 +297,10 @@ chain_fault(gnutls_session_t session, const char *host,
 	if (status == 0)
 		return NULL;
 	if ((status & (GNUTLS_CERT_SIGNER_NOT_FOUND |
-		       GNUTLS_CERT_SIGNATURE_FAILURE)) != 0)
+		       GNUTLS_CERT_SIGNATURE_FAILURE)) != 0) {
+		*cause = CAUSE_FOREIGN;
 		return TRUST_FOREIGN;
+	}
 	if ((status & GNUTLS_CERT_REVOKED) != 0)
 		return "its certificate was revoked";
 	if ((status & GNUTLS_CERT_EXPIRED) != 0)
@@ -307,8 +309,10 @@ chain_fault(gnutls_session_t session, const char *host,
 		return "its certificate is not valid yet";
 	if ((status & GNUTLS_CERT_PURPOSE_MISMATCH) != 0)
 		return "its certificate is for another purpose";
-	if ((status & GNUTLS_CERT_UNEXPECTED_OWNER) != 0)
+	if ((status & GNUTLS_CERT_UNEXPECTED_OWNER) != 0) {
+		*cause = CAUSE_OTHER_NAMES;
 		return name_others(session, text);
+	}
 	return "its certificate is not valid";
 }
 
@@ -347,10 +351,11 @@ own_fault(const struct trust *t, gnutls_session_t session)
 
 const char *
 trust_server_fault(const struct trust *t, gnutls_session_t session,
-		   const char *host, char text[TLS_WHY_BYTES])
+		   const char *host, char text[TLS_WHY_BYTES],
+		   enum cause *cause)
 {
 	const char *fault = t->files.authority != NULL
-				    ? chain_fault(session, host, text)
+				    ? chain_fault(session, host, text, cause)
 				    : NULL;
 
 	return fault != NULL ? fault : own_fault(t, session);

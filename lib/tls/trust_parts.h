@@ -5,6 +5,7 @@
 
 #include <stdatomic.h>
 
+#include "base/cause.h"
 #include "tls/authority.h"
 #include "tls/lazy_gnutls.h"
 #include "tls/names.h"
@@ -88,9 +89,11 @@ RK_CHECKED enum rk_code trust_load(struct trust *t, const struct tls_files *f,
 char *trust_locate(const struct trust *t, const char *path);
 
 /* For a client's session, while it receives the server's certificate: why that
- * is not accepted for `host`; NULL if it is. The result may be in `text`. */
+ * is not accepted for `host`; NULL if it is. The result may be in `text`.
+ * `*cause` is set only if there is a specific one. */
 const char *trust_server_fault(const struct trust *t, gnutls_session_t session,
-			       const char *host, char text[TLS_WHY_BYTES]);
+			       const char *host, char text[TLS_WHY_BYTES],
+			       enum cause *cause);
 
 /* Whether an authority has signed this chain for a client, or for a server. If
  * so, `*who` is its owner; otherwise `why` has the reason. */

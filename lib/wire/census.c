@@ -99,6 +99,7 @@ on_done(void *user, struct outbound_call *call,
 		problem_decode(reply->status, reply->body, &q->err, NULL);
 	if (q->root != NULL && took_ms > q->census->slowest_ms)
 		q->census->slowest_ms = took_ms;
+	q->cause = reply->cause;
 	q->is_distrusted = reply->outcome == OUTBOUND_DISTRUSTED;
 	q->has_replied = reply->outcome == OUTBOUND_OK || q->is_distrusted;
 	q->is_foreign = q->root == NULL &&
@@ -248,6 +249,7 @@ store_row(struct census *s, const json_t *row, const char *cluster)
 {
 	const char *url = json_string_value(json_object_get(row, "address"));
 	const char *why = json_string_value(json_object_get(row, "error"));
+	const char *cause = json_string_value(json_object_get(row, "cause"));
 	json_t *status = json_object_get(row, "status");
 	struct query *q = url != NULL ? census_find(s, url, true) : NULL;
 	struct bytes text = {.data = NULL};
@@ -257,6 +259,7 @@ store_row(struct census *s, const json_t *row, const char *cluster)
 	if (q == NULL || q->root != NULL)
 		return;
 	q->is_indirect = true;
+	q->cause = cause_read(cause, why != NULL ? why : "");
 	/* In place of a status there may be the problem object of a refusal. */
 	if (why == NULL)
 		why = json_string_value(json_object_get(status, "detail"));
@@ -314,6 +317,7 @@ on_survey(void *user, struct outbound_call *call,
 		error_set(&err, RK_UNREACHABLE, "the reply names no members");
 	}
 	snprintf(v->why, sizeof v->why, "%.127s", err.text);
+	v->cause = reply->cause;
 }
 
 /* How long a round waits for an answer. If some took long, so may others. */
@@ -398,9 +402,11 @@ step_survey(struct census *s, uint64_t now_ms)
 		return 0;
 	if (v->call != NULL && now_ms < v->sent_ms + limit_ms)
 		return v->sent_ms + limit_ms;
-	if (v->call != NULL)
+	if (v->call != NULL) {
 		snprintf(v->why, sizeof v->why, "%s",
 			 census_late_text(v->call));
+		v->cause = CAUSE_LATE;
+	}
 	cancel_survey(s);
 	if (v->tries >= (source != NULL ? SURVEY_TRIES : 1))
 		return 0;

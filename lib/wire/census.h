@@ -85,4 +85,12 @@ RK_CHECKED enum rk_code census_result(struct census *s,
 				      struct rk_cluster_status **out,
 				      struct rk_error *err);
 
+/* Why the member `m` is not reachable. `status` must be from census_result().
+ */
+enum cause census_cause(const struct rk_cluster_status *status,
+			const struct rk_member_status *m);
+
+/* Whether census_result() or census_check() has failed for lack of time. */
+bool census_has_timed_out(const struct census *s);
+
 #endif /* WIRE_CENSUS_H */

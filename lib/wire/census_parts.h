@@ -21,6 +21,7 @@ struct query {
 	char *json;
 	struct rk_member_status member;
 	struct rk_error err; /* If `root` is NULL: the reason. */
+	enum cause cause;    /* Of `err`. */
 };
 
 struct survey {
@@ -29,8 +30,9 @@ struct survey {
 	uint64_t sent_ms;
 	unsigned tries;
 	bool is_answered;
-	bool is_final; /* Another one would not say more. */
-	char why[128]; /* Why the last survey has failed; or "". */
+	bool is_final;    /* Another one would not say more. */
+	char why[128];    /* Why the last survey has failed; or "". */
+	enum cause cause; /* Of `why`. */
 };
 
 struct census {

@@ -12,17 +12,34 @@
 
 /* ---- which answers count ---- */
 
-/* Why the query has no answer. */
+/* A status, and what the public structure has no room for. */
+struct result {
+	struct rk_cluster_status status;
+	enum cause causes[]; /* One for each member. */
+};
+
+/* Why the query has no answer. These two accept NULL. */
 static const char *
 why_of(const struct query *q)
 {
+	if (q == NULL)
+		return "";
 	return q->call != NULL ? census_late_text(q->call) : q->err.text;
 }
 
-/* Why the member at `url` has not answered. A member knows that better than a
- * client whose requests do not arrive, or arrive at another member. */
-static const char *
-why_absent(const struct census *s, const char *url)
+static enum cause
+cause_of(const struct query *q)
+{
+	if (q == NULL)
+		return CAUSE_OTHER;
+	return q->call != NULL ? CAUSE_LATE : q->cause;
+}
+
+/* The failed query for the member at `url`, or NULL. A member knows the reason
+ * better than a client whose requests do not arrive, or arrive at another
+ * member. */
+static const struct query *
+find_failed(const struct census *s, const char *url)
 {
 	const struct query *q = census_find(s, url, false);
 	const struct query *indirect = census_find(s, url, true);
@@ -30,7 +47,7 @@ why_absent(const struct census *s, const char *url)
 	if (indirect != NULL && indirect->root == NULL &&
 	    (q == NULL || !q->has_replied || q->root != NULL))
 		q = indirect;
-	return q != NULL && q->root == NULL ? why_of(q) : "";
+	return q != NULL && q->root == NULL ? q : NULL;
 }
 
 /* The answer of member `id` of the cluster of `source`; a direct one if
@@ -182,10 +199,7 @@ census_has_silent(const struct census *s)
 	size_t count = source != NULL ? census_list_absent(s, source, urls) : 0;
 
 	while (count > 0) {
-		const char *why = why_absent(s, urls[--count]);
-
-		if (strcmp(why, OUTBOUND_LATE) == 0 ||
-		    strcmp(why, OUTBOUND_CONNECT_LATE) == 0)
+		if (cause_is_silence(cause_of(find_failed(s, urls[--count]))))
 			return true;
 	}
 	return false;
@@ -306,7 +320,7 @@ fill_members(const struct census *s, const struct query *source,
 			snprintf(m->address, sizeof m->address, "%s",
 				 json_string_value(url));
 		if (q == NULL) {
-			set_error(m, why_absent(s, m->address));
+			set_error(m, why_of(find_failed(s, m->address)));
 			m->witness = is_known_as_witness(s, m->id);
 		}
 		m->voter = status_lists(source->root, "voters", m->id);
@@ -400,24 +414,44 @@ show_old_voters(const struct query *source, struct rk_cluster_status *status)
 	}
 }
 
+static struct rk_cluster_status *
+with_causes(const struct census *s, const struct rk_cluster_status *status)
+{
+	struct result *r =
+		mem_alloc(1, sizeof *r + status->count * sizeof *r->causes);
+	size_t i;
+
+	r->status = *status;
+	for (i = 0; i < status->count; i++)
+		r->causes[i] =
+			cause_of(find_failed(s, status->members[i].address));
+	return &r->status;
+}
+
+enum cause
+census_cause(const struct rk_cluster_status *status,
+	     const struct rk_member_status *m)
+{
+	return ((const struct result *)status)->causes[m - status->members];
+}
+
 enum rk_code
 census_result(struct census *s, struct rk_cluster_status **out,
 	      struct rk_error *err)
 {
 	struct query *source = census_source(s);
-	struct rk_cluster_status *status;
+	struct rk_cluster_status status = {.count = 0};
 
 	if (source == NULL)
 		return explain_silence(s, err);
 	drop_foreign(s, source);
-	status = mem_alloc(1, sizeof *status);
-	snprintf(status->cluster, sizeof status->cluster, "%s",
+	snprintf(status.cluster, sizeof status.cluster, "%s",
 		 status_cluster(source->root));
-	fill_members(s, source, status);
-	add_foreign(s, status);
-	status_judge(status);
-	show_old_voters(source, status);
-	*out = status;
+	fill_members(s, source, &status);
+	add_foreign(s, &status);
+	status_judge(&status);
+	show_old_voters(source, &status);
+	*out = with_causes(s, &status);
 	return RK_OK;
 }
 
@@ -444,6 +478,17 @@ census_check(const struct census *s, const struct rk_cluster_status *status,
 			 up, voters,
 			 v->call != NULL || v->why[0] == '\0' ? OUTBOUND_LATE
 							      : v->why);
+}
+
+bool
+census_has_timed_out(const struct census *s)
+{
+	const struct survey *v = &s->survey;
+
+	if (!census_has_answer(s))
+		return cause_is_silence(cause_of(s->queries[0]));
+	return v->call != NULL || v->why[0] == '\0' ||
+	       cause_is_silence(v->cause);
 }
 
 void

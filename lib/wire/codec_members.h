@@ -112,6 +112,7 @@ url_is_path(const char *url)
 #define HEADER_RELAY        "Raft-Relay"
 #define HEADER_RELAY_TO     "Raft-Relay-To"
 #define HEADER_RELAY_FAILED "Raft-Relay-Failed"
+#define HEADER_RELAY_CAUSE  "Raft-Relay-Cause" /* See cause_name(). */
 
 /* A reply with this header comes from or through a witness. A request with it
  * has been relayed by one. */

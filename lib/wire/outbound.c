@@ -289,7 +289,7 @@ transfer_has_resolved(const struct transfer *t)
 
 /* libcurl passes on the numbers of OpenSSL or of GnuTLS, whichever it uses. */
 static const char *
-certificate_fault(const struct transfer *t)
+certificate_fault(struct transfer *t)
 {
 	long code = 0;
 
@@ -300,9 +300,26 @@ certificate_fault(const struct transfer *t)
 		return "its certificate was revoked";
 	if (code == 9 || code == 512 + 2)
 		return "its certificate is not valid yet";
-	if (code == 0 || strstr(t->why, "name") != NULL)
+	/* libcurl checks the name itself, and then leaves the initial value: 0
+	 * with GnuTLS, 1 with OpenSSL. */
+	if (code == 0 || code == 1) {
+		t->cause = CAUSE_OTHER_NAMES;
 		return "its certificate has other names";
+	}
+	t->cause = CAUSE_FOREIGN;
 	return OUTBOUND_FOREIGN;
+}
+
+static enum cause
+cause_of(CURLcode result, int number)
+{
+	if (result == CURLE_COULDNT_CONNECT)
+		return cause_of_errno(number);
+	if (result == CURLE_COULDNT_RESOLVE_HOST)
+		return CAUSE_NO_NAME;
+	if (result == CURLE_OPERATION_TIMEDOUT)
+		return CAUSE_CONNECT_LATE;
+	return result == CURLE_SSL_CONNECT_ERROR ? CAUSE_NO_TLS : CAUSE_OTHER;
 }
 
 /* libcurl's own messages are about its internals, so they come last. */
@@ -317,6 +334,9 @@ transfer_explain(struct transfer *t, CURLcode result)
 		result = CURLE_PEER_FAILED_VERIFICATION;
 	if (result == CURLE_COULDNT_RESOLVE_HOST)
 		host_not_found(t);
+	t->cause = t->refused != NULL || t->is_unwatched
+			   ? CAUSE_OTHER
+			   : cause_of(result, (int)number);
 	if (t->refused != NULL)
 		snprintf(t->why, sizeof t->why, "libcurl refuses %s",
 			 t->refused);

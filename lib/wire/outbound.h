@@ -15,6 +15,7 @@
 
 #include "base/budget.h"
 #include "base/bytes.h"
+#include "base/cause.h"
 #include "raftkit.h"
 #include "tls/trust_client.h"
 
@@ -46,7 +47,7 @@ enum outbound_outcome {
 /* The `why` of an OUTBOUND_TIMEOUT. */
 #define OUTBOUND_LATE "no answer in time"
 
-/* Other values of `why` that callers tell apart. */
+/* Other values of `why` that all transports share. */
 #define OUTBOUND_NO_NAME "cannot resolve the host's name"
 #define OUTBOUND_NO_TLS  "no TLS connection"
 #define OUTBOUND_FOREIGN TRUST_FOREIGN
@@ -56,6 +57,7 @@ struct outbound_reply {
 	int status;        /* HTTP status; only with OUTBOUND_OK. */
 	struct slice body; /* Valid only during the callback. */
 	const char *why;   /* A message, if the outcome is not OK. */
+	enum cause cause;  /* The same, for decisions. */
 	uint64_t elapsed_us;
 	/* For `is_peer`: the header Date, as Unix time; 0: there is none. */
 	uint64_t date_ms;

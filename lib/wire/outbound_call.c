@@ -341,6 +341,10 @@ on_end(struct transfer *t, CURLcode result)
 	} else {
 		reply.outcome = failure_of(c, result);
 		reply.why = reason_of(c, reply.outcome, result);
+		if (reply.outcome == OUTBOUND_TIMEOUT)
+			reply.cause = CAUSE_LATE;
+		else if (!c->was_sent)
+			reply.cause = t->cause;
 	}
 	if (reply.outcome == OUTBOUND_UNREACHABLE) {
 		c->may_have_moved = transfer_has_resolved(t);

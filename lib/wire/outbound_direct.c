@@ -192,6 +192,7 @@ attempt_failed(struct outbound_call *c)
 		c->connecting.error = errno;
 	if (c->connecting.failures < c->connecting.addresses)
 		return;
+	c->result.cause = cause_of_errno(c->connecting.error);
 	link_call_unconnected(c, strerror(c->connecting.error));
 	c->transfer.why[0] = (char)tolower((unsigned char)c->transfer.why[0]);
 }
@@ -304,6 +305,7 @@ check_relay(struct outbound_call *c)
 {
 	struct outbound *out = c->transfer.lane->out;
 	const char *why = direct_header(&c->direct, HEADER_RELAY_FAILED);
+	const char *cause = direct_header(&c->direct, HEADER_RELAY_CAUSE);
 
 	if (c->socket[0] == '\0' ||
 	    direct_header(&c->direct, HEADER_RELAY) == NULL)
@@ -311,7 +313,9 @@ check_relay(struct outbound_call *c)
 	memcpy(out->relay, c->socket, sizeof out->relay);
 	if (why != NULL)
 		c->result = (struct outbound_reply){
-			.outcome = OUTBOUND_UNREACHABLE, .why = why};
+			.outcome = OUTBOUND_UNREACHABLE,
+			.why = why,
+			.cause = cause_read(cause, why)};
 }
 
 static void
@@ -361,6 +365,7 @@ handshake_failed(struct outbound_link *l)
 	const char *fault = tls_session_server_fault(direct(l)->tls);
 	struct outbound_call *c = l->call;
 
+	c->result.cause = tls_session_cause(direct(l)->tls);
 	/* An earlier connection may have carried the request. */
 	if (fault != NULL && !c->was_sent)
 		link_call_end(c, OUTBOUND_DISTRUSTED, fault);
@@ -508,10 +513,12 @@ link_new(struct outbound_call *c)
 	struct outbound_link *l;
 
 	if (fd < 0) {
-		if (is_lookup)
+		if (is_lookup) {
+			c->result.cause = CAUSE_NO_NAME;
 			link_call_unconnected(c, OUTBOUND_NO_NAME);
-		else
+		} else {
 			attempt_failed(c);
+		}
 		return NULL;
 	}
 	l = link_add(c->transfer.lane, sizeof(struct direct_link), fd);

@@ -272,6 +272,16 @@ abandon(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
 		ops_of(&c->transfer)->abandon(l, c);
 }
 
+static void
+abandon_late(struct outbound_call *c)
+{
+	c->result.cause = c->was_sent ? CAUSE_LATE : CAUSE_CONNECT_LATE;
+	if (c->was_sent)
+		abandon(c, OUTBOUND_TIMEOUT, OUTBOUND_LATE);
+	else
+		abandon(c, OUTBOUND_UNREACHABLE, OUTBOUND_CONNECT_LATE);
+}
+
 void
 outbound_link_cancel(struct outbound_call *c)
 {
@@ -343,10 +353,8 @@ advance(struct outbound_call *c, uint64_t now_ms)
 
 	if (has_expired && now_ms < c->connecting.until_ms)
 		attempt_expired(c);
-	else if (is_late && c->was_sent)
-		abandon(c, OUTBOUND_TIMEOUT, OUTBOUND_LATE);
 	else if (is_late)
-		abandon(c, OUTBOUND_UNREACHABLE, OUTBOUND_CONNECT_LATE);
+		abandon_late(c);
 	else if (c->link == NULL)
 		link_call_assign(c);
 	else if (c->link->is_held && c->link->flow.due_ms <= now_ms)

@@ -111,6 +111,7 @@ struct transfer {
 	bool has_revocations; /* It began with a list of them. */
 	bool is_revoked;      /* See transfer_check_name(). */
 	char why[CURL_ERROR_SIZE];
+	enum cause cause; /* Set by transfer_explain(). */
 };
 
 struct outbound_lane *outbound_lane(struct outbound *out, unsigned number);

@@ -284,6 +284,7 @@ on_connected(struct transfer *t, CURLcode result)
 	if (c != NULL) {
 		c->may_have_moved = result != CURLE_OK &&
 				    result != CURLE_COULDNT_RESOLVE_HOST;
+		c->result.cause = t->cause;
 		link_call_unconnected(c, why);
 	}
 	link_free(l);

@@ -153,6 +153,7 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	python3 "$BATS_TEST_DIRNAME/forward.py" "$(url_of "$id" | cut -d : -f 3)" "${url##*:}" \
 		curl -fsS "$url/v1/cluster" >reply
 	holds '.verdict == "degraded" and any(.members[].error; . == "another member answers at its address")' reply
+	holds 'any(.members[]; .cause == "other")' reply
 }
 
 @test "raft-status: members that want a certificate are up; one that does not is named" {

@@ -663,8 +663,10 @@ failed_survey_is_repeated_and_then_no_verdict(void **state)
 	(void)state;
 	k.members[0].bad_surveys = 1;
 	expect(c, RK_HEALTHY, "");
+	assert_false(rk_client_status_partial(c));
 	k.members[0].bad_surveys = 100;
 	assert_int_equal(rk_client_status(c, &s, &err), RK_UNREACHABLE);
+	assert_true(rk_client_status_partial(c));
 	assert_non_null(strstr(err.text, "cannot tell whether there is a "
 					 "quorum: only 1 of 3 voters"));
 	stop(&k, c);
