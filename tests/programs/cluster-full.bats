@@ -268,6 +268,7 @@ members_restart_on_full_disks() { # MEGABYTES
 	done
 	raft-cluster up
 	wait_for all_say_full
+	reports_problem 1 disk-full
 	reads_all
 	for id in 1 2 3; do
 		rm "$RAFT_CLUSTER_DIR/$id"/filler*

@@ -55,6 +55,7 @@ state: no vote until entry 7000 is here again; keep the others up" status
 	echo '{"index":7000,"term":900}' >"$RAFT_CLUSTER_DIR/$member/put-back"
 	raft-cluster restart "$member"
 	wait_for says_what_is_owed "$member"
+	reports_problem "$member" entries-owed
 	run -5 raft-status --wait=healthy -t 3s
 	wait_for reply_holds "$(url_of 1)/v1/cluster" '.verdict == "degraded"'
 }
@@ -172,6 +173,7 @@ keeps_lines() {
 	raft-cluster restart 1
 	wait_for says_lost "$first to $last"
 	curl -sS "$(url_of 1)/metrics" | grep -x "raftkit_diverged_index $last"
+	reports_problem 1 diverged
 	wait_for sh -c "curl -sS -H 'Accept: text/html' '$(url_of 2)/' >page &&
 		grep 'the leader lacks entries $first to $last' page"
 	run -1 grep 'Watch whether this passes' page

@@ -322,6 +322,7 @@ append_head() { # DATA
 	raft-cluster restart 3
 	wait_for reports 3 error "history differs from the head of member [12]: the block"
 	metrics_of 3 | grep -x 'raftkit_head_differs 1'
+	reports_problem 3 head-differs
 	for id in 1 2; do
 		wait_for reports "$id" head_verified "^$LAST\$"
 		metrics_of "$id" | grep -x 'raftkit_head_differs 0'

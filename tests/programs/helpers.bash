@@ -183,6 +183,26 @@ field_of() { # MEMBER FIELD
 	printf '%s\n' "${BASH_REMATCH[2]:-${BASH_REMATCH[1]}}"
 }
 
+# Wait until the metric, the status, the page and raft-status all show that problem of a
+# member, which is an id or a URL. A warning needs its FIELD.
+reports_problem() { # MEMBER KIND [FIELD]
+	wait_for shows_problem "$@"
+}
+
+shows_problem() { # MEMBER KIND [FIELD]
+	local url=$1 field=${3:-error} text get=(curl -sS)
+	[[ $url == *:* ]] || url=$(url_of "$1")
+	if [ "${RAFT_TLS-}" ]; then
+		url=https://${url#*://}
+		get+=(--cacert "$RAFT_TLS/ca.pem" --cert "$RAFT_TLS/cert.pem" --key "$RAFT_TLS/key.pem")
+	fi
+	[[ $("${get[@]}" "$url/metrics") == *"raftkit_problem{kind=\"$2\",level=\"${field#*_}\"} 1"* ]] || return
+	# Only the beginning: raft-status cuts the text, and the page escapes it.
+	[[ $("${get[@]}" "$url/v1/status") =~ \"$field\":\"([[:alnum:]\ :,./-]{8,30}) ]] || return
+	text=${BASH_REMATCH[1]}
+	[[ $("${get[@]}" -H 'Accept: text/html' "$url/") == *"$text"* && $(raft-status) == *"$text"* ]]
+}
+
 # Whether FILTER holds for the reply to a GET of URL.
 reply_holds() { # URL FILTER
 	curl -sS "$1" | holds "$2"

@@ -60,6 +60,7 @@ is_outvoted() { # ID WRONG
 	lead_by 1
 	wait_for says "the clock of member 1 is 400d ahead of the majority's"
 	wait_for page_has 2 'the clock of member 1 is 400d ahead'
+	reports_problem 1 clock clock_warning
 	wait_for has_metric 1 'raftkit_clock_difference_seconds\{member="1"\} 345[0-9]{5}(\..*)?'
 	has_metric 1 'raftkit_clock_difference_seconds\{member="2"\} [0-9](\..*)?'
 	await_round
@@ -192,5 +193,6 @@ is_outvoted() { # ID WRONG
 	exports=$(raft-cluster up -n 1 -o --keep=visits=30d -- cat)
 	eval "$exports"
 	wait_for says '--keep waits: the program needs all entries'
+	reports_problem 1 keep-waits keep_warning
 	has_metric 1 'raftkit_keep_waiting 1'
 }

@@ -34,6 +34,7 @@ leads_not() { # ID
 	run ! raft-append -t 5s two
 	index=$(raft-dump -n 2 --format '%i %d\n' | sed -n 's/ bad$//p')
 	wait_for says 1 "fails at entry $index \(.*exited with 7\)"
+	reports_problem 1 machine
 	# The log goes on.
 	[ "$(raft-dump --raw | tail -n 1)" = two ]
 	[[ $(raft-node skip --help) == *$'Examples:\n  raft-node skip '* ]]

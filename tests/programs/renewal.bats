@@ -139,6 +139,7 @@ ask() { # DIR KEY-DIR
 	issue 355 laptop
 	issue 300 fine
 	wait_for says 'member 1: certificate of laptop expires in 9 days, of patroni in 14;'
+	reports_problem "$one" certificate certificate_warning
 	run -1 raft-status --plugin
 	get "$one" /v1/status | holds '.certificates_ending | keys == ["laptop", "patroni"]'
 	get "$one" /metrics >metrics

@@ -150,6 +150,7 @@ is_said_to_be_damaged() {
 	cp "$file" "$BATS_TEST_TMPDIR/was"
 	damage 1 100
 	wait_for is_said_to_be_damaged
+	reports_problem 1 history-damaged
 	raft-append --print=none more
 	# Somebody puts the file right.
 	dd if="$BATS_TEST_TMPDIR/was" of="$file" conv=notrunc status=none

@@ -136,6 +136,7 @@ member_1_saves_the_entry() {
 	raft-append --print=none <paid
 	raft-cluster restart 1
 	wait_for says 1 'check and remove overwritten-'
+	reports_problem 1 entries-overwritten
 	raft-forget --yes --erase "$(index_of 'paid 100 euro')"
 	wait_for grep -q 'erased data may still be in .*/overwritten-' "$RAFT_CLUSTER_DIR/1.trace"
 	fails grep -q 'no file has the erased data' "$RAFT_CLUSTER_DIR/1.trace"
