@@ -10,8 +10,8 @@
 #include "node/reply.h"
 #include "page/view.h"
 #include "report/status.h"
-#include "wire/census.h"
-#include "wire/codec_status.h"
+#include "status/census.h"
+#include "status/codec_status.h"
 #include "wire/fields.h"
 
 struct viewer {

@@ -14,8 +14,8 @@
 #include "entry/line.h"
 #include "raftkit_config.h"
 #include "raftkit_tls.h"
+#include "status/codec_status.h"
 #include "wire/codec_members.h"
-#include "wire/codec_status.h"
 #include "wire/problem.h"
 
 static bool

@@ -15,8 +15,8 @@
 #include "base/error.h"
 #include "entry/line.h"
 #include "records/run_due.h"
+#include "status/codec_status.h"
 #include "wire/codec_members.h"
-#include "wire/codec_status.h"
 #include "wire/problem.h"
 
 /* ---- one attempt ---- */

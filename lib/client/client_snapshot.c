@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "wire/codec_status.h"
+#include "status/codec_status.h"
 #include "wire/snapshot_check.h"
 
 #define SAVE_IDLE_MS 30000

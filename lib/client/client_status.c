@@ -9,8 +9,8 @@
 #include "base/mem.h"
 #include "client/client.h"
 #include "raftkit_recent.h"
-#include "wire/census.h"
-#include "wire/codec_status.h"
+#include "status/census.h"
+#include "status/codec_status.h"
 
 /* ---- all members in parallel ---- */
 

@@ -5,9 +5,9 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "client/sending.h"
+#include "status/census.h"
+#include "status/codec_status.h"
 #include "tls/cert_dir.h"
-#include "wire/census.h"
-#include "wire/codec_status.h"
 
 static bool
 begins_with(const char *text, const char *prefix)

@@ -15,8 +15,8 @@
 #include "members/same_log.h"
 #include "node/overwritten.h"
 #include "node/put_back.h"
+#include "status/codec_status.h"
 #include "store/log_begun.h"
-#include "wire/codec_status.h"
 
 /* The pause between two rounds of requests. */
 #define ROUND_MS 200

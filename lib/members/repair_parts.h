@@ -6,8 +6,8 @@
 #include "core/quorum.h"
 #include "members/repair.h"
 #include "node/torn.h"
+#include "status/census.h"
 #include "store/log_salvage.h"
-#include "wire/census.h"
 
 /* Copies of the history behind the snapshot. The first is this member's. */
 struct histories {

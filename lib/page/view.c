@@ -10,9 +10,9 @@
 #include "entry/line.h"
 #include "page/markup.h"
 #include "records/problem_field.h"
+#include "status/codec_status.h"
+#include "status/copies.h"
 #include "tls/secret.h"
-#include "wire/codec_status.h"
-#include "wire/copies.h"
 
 /* Enough for the verdict, or for what is wrong with a member. */
 #define TEXT_BYTES 2048

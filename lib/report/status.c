@@ -22,8 +22,8 @@
 #include "services/signing.h"
 #include "snapshots/reclaim.h"
 #include "snapshots/transfers.h"
-#include "wire/codec_status.h"
-#include "wire/copies.h"
+#include "status/codec_status.h"
+#include "status/copies.h"
 #include "wire/problem.h"
 
 /* Time limit for the status of another member. */

@@ -7,7 +7,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "fuzz.h"
-#include "wire/codec_status.h"
+#include "status/codec_status.h"
 
 #define MEMBERS_MOST 4
 

@@ -12,7 +12,7 @@ set -eu
 here=$(dirname "$0")
 B=${B:-build/coverage}
 
-for file in lib/core/*.c lib/store/*.c lib/wire/codec*.c lib/entry/line*.c; do
+for file in lib/core/*.c lib/store/*.c lib/*/codec*.c lib/entry/line*.c; do
 	[ -e "$B/${file%.c}.gcda" ] || {
 		printf '%s: never run\n' "$file"
 		continue

@@ -4,7 +4,7 @@ set -eu
 
 # Each module, and what it may include besides its own headers and raftkit.h: whole
 # modules, or single headers.
-below_node='core store http wire tls machine history entry base records'
+below_node='core store http status wire tls machine history entry base records'
 rules="
 records
 base records
@@ -13,13 +13,14 @@ core base/(bytes|mem|prng|trace|limits)
 history core/types entry base records
 store core/(types|message) history/(sums|parts|merge|linefile) entry base
 tls raftkit_tls store/file entry base
-wire tls core/(types|message) entry base records/problem_field
+wire tls core/(types|message) entry base
+status wire tls core/types entry base records/problem_field
 http tls wire/(problem|codec_members) entry base
 machine raftkit_machine core/(types|message) history entry base
-client raftkit_[a-z]+ wire tls entry base records
+client status raftkit_[a-z]+ wire tls entry base records
 worker raftkit_[a-z]+ client entry base records
 offline raftkit_(keys|authors|head) store wire machine history tls/secret core/types entry base
-page wire/(codec_status|copies) tls/secret entry base records/problem_field
+page status/(codec_status|copies) tls/secret entry base records/problem_field
 node $below_node
 feed raftkit_machine node $below_node
 members offline node $below_node
@@ -53,9 +54,13 @@ bad() {
 		bad '^#include "' "$file" \
 			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z]+|records/[a-z_]+|base/(journal|thread))\.h\""
 	done
+	# cmd/status and lib/status share their prefix.
+	for file in lib/status/*.h; do
+		bad "^#include \"${file#lib/}" "$(git ls-files 'cmd/*.[ch]')" '^$'
+	done
 	files=$(git ls-files 'lib/*.c' 'lib/*.h' 'cmd/*.c' 'cmd/*.h')
 	[ -z "$files" ] || {
-		bad '#include <jansson' "$files" '^lib/(base/json|wire/codec)'
+		bad '#include <jansson' "$files" '^lib/(base/json|(wire|status)/codec)'
 		bad '#include <sys/epoll' "$(git ls-files 'lib/*.[ch]')" '^lib/base/poller'
 		bad '#include <curl' "$files" '^lib/wire/lazy_curl\.h:'
 		bad '#include <zstd' "$files" '^lib/wire/compress\.c:'

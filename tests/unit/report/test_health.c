@@ -14,7 +14,7 @@
 #include "page/view.h"
 #include "report/status.h"
 #include "services/signing.h"
-#include "wire/codec_status.h"
+#include "status/codec_status.h"
 
 #define MESSAGE "something is wrong"
 

@@ -1,8 +1,8 @@
 /* codec_status.h - read a member's reply to GET /v1/status, and judge the
  * cluster. */
 
-#ifndef WIRE_CODEC_STATUS_H
-#define WIRE_CODEC_STATUS_H
+#ifndef STATUS_CODEC_STATUS_H
+#define STATUS_CODEC_STATUS_H
 
 #include "base/json.h"
 #include "raftkit.h"
@@ -38,4 +38,4 @@ json_t *status_ending_clients(const struct rk_cluster_status *s);
 /* Whether all members that are up say that they cannot sign. */
 bool status_lacks_signer(const struct rk_cluster_status *s);
 
-#endif /* WIRE_CODEC_STATUS_H */
+#endif /* STATUS_CODEC_STATUS_H */

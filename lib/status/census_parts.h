@@ -1,11 +1,11 @@
 /* census_parts.h - what census.c and census_result.c share. */
 
-#ifndef WIRE_CENSUS_PARTS_H
-#define WIRE_CENSUS_PARTS_H
+#ifndef STATUS_CENSUS_PARTS_H
+#define STATUS_CENSUS_PARTS_H
 
 #include "base/json.h"
 #include "base/limits.h"
-#include "wire/census.h"
+#include "status/census.h"
 
 struct query {
 	struct census *census;
@@ -68,4 +68,4 @@ struct query *census_source(const struct census *s);
 size_t census_list_absent(const struct census *s, const struct query *source,
 			  const char *urls[LIMIT_MEMBERS]);
 
-#endif /* WIRE_CENSUS_PARTS_H */
+#endif /* STATUS_CENSUS_PARTS_H */

@@ -4,8 +4,8 @@
  * prove that there is a second copy, or that the cluster survives a failure.
  * Pure; in a cluster without a witness these functions find nothing. */
 
-#ifndef WIRE_COPIES_H
-#define WIRE_COPIES_H
+#ifndef STATUS_COPIES_H
+#define STATUS_COPIES_H
 
 #include "raftkit.h"
 
@@ -30,4 +30,4 @@ size_t copies_spare(const struct rk_cluster_status *s);
 bool copies_are_missing(const struct rk_cluster_status *s, rk_id *start,
 			char *text, size_t size);
 
-#endif /* WIRE_COPIES_H */
+#endif /* STATUS_COPIES_H */

@@ -7,8 +7,8 @@
  * requests a survey, GET /v1/cluster: that member then asks the others, and
  * passes on their answers. These are as fresh as direct ones. */
 
-#ifndef WIRE_CENSUS_H
-#define WIRE_CENSUS_H
+#ifndef STATUS_CENSUS_H
+#define STATUS_CENSUS_H
 
 #include "wire/outbound.h"
 
@@ -93,4 +93,4 @@ enum cause census_cause(const struct rk_cluster_status *status,
 /* Whether census_result() or census_check() has failed for lack of time. */
 bool census_has_timed_out(const struct census *s);
 
-#endif /* WIRE_CENSUS_H */
+#endif /* STATUS_CENSUS_H */

@@ -1,6 +1,6 @@
 /* census_result.c - combine the answers of a census into a status. */
 
-#include "wire/census_parts.h"
+#include "status/census_parts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "wire/codec_status.h"
+#include "status/codec_status.h"
 
 /* ---- which answers count ---- */
 

@@ -1,6 +1,6 @@
 /* copies.c - which disks have the entries, in a cluster with a witness. */
 
-#include "wire/copies.h"
+#include "status/copies.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* census.c - ask all members for their status at the same time. */
 
-#include "wire/census_parts.h"
+#include "status/census_parts.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
-#include "wire/codec_status.h"
+#include "status/codec_status.h"
 #include "wire/problem.h"
 
 /* A survey takes CENSUS_MS if a member hangs, so it begins early. */

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "wire/census_parts.h"
+#include "status/census_parts.h"
 
 static struct query
 answer(rk_id id, const char *role, rk_term last_term, rk_index last,

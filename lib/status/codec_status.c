@@ -1,7 +1,7 @@
 /* codec_status.c - read the status of members, judge the cluster's health, and
  * describe it. */
 
-#include "wire/codec_status.h"
+#include "status/codec_status.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -12,7 +12,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "records/problem_field.h"
-#include "wire/copies.h"
+#include "status/copies.h"
 
 /* ---- reading ---- */
 
