@@ -5,11 +5,11 @@
 #include <stdio.h>
 
 #include "base/mem.h"
+#include "certs/access_lists.h"
+#include "certs/certificates.h"
 #include "feed/feed.h"
 #include "leader/key_room.h"
-#include "members/access_lists.h"
 #include "members/bootstrap.h"
-#include "members/certificates.h"
 #include "members/same_log.h"
 #include "members/standing.h"
 #include "node/overwritten.h"

@@ -9,8 +9,8 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "certs/certificates.h"
 #include "leader/key_room.h"
-#include "members/certificates.h"
 #include "members/same_log.h"
 #include "node/scrub.h"
 #include "report/health.h"

@@ -10,10 +10,10 @@
 #include "base/mem.h"
 #include "base/path.h"
 #include "base/thread.h"
+#include "certs/secure.h"
 #include "machine/program.h"
 #include "raftkit_member.h"
 #include "server/reactor.h"
-#include "server/secure.h"
 
 struct rk_server {
 	struct reactor reactor; /* Only for `thread`, except for `order_fd`. */

@@ -13,11 +13,11 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "certs/secure.h"
 #include "members/standing.h"
 #include "node/settings_changed.h"
 #include "server/notify.h"
 #include "server/reactor.h"
-#include "server/secure.h"
 #include "snapshots/installs.h"
 #include "snapshots/snapshots.h"
 #include "snapshots/transfers.h"

@@ -22,14 +22,15 @@ worker raftkit_[a-z]+ client entry base records
 offline raftkit_(keys|authors|head) store wire machine history tls/secret core/types entry base
 page status/(codec_status|copies) tls/secret entry base records/problem_field
 node $below_node
+certs node $below_node
 feed raftkit_machine node $below_node
 members offline node $below_node
 snapshots members offline node $below_node
 leader feed snapshots members node $below_node
 services leader/(service|changes) feed snapshots members node $below_node
-report services leader feed snapshots members node $below_node
-api raftkit_machine report services leader page feed snapshots members offline node $below_node
-server raftkit_(machine|member) api services leader page feed snapshots members offline node $below_node
+report certs services leader feed snapshots members node $below_node
+api certs raftkit_machine report services leader page feed snapshots members offline node $below_node
+server certs raftkit_(machine|member) api services leader page feed snapshots members offline node $below_node
 "
 bad() {
 	# shellcheck disable=SC2086 # A list of files.

@@ -1,6 +1,6 @@
 /* certificates.c - what a member knows of certificates that need attention. */
 
-#include "members/certificates.h"
+#include "certs/certificates.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* invite.c - issue certificates to new members and clients, and renew those
  * of members. */
 
-#include "members/invite.h"
+#include "certs/invite.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -10,8 +10,8 @@
 #include "base/json.h"
 #include "base/line_text.h"
 #include "base/mem.h"
-#include "members/certificates.h"
-#include "members/invitations.h"
+#include "certs/certificates.h"
+#include "certs/invitations.h"
 #include "node/parser.h"
 #include "node/reply.h"
 #include "tls/cert_dir.h"

@@ -1,7 +1,7 @@
 /* secure.c - the certificates of a member: read at startup and on SIGHUP, and
  * renewed in time. */
 
-#include "server/secure.h"
+#include "certs/secure.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -14,8 +14,8 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "certs/certificates.h"
 #include "entry/line.h"
-#include "members/certificates.h"
 #include "tls/authority.h"
 #include "tls/cert_dir.h"
 #include "tls/lists.h"

@@ -11,8 +11,8 @@
  * consult its log; with its clock behind, it may be cut off until the clock
  * is right. */
 
-#ifndef MEMBERS_INVITE_H
-#define MEMBERS_INVITE_H
+#ifndef CERTS_INVITE_H
+#define CERTS_INVITE_H
 
 #include "node/node.h"
 
@@ -26,4 +26,4 @@ void invite_join_handle(struct node *n, struct inbound_request *r);
 /* POST /v1/certificate: renew a member's certificate for the same names. */
 void invite_renew_handle(struct node *n, struct inbound_request *r);
 
-#endif /* MEMBERS_INVITE_H */
+#endif /* CERTS_INVITE_H */

@@ -4,14 +4,14 @@
  * thread. Jobs run one at a time, and each begins with the trust that the one
  * before it has left. */
 
-#include "members/access_lists.h"
+#include "certs/access_lists.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "members/certificates.h"
+#include "certs/certificates.h"
 #include "node/parser.h"
 #include "node/reply.h"
 #include "tls/lists.h"

@@ -1,7 +1,7 @@
 /* secure.h - the certificates of a member. */
 
-#ifndef SERVER_SECURE_H
-#define SERVER_SECURE_H
+#ifndef CERTS_SECURE_H
+#define CERTS_SECURE_H
 
 #include "node/node.h"
 
@@ -31,4 +31,4 @@ void renew_close(struct node *n);
 /* Let the next renew_tick() look at the certificate. */
 void renew_check_soon(struct node *n);
 
-#endif /* SERVER_SECURE_H */
+#endif /* CERTS_SECURE_H */

@@ -3,8 +3,8 @@
  * They are lost when the process ends. One that was used stays for the rest of
  * its hour, with its certificate, in case the reply was lost. */
 
-#ifndef MEMBERS_INVITATIONS_H
-#define MEMBERS_INVITATIONS_H
+#ifndef CERTS_INVITATIONS_H
+#define CERTS_INVITATIONS_H
 
 #include "node/node.h"
 #include "tls/secret.h"
@@ -37,4 +37,4 @@ struct invitation *invitations_find(struct node *n, const char *secret);
 RK_CHECKED enum rk_code invitations_free_id(struct node *n, rk_id *id,
 					    struct rk_error *err);
 
-#endif /* MEMBERS_INVITATIONS_H */
+#endif /* CERTS_INVITATIONS_H */

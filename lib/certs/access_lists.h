@@ -9,8 +9,8 @@
  * has no route or address, and the leader does not hear from it. Any other
  * silent member may be running. */
 
-#ifndef MEMBERS_ACCESS_LISTS_H
-#define MEMBERS_ACCESS_LISTS_H
+#ifndef CERTS_ACCESS_LISTS_H
+#define CERTS_ACCESS_LISTS_H
 
 #include "node/node.h"
 
@@ -26,4 +26,4 @@ void access_lists_handle(struct node *n, struct inbound_request *r);
 /* GET /v1/revoked */
 void access_revoked_handle(struct node *n, struct inbound_request *r);
 
-#endif /* MEMBERS_ACCESS_LISTS_H */
+#endif /* CERTS_ACCESS_LISTS_H */

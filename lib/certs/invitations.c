@@ -1,12 +1,12 @@
 /* invitations.c - the invitations that this member has issued. */
 
-#include "members/invitations.h"
+#include "certs/invitations.h"
 
 #include <string.h>
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "members/certificates.h"
+#include "certs/certificates.h"
 
 #define INVITATIONS_MOST 1000
 #define INVITATION_MS    3600000 /* An hour. */

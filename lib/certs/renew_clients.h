@@ -3,12 +3,12 @@
  * A client may reach only one member. So one that cannot sign asks the others,
  * and passes on the first certificate that it gets. See tls/renewal.h. */
 
-#ifndef MEMBERS_RENEW_CLIENTS_H
-#define MEMBERS_RENEW_CLIENTS_H
+#ifndef CERTS_RENEW_CLIENTS_H
+#define CERTS_RENEW_CLIENTS_H
 
 #include "node/node.h"
 
 /* POST /v1/renewal */
 void renew_clients_handle(struct node *n, struct inbound_request *r);
 
-#endif /* MEMBERS_RENEW_CLIENTS_H */
+#endif /* CERTS_RENEW_CLIENTS_H */

@@ -5,8 +5,8 @@
  * each member sees those that are in use, also an old copy on a host that has
  * missed the renewal. */
 
-#ifndef MEMBERS_CERTIFICATES_H
-#define MEMBERS_CERTIFICATES_H
+#ifndef CERTS_CERTIFICATES_H
+#define CERTS_CERTIFICATES_H
 
 #include "node/node.h"
 
@@ -56,4 +56,4 @@ struct reloads {
 
 struct reloads *certificates_reloads(const struct node *n);
 
-#endif /* MEMBERS_CERTIFICATES_H */
+#endif /* CERTS_CERTIFICATES_H */

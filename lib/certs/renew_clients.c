@@ -1,6 +1,6 @@
 /* renew_clients.c - renew the certificate of a client, or have it renewed. */
 
-#include "members/renew_clients.h"
+#include "certs/renew_clients.h"
 
 #include <string.h>
 
@@ -8,8 +8,8 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "certs/certificates.h"
 #include "core/quorum.h"
-#include "members/certificates.h"
 #include "node/parser.h"
 #include "node/reply.h"
 #include "tls/renewal.h"
