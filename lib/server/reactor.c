@@ -19,8 +19,8 @@
 #include "leader/proposals.h"
 #include "machine/program.h"
 #include "members/peers.h"
-#include "members/repair.h"
 #include "node/disk.h"
+#include "repair/repair.h"
 
 /* How long a stop may take: to hand over leadership and to write to the
  * disk. */

@@ -15,9 +15,9 @@
 #ifndef SERVER_SERVER_H
 #define SERVER_SERVER_H
 
-#include "members/repair.h"
 #include "node/node.h"
 #include "raftkit_machine.h"
+#include "repair/repair.h"
 
 /* The state that only this module uses. */
 struct passes {

@@ -20,8 +20,8 @@
 #include "members/bootstrap.h"
 #include "members/members.h"
 #include "members/peers.h"
-#include "members/repair.h"
 #include "raftkit.h"
+#include "repair/repair.h"
 
 /* The limit for clients' connections, most of which may follow the log or wait
  * for a key. With fewer than CONNECTIONS_FEW, clients may soon have to wait. */

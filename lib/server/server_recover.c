@@ -4,7 +4,7 @@
  * good snapshot, open the log, start the state machine from the snapshot, and
  * start the core. The core then lets the committed entries be applied. No
  * request is answered before all this, unless the log must be repaired with the
- * help of others (members/repair.h). */
+ * help of others (repair/repair.h). */
 
 #include <inttypes.h>
 #include <string.h>
@@ -20,16 +20,16 @@
 #include "members/incarnations.h"
 #include "members/join.h"
 #include "members/members.h"
-#include "members/repair.h"
 #include "members/standing.h"
 #include "node/from_snapshot.h"
 #include "node/overwritten.h"
 #include "node/put_back.h"
 #include "node/torn.h"
 #include "offline/cluster_id.h"
+#include "repair/refill.h"
+#include "repair/repair.h"
 #include "server/server.h"
 #include "snapshots/erase.h"
-#include "snapshots/refill.h"
 #include "store/erasing.h"
 
 /* Data that the steps of a recovery share. */

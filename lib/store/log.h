@@ -12,7 +12,7 @@
  * disk before the entries of that term: the order of the records ensures
  * this.
  *
- * server/server_recover.c, members/bootstrap.c and members/repair.c open the
+ * server/server_recover.c, members/bootstrap.c and repair/repair.c open the
  * log, and node/writer.c writes it. The modules offline and snapshots,
  * node/disk.c and node/space.c also know its files. */
 

@@ -13,11 +13,11 @@
 #include "faults.h"
 #include "machines.h"
 #include "members/peers.h"
-#include "members/repair.h"
-#include "members/repair_parts.h"
 #include "network.h"
 #include "places.h"
 #include "platter.h"
+#include "repair/repair.h"
+#include "repair/repair_parts.h"
 #include "server/server.h"
 #include "world.h"
 

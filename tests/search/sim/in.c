@@ -14,8 +14,8 @@
 #include "in_parts.h"
 #include "members/members.h"
 #include "members/peers.h"
-#include "members/repair.h"
 #include "network.h"
+#include "repair/repair.h"
 #include "server/server.h"
 
 /* An answer that is pulled; the client gets it whole. */

@@ -44,8 +44,8 @@
  * A running member that meets damage in its log hands leadership over, and
  * starts again by itself. */
 
-#ifndef MEMBERS_REPAIR_H
-#define MEMBERS_REPAIR_H
+#ifndef REPAIR_REPAIR_H
+#define REPAIR_REPAIR_H
 
 #include "node/node.h"
 
@@ -88,4 +88,4 @@ void repair_handle(void *node, struct inbound_request *r);
 /* GET /v1/peer/log at a member that runs. */
 void repair_handle_log(struct node *n, struct inbound_request *r);
 
-#endif /* MEMBERS_REPAIR_H */
+#endif /* REPAIR_REPAIR_H */

@@ -6,10 +6,10 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "members/members.h"
-#include "members/repair_parts.h"
 #include "members/same_log.h"
 #include "node/rebuild.h"
 #include "node/reply.h"
+#include "repair/repair_parts.h"
 
 /* The fields that every reader of a status needs. `last` is what the log had,
  * so that the others do not continue without those entries. */

@@ -1,6 +1,6 @@
 /* repair.c - repair a damaged log, before the member takes part. */
 
-#include "members/repair.h"
+#include "repair/repair.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,10 +11,10 @@
 #include "core/configuration.h"
 #include "entry/line.h"
 #include "members/members.h"
-#include "members/repair_parts.h"
 #include "members/same_log.h"
 #include "node/overwritten.h"
 #include "node/put_back.h"
+#include "repair/repair_parts.h"
 #include "status/codec_status.h"
 #include "store/log_begun.h"
 

@@ -6,8 +6,8 @@
  * that reaches the beginning of the log has them. A repair of the log needs a
  * snapshot, too, if the others no longer have the missing lines. */
 
-#ifndef SNAPSHOTS_REFILL_H
-#define SNAPSHOTS_REFILL_H
+#ifndef REPAIR_REFILL_H
+#define REPAIR_REFILL_H
 
 #include "node/node.h"
 
@@ -22,4 +22,4 @@ RK_CHECKED enum rk_code refill(struct node *n, rk_index base,
 RK_CHECKED enum rk_code refill_once(struct node *n, const char *url,
 				    rk_index base, struct rk_error *err);
 
-#endif /* SNAPSHOTS_REFILL_H */
+#endif /* REPAIR_REFILL_H */

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "core/configuration.h"
 #include "entry/line.h"
-#include "members/repair_parts.h"
+#include "repair/repair_parts.h"
 
 /* How long a reply may stall. */
 #define FETCH_MS 30000

@@ -1,11 +1,11 @@
 /* repair_parts.h - what the files of a repair share. */
 
-#ifndef MEMBERS_REPAIR_PARTS_H
-#define MEMBERS_REPAIR_PARTS_H
+#ifndef REPAIR_REPAIR_PARTS_H
+#define REPAIR_REPAIR_PARTS_H
 
 #include "core/quorum.h"
-#include "members/repair.h"
 #include "node/torn.h"
+#include "repair/repair.h"
 #include "status/census.h"
 #include "store/log_salvage.h"
 
@@ -94,4 +94,4 @@ bool repair_merge_histories(struct node *n);
 /* Free all that was fetched and not used. */
 void repair_drop_fetched(struct repair *r);
 
-#endif /* MEMBERS_REPAIR_PARTS_H */
+#endif /* REPAIR_REPAIR_PARTS_H */
