@@ -22,7 +22,7 @@
 #   make V=1             ... and show each command whole
 
 VERSION := $(shell awk '$$2 == "RK_VERSION_NUMBER" { printf "%d.%d.%d", \
-	$$3 / 1000000, $$3 / 1000 % 1000, $$3 % 1000; exit }' lib/raftkit.h)
+	$$3 / 1000000, $$3 / 1000 % 1000, $$3 % 1000; exit }' lib/include/raftkit.h)
 
 # Nothing here needs the rules that make brings along, and to try them on each file
 # takes seconds.
@@ -80,7 +80,7 @@ IS_GCC := $(shell $(CC) --version 2>/dev/null | grep -qi '^gcc\|Free Software' &
 LARGE_FILES := $(shell $(CC) $(CFLAGS) -dM -E - </dev/null 2>/dev/null | \
 	grep -q '__SIZEOF_LONG__ 4' && echo -D_FILE_OFFSET_BITS=64)
 
-OUR_CPPFLAGS = -D_GNU_SOURCE $(LARGE_FILES) -Ilib -Icmd $(DEPS_CFLAGS)
+OUR_CPPFLAGS = -D_GNU_SOURCE $(LARGE_FILES) -Ilib -Ilib/include -Icmd $(DEPS_CFLAGS)
 OUR_CFLAGS = -std=c11 -O2 -g -MMD -MP -pthread -fvisibility=hidden -fPIC \
 	-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion \
 	-Wswitch-enum -Wmissing-prototypes -Wstrict-prototypes -Wformat=2 \
@@ -229,7 +229,7 @@ format:
 # man(1) looks into section 1 first, and would begin with the library's page.
 OVERVIEW = $(MANDIR)/man1/raftkit.1
 
-HEADERS = $(wildcard lib/raftkit*.h)
+HEADERS = $(wildcard lib/include/raftkit*.h)
 PYTHON := $(wildcard cmd/python/raftkit/*.py) cmd/python/raftkit/py.typed
 
 # Installed as they are, with the same names below PREFIX.
@@ -272,7 +272,7 @@ uninstall:
 	rm -f $(patsubst $B/bin/%,$(DESTDIR)$(BINDIR)/%,$(CMD_BIN) $(CMD_SH))
 	rm -f $(addprefix $(DESTDIR)$(LIBDIR)/,libraftkit.so.0 libraftkit.so \
 		libraftkit.a pkgconfig/raftkit.pc) \
-		$(patsubst lib/%,$(DESTDIR)$(INCLUDEDIR)/%,$(HEADERS))
+		$(patsubst lib/include/%,$(DESTDIR)$(INCLUDEDIR)/%,$(HEADERS))
 	rm -f $(patsubst man/%,$(DESTDIR)$(MANDIR)/man?/%,$(MAN)) \
 		$(DESTDIR)$(OVERVIEW)
 	rm -f $(addprefix $(DESTDIR)$(MANDIR)/man3/,$(subst :, ,$(MAN_LINKS)))

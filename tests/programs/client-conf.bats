@@ -48,7 +48,7 @@ completes_member() {
 
 	lib=$(dirname "$(command -v raft-append)")/../lib
 	sed -n '/^#include <raftkit.h>/,/^}/{s/\\e/\\/g;p}' "$sources/man/raftkit.3" >example.c
-	${RAFTKIT_CC:-cc} -I"$sources/lib" example.c -L"$lib" -lraftkit \
+	${RAFTKIT_CC:-cc} -I"$sources/lib/include" example.c -L"$lib" -lraftkit \
 		-Xlinker -rpath="$lib"
 	./a.out
 	RAFT_CONFIG='' RAFT_ENDPOINTS=$url RAFT_TLS=cluster/tls ./a.out

@@ -17,7 +17,7 @@ other_drive() {
 	# shellcheck disable=SC2046 # Words.
 	"$clang" -std=c11 -O0 -D_GNU_SOURCE -DRK_VERSION_TEXT='""' \
 		-DRK_CURL_FILE='"none"' -DRK_GNUTLS_FILE='"none"' \
-		-DRK_COMMIT_TEXT='""' -I"$root/lib" -o "$BATS_TEST_TMPDIR/drive" \
+		-DRK_COMMIT_TEXT='""' -I"$root"/lib{,/include} -o "$BATS_TEST_TMPDIR/drive" \
 		"$root"/lib/{core,base,entry}/*.c \
 		"$root"/lib/node/event_text.c "$root"/lib/wire/codec_{peer*,members}.c \
 		"$root"/tests/tools/core-drive.c "$root"/tests/tools/drive/*.c \

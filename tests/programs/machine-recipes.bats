@@ -196,7 +196,7 @@ sum_member() { # -D... --id=ID -l... --cluster=MEMBERS
 
 @test "machine-recipes: sum.c is a machine in C, built as its first lines say" {
 	local build=${RAFTKIT_BIN:-$BATS_TEST_DIRNAME/../../build/plain/bin}/..
-	local headers=$BATS_TEST_DIRNAME/../../lib command
+	local headers=$BATS_TEST_DIRNAME/../../lib/include command
 
 	# As installed, only elsewhere.
 	sed "s|-I.*|-I$headers|; s|-L[^ ]*|-L$build/lib|" "$build/raftkit.pc" >raftkit.pc

@@ -77,7 +77,7 @@ fail_with() { # VERSION...
 }
 
 @test "version: all programs, the members and pkg-config have the same" {
-	version=$(sed -n 's/^#define RK_VERSION_NUMBER //p' "$root/lib/raftkit.h")
+	version=$(sed -n 's/^#define RK_VERSION_NUMBER //p' "$root/lib/include/raftkit.h")
 	version=$((version / 1000000)).$((version / 1000 % 1000)).$((version % 1000))
 	cluster_start 1
 	[[ "$(field_of 1 version)" == "$version ("* ]]

@@ -101,7 +101,7 @@ has_reached() { # SESSION SEQ
 }
 
 @test "calls: C++ sees every constant of the headers" {
-	local lib=$BATS_TEST_DIRNAME/../../../lib
+	local lib=$BATS_TEST_DIRNAME/../../../lib/include
 	{
 		printf '#include "%s"\n' "$lib"/raftkit*.h
 		echo 'int all[] = {'

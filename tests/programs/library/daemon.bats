@@ -51,7 +51,7 @@ needs_root() {
 @test "daemon: a set-group-ID program writes no secrets to its caller's file" {
 	needs_root
 	# shellcheck disable=SC2086 # Several words.
-	$RAFTKIT_CC -D_GNU_SOURCE -I"$BATS_TEST_DIRNAME/../../../lib" -o daemon \
+	$RAFTKIT_CC -D_GNU_SOURCE -I"$BATS_TEST_DIRNAME/../../../lib/include" -o daemon \
 		"$BATS_TEST_DIRNAME/daemon.c" -L"$RAFTKIT_BIN/../lib" -lraftkit \
 		-Xlinker -rpath -Xlinker "$RAFTKIT_BIN/../lib"
 	chgrp 61000 daemon

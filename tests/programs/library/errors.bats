@@ -36,7 +36,7 @@ errors() {
 
 @test "errors: errors.c calls every public function that takes an error" {
 	cd "$BATS_TEST_DIRNAME"
-	cat ../../../lib/raftkit*.h | tr '\n' ' ' |
+	cat ../../../lib/include/raftkit*.h | tr '\n' ' ' |
 		grep -oP '\bRK_(CALL|API)\b[^;(#]*?\Krk_\w+(?=\([^;]*struct rk_error \*)' |
 		sort -u >"$BATS_TEST_TMPDIR/public"
 	grep -x rk_reader_follow "$BATS_TEST_TMPDIR/public"

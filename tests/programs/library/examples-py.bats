@@ -9,7 +9,7 @@ load examples-all
 }
 
 @test "examples: the structures of the module are those of the headers" {
-	printf '#include "%s"\n' "$ROOT"/lib/raftkit*.h >layout.c
+	printf '#include "%s"\n' "$ROOT"/lib/include/raftkit*.h >layout.c
 	python3 - >>layout.c <<-'END'
 		import ctypes, re
 		from raftkit import _c

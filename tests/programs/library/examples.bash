@@ -25,7 +25,7 @@ setup() {
 	LD_LIBRARY_PATH=$(dirname "$(command -v raft-append)")/../lib
 	export LD_LIBRARY_PATH PKG_CONFIG_PATH=$PWD
 	export PYTHONPATH=$ROOT/cmd/python PYTHONDONTWRITEBYTECODE=1
-	printf '%s\n' 'Name: raftkit' 'Description: test' 'Version: 0' "Cflags: -I$ROOT/lib" \
+	printf '%s\n' 'Name: raftkit' 'Description: test' 'Version: 0' "Cflags: -I$ROOT/lib/include" \
 		"Libs: -L$LD_LIBRARY_PATH -lraftkit" >raftkit.pc
 	mkdir bin
 	provide cc "$c $strict"

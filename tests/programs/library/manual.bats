@@ -98,7 +98,7 @@ build() { # PAGE
 }
 
 @test "manual: each function of the headers is in the NAME of one page" {
-	cat "$ROOT"/lib/raftkit*.h | tr '\n' ' ' |
+	cat "$ROOT"/lib/include/raftkit*.h | tr '\n' ' ' |
 		grep -oE '(RK_API|RK_CALL) [^;(#]*rk_[a-z_]+\(' |
 		sed -E 's/.*\<(rk_[a-z_]+)\($/\1/' | sort >declared
 	sed -n '/^\.Sh NAME/,/^\.Nd/s/^\.Nm \(rk_[a-z_]*\).*/\1/p' "$ROOT"/man/*.3 | sort >named

@@ -5,7 +5,7 @@
 BUG_CFLAGS = $(filter-out -M% -W%,$(OUR_CFLAGS)) $(CPPFLAGS) $(CFLAGS) -w
 check-bugs: export BUG_TREE = $B
 check-bugs: export BUG_JOBS = $(JOBS)
-check-bugs: export BUG_COMPILE = $(CC) -D_GNU_SOURCE -Ilib -Icmd $(DEPS_CFLAGS) \
+check-bugs: export BUG_COMPILE = $(CC) -D_GNU_SOURCE -Ilib -Ilib/include -Icmd $(DEPS_CFLAGS) \
 	$(BUG_CFLAGS) -c
 check-bugs: export BUG_LINK = $(CC) $(OUR_LDFLAGS) $(LDFLAGS) -Wl,--strip-debug
 check-bugs: export BUG_LIBS = $(DEPS_LIBS)

@@ -57,7 +57,7 @@ status_of() { # CURL-OPTION...
 		}
 	EOF
 	sh -ec "${RAFTKIT_CC:-cc} -o '$BATS_TEST_TMPDIR/check' \
-		'$BATS_TEST_TMPDIR/check.c' -I'$BATS_TEST_DIRNAME/../../../lib' \
+		'$BATS_TEST_TMPDIR/check.c' -I'$BATS_TEST_DIRNAME/../../../lib/include' \
 		-L'$build/lib' -Xlinker -rpath='$build/lib' -lraftkit"
 	"$BATS_TEST_TMPDIR/check" "$RAFT_CLUSTER_DIR/1" "$BATS_TEST_TMPDIR/new" |
 		cmp - <(yes '0 0 as before' | head -n 3)

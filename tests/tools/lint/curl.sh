@@ -9,6 +9,6 @@ for file in lib/wire/outbound*.c; do
 	grep -qE 'curl_[a-z]*_(setopt|getinfo)' "$file" || continue
 	# shellcheck disable=SC2046 # Words.
 	gcc -std=c11 -O1 -Werror -ftrack-macro-expansion=0 -D_GNU_SOURCE \
-		-DLINT_CURL_TYPES -Ilib $(pkg-config --cflags libcurl jansson) \
+		-DLINT_CURL_TYPES -Ilib -Ilib/include $(pkg-config --cflags libcurl jansson) \
 		-S -o /dev/null "$file"
 done

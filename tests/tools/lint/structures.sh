@@ -7,7 +7,7 @@ set -eu
 
 # A line for each structure of the public headers: its name, and its fields.
 structures() {
-	sed '/^#ifdef __cplusplus/,/^#endif/d' lib/raftkit*.h | tr '\t\n' '  ' |
+	sed '/^#ifdef __cplusplus/,/^#endif/d' lib/include/raftkit*.h | tr '\t\n' '  ' |
 		sed -E 's,/\*([^*]|\*+[^*/])*\*+/,,g; s/ +/ /g
 			s/(enum [a-z_]+) \{[^}]*\}/\1/g
 			s/__extension__ struct \{ ([^}]*) \};/\1/g' |
