@@ -230,10 +230,10 @@ format:
 OVERVIEW = $(MANDIR)/man1/raftkit.1
 
 HEADERS = $(wildcard lib/include/raftkit*.h)
-PYTHON := $(wildcard cmd/python/raftkit/*.py) cmd/python/raftkit/py.typed
+PYTHON := $(wildcard lib/python/raftkit/*.py) lib/python/raftkit/py.typed
 
 # Installed as they are, with the same names below PREFIX.
-SHARED := $(shell cd cmd && find share lib ! -type d)
+SHARED := $(shell cd cmd/files && find share lib ! -type d)
 
 # NAME.3:PAGE.3, for each other function that a page of section 3 lists under NAME.
 MAN_LINKS = $(shell awk 'FNR == 1 { page = substr(FILENAME, 5) } /^\.Nd/ { nextfile } \
@@ -263,7 +263,7 @@ install: all
 	sed -i 's|/usr/share|$(PREFIX)/share|' $(DESTDIR)$(MANDIR)/man7/raftkit*.7
 	ln -sf ../man7/raftkit.7 $(DESTDIR)$(OVERVIEW)
 	umask 022 && mkdir -p $(DESTDIR)$(PREFIX) && \
-		tar -c -C cmd --owner=root:0 --group=root:0 \
+		tar -c -C cmd/files --owner=root:0 --group=root:0 \
 			--mode=u=rwX,go=rX $(SHARED) | \
 		tar -x -C $(DESTDIR)$(PREFIX)
 	$(UPDATE_CACHE)
@@ -277,7 +277,7 @@ uninstall:
 		$(DESTDIR)$(OVERVIEW)
 	rm -f $(addprefix $(DESTDIR)$(MANDIR)/man3/,$(subst :, ,$(MAN_LINKS)))
 	rm -f $(addprefix $(DESTDIR)$(PREFIX)/,$(SHARED))
-	rm -f $(PYTHON:cmd/python/%=$(DESTDIR)$(PYTHONDIR)/%) \
+	rm -f $(PYTHON:lib/python/%=$(DESTDIR)$(PYTHONDIR)/%) \
 		$(DESTDIR)$(PYTHONDIR)/raftkit/__pycache__/*.pyc
 	rmdir $(addprefix $(DESTDIR)$(PYTHONDIR)/raftkit,/__pycache__ /) 2>/dev/null || true
 	$(UPDATE_CACHE)

@@ -188,7 +188,7 @@ completes_member() {
 
 @test "client.conf: the example is valid, also with all its lines" {
 	sed -E 's/^#([a-z])/\1/' \
-		"$BATS_TEST_DIRNAME/../../cmd/share/doc/raftkit/examples/client.conf" >"$RAFT_CONFIG"
+		"$BATS_TEST_DIRNAME/../../cmd/files/share/doc/raftkit/examples/client.conf" >"$RAFT_CONFIG"
 	run -2 raft-dump -e "$NOBODY" --cacert=absent
 	[[ $output == *"tls, cert, key from $RAFT_CONFIG" ]]
 }

@@ -6,7 +6,7 @@ load helpers
 # As it was installed, or else from here.
 root=$BATS_TEST_DIRNAME/../..
 share=${RAFTKIT_BIN-}/../share
-[ -e "$share/zsh/site-functions/_raftkit" ] || share=$root/cmd/share
+[ -e "$share/zsh/site-functions/_raftkit" ] || share=$root/cmd/files/share
 
 # Each shell finds its files below $share. Its ^T writes the line down, and begins
 # a new one.

@@ -5,7 +5,7 @@
 load helpers
 
 setup() {
-	recipes=$(cd "$BATS_TEST_DIRNAME/../../cmd/share/doc/raftkit/examples/machine" && pwd)
+	recipes=$(cd "$BATS_TEST_DIRNAME/../../cmd/files/share/doc/raftkit/examples/machine" && pwd)
 	cd "$BATS_TEST_TMPDIR" || return
 }
 

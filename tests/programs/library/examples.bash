@@ -3,7 +3,7 @@
 load ../helpers
 
 ROOT=$(cd "$BATS_TEST_DIRNAME/../../.." && pwd)
-export EXAMPLES=$ROOT/cmd/share/doc/raftkit/examples/client
+export EXAMPLES=$ROOT/cmd/files/share/doc/raftkit/examples/client
 
 # A script in the test's PATH that runs COMMAND with its arguments.
 provide() { # NAME COMMAND
@@ -24,7 +24,7 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	LD_LIBRARY_PATH=$(dirname "$(command -v raft-append)")/../lib
 	export LD_LIBRARY_PATH PKG_CONFIG_PATH=$PWD
-	export PYTHONPATH=$ROOT/cmd/python PYTHONDONTWRITEBYTECODE=1
+	export PYTHONPATH=$ROOT/lib/python PYTHONDONTWRITEBYTECODE=1
 	printf '%s\n' 'Name: raftkit' 'Description: test' 'Version: 0' "Cflags: -I$ROOT/lib/include" \
 		"Libs: -L$LD_LIBRARY_PATH -lraftkit" >raftkit.pc
 	mkdir bin

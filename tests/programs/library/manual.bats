@@ -21,7 +21,7 @@ build() { # PAGE
 @test "manual: the commands of the tutorial print what it shows" {
 	awk '/^\.Ed/ { on = 0 } /^\$ / { on = 1 } on' "$ROOT/man/raftkit-tutorial.7" |
 		unescape >session
-	sed -n "s|/usr/share|$ROOT/cmd/share|; s/^\$ //p" session >commands
+	sed -n "s|/usr/share|$ROOT/cmd/files/share|; s/^\$ //p" session >commands
 	grep -v '^\$ ' session >expected
 	# Only the program that is killed may fail.
 	sed -i 's/^timeout .*/& || [ $? -eq 137 ]/' commands

@@ -2,9 +2,9 @@
  * to answer.
  *
  * The commands are those of the key-value store and the counters in
- * cmd/share/doc/raftkit/examples/machine. The last word is a payload without
- * filling, so that each command is unlike all others; a cell is set to it.
- * Behind `get` the machine ignores it. */
+ * cmd/files/share/doc/raftkit/examples/machine. The last word is a payload
+ * without filling, so that each command is unlike all others; a cell is set to
+ * it. Behind `get` the machine ignores it. */
 
 #ifndef NET_CALL_H
 #define NET_CALL_H

@@ -23,7 +23,7 @@
  * One more would change the plans of the seeds that tests/search/bugs names. */
 #define SHARED_DRAWS (WITH_3A34355C + 1)
 
-#define RECIPES "cmd/share/doc/raftkit/examples/machine/"
+#define RECIPES "cmd/files/share/doc/raftkit/examples/machine/"
 
 static const struct {
 	const char *name;

@@ -17,7 +17,7 @@
 
 #define MACHINE                                                                \
 	"--save=hush save %f\n--load=hush load %f\n--\nperl\n"                 \
-	"cmd/share/doc/raftkit/examples/machine/kv.pl\nhush"
+	"cmd/files/share/doc/raftkit/examples/machine/kv.pl\nhush"
 
 /* A worker without -k needs all keys. */
 static bool

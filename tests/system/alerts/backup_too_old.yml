@@ -1,5 +1,5 @@
 # Time begins at 0 here, so 7200 is two o'clock in the first night.
-rule_files: [../../../cmd/share/raftkit/alerts.yml]
+rule_files: [../../../cmd/files/share/raftkit/alerts.yml]
 evaluation_interval: 10m
 
 tests:

@@ -1,4 +1,4 @@
-rule_files: [../../../cmd/share/raftkit/alerts.yml]
+rule_files: [../../../cmd/files/share/raftkit/alerts.yml]
 evaluation_interval: 1m
 
 tests:

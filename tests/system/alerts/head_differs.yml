@@ -1,5 +1,5 @@
 # For a member whose history differs from a signed head.
-rule_files: [../../../cmd/share/raftkit/alerts.yml]
+rule_files: [../../../cmd/files/share/raftkit/alerts.yml]
 evaluation_interval: 1m
 
 tests:

@@ -1,5 +1,5 @@
 # For clocks and rules that differ, and for entries that do not expire.
-rule_files: [../../../cmd/share/raftkit/alerts.yml]
+rule_files: [../../../cmd/files/share/raftkit/alerts.yml]
 evaluation_interval: 1m
 
 tests:

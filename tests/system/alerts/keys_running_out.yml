@@ -1,5 +1,5 @@
 # For a table of keys that fills up, by their number or by their length.
-rule_files: [../../../cmd/share/raftkit/alerts.yml]
+rule_files: [../../../cmd/files/share/raftkit/alerts.yml]
 evaluation_interval: 1m
 
 tests:

@@ -1,5 +1,5 @@
 # For problems that have no rule of their own.
-rule_files: [../../../cmd/share/raftkit/alerts.yml]
+rule_files: [../../../cmd/files/share/raftkit/alerts.yml]
 evaluation_interval: 1m
 
 tests:

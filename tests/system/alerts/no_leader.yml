@@ -1,5 +1,5 @@
 # No member of cluster a knows a leader, or none answers; b is well.
-rule_files: [../../../cmd/share/raftkit/alerts.yml]
+rule_files: [../../../cmd/files/share/raftkit/alerts.yml]
 evaluation_interval: 1m
 
 tests:

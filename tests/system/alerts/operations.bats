@@ -14,7 +14,7 @@ load ../operations/on_hosts
 		on host4 'mkdir -p /etc/prometheus'
 		on host1 'mkdir -p /var/lib/prometheus/node-exporter'
 		on host4 'install -D -m 644 -t /usr/local/share/raftkit \
-			cmd/share/raftkit/*.*'
+			cmd/files/share/raftkit/*.*'
 		follow 'Watch a cluster'
 		follow 'Back up'
 		on host4 'sed -i "1i global: {scrape_interval: 1s}" \

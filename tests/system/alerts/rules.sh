@@ -4,7 +4,7 @@
 # A file of tests for each alert: what is there, and what Prometheus then says.
 set -u
 
-rules=cmd/share/raftkit/alerts.yml
+rules=cmd/files/share/raftkit/alerts.yml
 number=0
 is() { # NAME COMMAND...
 	number=$((number + 1))

@@ -4,7 +4,7 @@
 
 load ../../programs/helpers
 
-SHARE=$BATS_TEST_DIRNAME/../../../cmd/share/raftkit
+SHARE=$BATS_TEST_DIRNAME/../../../cmd/files/share/raftkit
 OF_WORK='^raftkit_(work|job|queue)_'
 
 # Three members with certificates, of which one can sign, and a Prometheus that has

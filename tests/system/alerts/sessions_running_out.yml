@@ -1,5 +1,5 @@
 # For clients that begin sessions so fast that they expire before a retry.
-rule_files: [../../../cmd/share/raftkit/alerts.yml]
+rule_files: [../../../cmd/files/share/raftkit/alerts.yml]
 evaluation_interval: 1m
 
 tests:

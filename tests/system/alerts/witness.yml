@@ -1,5 +1,5 @@
 # For a witness that fills up, passes its limit, and then has to lead.
-rule_files: [../../../cmd/share/raftkit/alerts.yml]
+rule_files: [../../../cmd/files/share/raftkit/alerts.yml]
 evaluation_interval: 1m
 
 tests:

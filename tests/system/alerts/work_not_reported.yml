@@ -1,5 +1,5 @@
 # Hosts h1 and h2 should run raft-status --metrics every minute.
-rule_files: [../../../cmd/share/raftkit/alerts.yml]
+rule_files: [../../../cmd/files/share/raftkit/alerts.yml]
 evaluation_interval: 1m
 
 tests:

@@ -9,7 +9,7 @@ ROOT=$BATS_TEST_DIRNAME/../../..
 setup_file() {
 	mkdir "$BATS_FILE_TMPDIR/raftkit"
 	setup
-	cp "$ROOT/cmd/share/doc/raftkit/examples/container/compose.yaml" .
+	cp "$ROOT/cmd/files/share/doc/raftkit/examples/container/compose.yaml" .
 	compose down -v
 }
 

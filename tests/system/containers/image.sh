@@ -14,7 +14,7 @@ if ! podman image exists $base; then
 	rm build/containers/base.tar
 fi
 podman build --pull-never --network=host --build-arg BASE=$base -t localhost/raftkit \
-	-f cmd/share/doc/raftkit/examples/container/Containerfile . >$log 2>&1 || {
+	-f cmd/files/share/doc/raftkit/examples/container/Containerfile . >$log 2>&1 || {
 	tail -n 40 $log >&2
 	exit 1
 }

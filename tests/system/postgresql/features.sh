@@ -20,7 +20,7 @@ mkdir -p "$work/tmp" "$work/raftkit/bin" "$work/raftkit/lib"
 [ -z "${PG_ROOT:-}" ] || cp -a "$PG_ROOT" "$work/raftkit/root"
 cp "$RAFTKIT_BIN/raft-node" "$work/raftkit/bin"
 cp "$RAFTKIT_BIN/../lib/libraftkit.so.0" "$work/raftkit/lib"
-cp "$here/../../../cmd/share/raftkit/patroni/raftkit.py" "$work/patroni/dcs"
+cp "$here/../../../cmd/files/share/raftkit/patroni/raftkit.py" "$work/patroni/dcs"
 cp "$here/controller.py" "$work/raftkit"
 printf '\n%s\n' 'import controller' \
 	'RaftkitController = controller.register(AbstractDcsController)' \

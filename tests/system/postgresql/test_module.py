@@ -20,7 +20,7 @@ import patroni.dcs
 from patroni.exceptions import DCSError, PatroniFatalException
 
 SOURCES = pathlib.Path(__file__).resolve().parents[3]
-patroni.dcs.__path__.insert(0, str(SOURCES / "cmd/share/raftkit/patroni"))
+patroni.dcs.__path__.insert(0, str(SOURCES / "cmd/files/share/raftkit/patroni"))
 from patroni.dcs import raftkit  # Only now can it be found.
 
 MEMBERS = os.environ.pop("RAFT_ENDPOINTS")

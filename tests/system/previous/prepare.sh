@@ -14,9 +14,12 @@ released=$(sh tests/system/released/build.sh "$commit")
 rm -rf "$tree"
 mkdir -p "$there/lib" "$there/tests"
 git -c safe.directory='*' archive "$commit" | tar -x -C "$tree"
-for part in python lib share/raftkit share/bash-completion share/fish share/zsh; do
+# COMMIT has these directly below cmd.
+rm -r "$tree/cmd/python"
+cp -R lib/python "$tree/cmd/python"
+for part in lib share/raftkit share/bash-completion share/fish share/zsh; do
 	rm -r "$tree/cmd/$part"
-	cp -R "cmd/$part" "$tree/cmd/$part"
+	cp -R "cmd/files/$part" "$tree/cmd/$part"
 done
 # A test demands that this page lists exactly the metrics of a member.
 cp man/raftkit-metrics.7 "$tree/man"

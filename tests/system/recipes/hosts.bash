@@ -82,7 +82,7 @@ hosts_start() { # [COUNT]
 	mkdir -p "$MNT" "$HOSTS"/local/{bin,sbin,lib/systemd/system}
 	ln -s "$RAFTKIT_BIN"/* "$HOSTS/local/bin"
 	ln -s "$RECIPES_DIR/systemctl.py" "$HOSTS/local/bin/systemctl"
-	cp -r "$SOURCES/cmd/share" "$HOSTS/local"
+	cp -r "$SOURCES/cmd/files/share" "$HOSTS/local"
 	printf '%s\n' '[Service]' 'ExecStart=raft-node serve --config=/etc/raftkit/%i.conf' \
 		>"$HOSTS/local/lib/systemd/system/raftkit@.service"
 

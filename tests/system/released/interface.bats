@@ -46,9 +46,9 @@ options_of() { # PROGRAM
 }
 
 @test "interface: all alerts, units and shared files have their names" {
-	local cmd=$BATS_TEST_DIRNAME/../../../cmd
-	sed -n 's/^ *- alert: /alert /p' "$cmd/share/raftkit/alerts.yml" >facts
-	find "$cmd" ! -type d -printf 'file %P\n' >>facts
+	local files=$BATS_TEST_DIRNAME/../../../cmd/files
+	sed -n 's/^ *- alert: /alert /p' "$files/share/raftkit/alerts.yml" >facts
+	find "$files" ! -type d -printf 'file %P\n' >>facts
 	has_all 'alert|file' interface-6.txt <facts
 }
 

@@ -11,7 +11,7 @@ setup() {
 
 run_python() { # FILE
 	LD_LIBRARY_PATH=$(dirname "$(command -v raft-node)")/../lib \
-	PYTHONPATH=$BATS_TEST_DIRNAME/../../../cmd/python \
+	PYTHONPATH=$BATS_TEST_DIRNAME/../../../lib/python \
 		timeout 300 python3 -B "$BATS_TEST_DIRNAME/$1"
 }
 

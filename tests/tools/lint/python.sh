@@ -8,7 +8,7 @@ check() {
 	mypy --strict --no-error-summary --no-site-packages --cache-dir=build/mypy "$@"
 }
 
-check cmd/python/raftkit cmd/share/doc/raftkit/examples/client/*.py
+check lib/python/raftkit cmd/files/share/doc/raftkit/examples/client/*.py
 check tests/tools/*.py
 # Patroni has no type information.
-check --ignore-missing-imports --allow-subclassing-any cmd/share/raftkit/patroni/*.py
+check --ignore-missing-imports --allow-subclassing-any cmd/files/share/raftkit/patroni/*.py

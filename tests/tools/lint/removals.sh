@@ -15,7 +15,7 @@ in_shell='^[^#]*((^|[^[:alnum:]_-])(rm|rmdir|mv|cp|dd|truncate) | -delete| >"?\$
 {
 	{
 		git grep --untracked -lE "$in_c" -- 'lib/*.c' 'cmd/*.c'
-		git grep --untracked -lE "$in_shell" -- 'cmd/*.sh' ':!cmd/share'
+		git grep --untracked -lE "$in_shell" -- 'cmd/*.sh' ':!cmd/files/share'
 	} | while read -r file; do
 		grep -qF "\`${file#lib/}\`" "$table" ||
 			printf '%s: removes or overwrites; give its proof in %s\n' "$file" "$table"
