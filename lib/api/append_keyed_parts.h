@@ -20,7 +20,7 @@ struct key_request {
 	bool is_unread;
 	uint64_t unchecked; /* So many keys at the body's end may be invalid. */
 	uint64_t resume_ms; /* A large one does its next step then; or 0. */
-	uint64_t ticket;    /* For terms.key (tickets.h); 0: none. */
+	uint64_t ticket;    /* For terms.key (wait_order.h); 0: none. */
 	uint64_t defer_ms;  /* It waits for a lower ticket until then; or 0. */
 	bool has_deferred;
 	/* In members/read_index.c, for a refusal or a renewal; or 0. */

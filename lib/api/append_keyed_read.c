@@ -11,7 +11,7 @@
 #include "api/parsing.h"
 #include "api/request_authors.h"
 #include "api/rights.h"
-#include "api/tickets.h"
+#include "api/wait_order.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "node/reply.h"

@@ -5,7 +5,7 @@
 
 #include "api/append_request.h"
 #include "api/level.h"
-#include "api/tickets.h"
+#include "api/wait_order.h"
 #include "api/waiter.h"
 #include "api/watchers.h"
 
@@ -62,7 +62,7 @@ bool read_serve_entry(struct node *n, struct read *read);
 bool read_serve_keys(struct node *n, struct read *read);
 /* The newest entry of `key`. */
 bool read_serve_key(struct node *n, struct read *read);
-/* The result of a survey (services/work.h). */
+/* The result of a survey (services/work_survey.h). */
 bool read_serve_work(struct node *n, struct read *read);
 /* The last number of a session. */
 bool read_serve_session(struct node *n, struct read *read);

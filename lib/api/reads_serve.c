@@ -13,7 +13,7 @@
 #include "members/read_index.h"
 #include "node/key_table.h"
 #include "node/reply.h"
-#include "services/work.h"
+#include "services/work_survey.h"
 
 /* A reply up to this size is sent as a whole; a longer one as a stream. */
 #define WHOLE_BYTES (256U << 10)

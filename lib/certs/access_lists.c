@@ -11,7 +11,7 @@
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "certs/certificates.h"
+#include "certs/cert_warnings.h"
 #include "node/parser.h"
 #include "node/reply.h"
 #include "tls/lists.h"

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "certs/certificates.h"
+#include "certs/cert_warnings.h"
 
 #define INVITATIONS_MOST 1000
 #define INVITATION_MS    3600000 /* An hour. */

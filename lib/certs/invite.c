@@ -10,7 +10,7 @@
 #include "base/json.h"
 #include "base/line_text.h"
 #include "base/mem.h"
-#include "certs/certificates.h"
+#include "certs/cert_warnings.h"
 #include "certs/invitations.h"
 #include "node/parser.h"
 #include "node/reply.h"

@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "certs/certificates.h"
+#include "certs/cert_warnings.h"
 #include "core/quorum.h"
 #include "node/parser.h"
 #include "node/reply.h"

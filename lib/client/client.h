@@ -6,7 +6,7 @@
  * A new setting of all clients is a row in the table of client_config.c, and an
  * option in cmd/shared/option.c. A call whose results go to the event loop of
  * its caller needs a thread with client_copy(), and a descriptor from
- * base/wakeup.h, as in client_queue.c. */
+ * base/wakeup.h, as in client_async.c. */
 
 #ifndef CLIENT_CLIENT_H
 #define CLIENT_CLIENT_H

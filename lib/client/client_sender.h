@@ -1,5 +1,5 @@
 /* client_sender.h - append entries that have nothing to do with each other in
- * few requests, and give each its own outcome. Private to client_queue.c. */
+ * few requests, and give each its own outcome. Private to client_async.c. */
 
 #ifndef CLIENT_CLIENT_SENDER_H
 #define CLIENT_CLIENT_SENDER_H

@@ -184,7 +184,7 @@ struct event {
 	 * incarnations to that entry. */
 	bool is_founding;
 	/* The member that keeps no history; or 0. A leader sends it entries
-	 * only when they are needed there: see spare.h. */
+	 * only when they are needed there: see witness_stream.h. */
 	rk_id witness;
 	/* With a witness: a leader has said that the entries up to here are
 	 * committed, and on the disks of all data members; or 0. */

@@ -10,7 +10,7 @@
 #include "core/configuration.h"
 #include "core/election.h"
 #include "core/replication.h"
-#include "core/spare.h"
+#include "core/witness_stream.h"
 
 /* Step down without changing the term. */
 static void

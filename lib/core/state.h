@@ -98,7 +98,7 @@ struct leaving {
 	uint64_t until_ms; /* The deadline. */
 };
 
-/* See spare.c. */
+/* See witness_stream.c. */
 struct sparing {
 	bool is_on;         /* The data members commit without the witness. */
 	rk_index least;     /* What the slowest data member has on disk. */

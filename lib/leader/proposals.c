@@ -16,7 +16,7 @@
 #include "base/mem.h"
 #include "entry/later.h"
 #include "entry/line.h"
-#include "leader/losers.h"
+#include "leader/next_waiter.h"
 #include "leader/proposals_parts.h"
 #include "members/bootstrap.h"
 #include "node/disk.h"

@@ -8,7 +8,7 @@
 
 #include "leader/append_body.h"
 #include "leader/append_reply.h"
-#include "leader/claims.h"
+#include "leader/keys_in_flight.h"
 #include "leader/turn.h"
 #include "node/node.h"
 

@@ -21,10 +21,10 @@
 #include "base/mem.h"
 #include "core/configuration.h"
 #include "members/bootstrap.h"
+#include "members/diverged.h"
 #include "members/incarnations.h"
 #include "members/members_parts.h"
 #include "members/peers.h"
-#include "members/same_log.h"
 #include "members/standing.h"
 #include "members/versions.h"
 

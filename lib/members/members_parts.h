@@ -57,7 +57,7 @@ struct versions {
 	uint64_t known[LIMIT_MEMBERS * 2];
 };
 
-/* Committed entries that a leader lacks: same_log.c. */
+/* Committed entries that a leader lacks: diverged.c. */
 struct diverged {
 	rk_index first;  /* 0: not known. */
 	rk_index last;   /* 0: there are none. */

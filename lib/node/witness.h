@@ -1,10 +1,11 @@
 /* witness.h - a member that votes, but keeps no history.
  *
  * For Raft a witness is an ordinary voter. Its log has the entries that a data
- * member may lack, as far as they fit into its space; snapshots/bare.h drops
- * the others. It must lead if only it has the newest entries, but then does
- * nothing except pass them on and hand over. If it has dropped what the only
- * members that answer lack, it gives up the lead.
+ * member may lack, as far as they fit into its space;
+ * snapshots/witness_snapshot.h drops the others. It must lead if only it has
+ * the newest entries, but then does nothing except pass them on and hand over.
+ * If it has dropped what the only members that answer lack, it gives up the
+ * lead.
  *
  * It stands for election after two election timeouts, or at once if a candidate
  * lacks entries that it has. It keeps no entries for a learner, unless there is

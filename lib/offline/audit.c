@@ -12,11 +12,11 @@
 #include "base/lazy.h"
 #include "base/mem.h"
 #include "entry/key.h"
-#include "offline/paper.h"
+#include "offline/head_text.h"
 #include "offline/reader.h"
 #include "store/file.h"
-#include "wire/chain.h"
 #include "wire/codec_members.h"
+#include "wire/signed_head.h"
 
 #define PAPER_FILE_BYTES     (64U << 10)
 #define AUTHORITY_FILE_BYTES (16U << 20)

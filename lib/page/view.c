@@ -11,7 +11,7 @@
 #include "page/markup.h"
 #include "records/problem_field.h"
 #include "status/codec_status.h"
-#include "status/copies.h"
+#include "status/witness_copies.h"
 #include "tls/secret.h"
 
 /* Enough for the verdict, or for what is wrong with a member. */

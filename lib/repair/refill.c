@@ -9,7 +9,7 @@
 #include "offline/archive.h"
 #include "offline/saved.h"
 #include "repair/refill.h"
-#include "snapshots/bare.h"
+#include "snapshots/witness_snapshot.h"
 #include "store/erasing.h"
 #include "store/file.h"
 #include "store/log_salvage.h"

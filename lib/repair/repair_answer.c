@@ -5,8 +5,8 @@
 
 #include "base/json.h"
 #include "base/mem.h"
+#include "members/diverged.h"
 #include "members/members.h"
-#include "members/same_log.h"
 #include "node/rebuild.h"
 #include "node/reply.h"
 #include "repair/repair_parts.h"

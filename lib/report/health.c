@@ -6,11 +6,11 @@
 
 #include "base/mem.h"
 #include "certs/access_lists.h"
-#include "certs/certificates.h"
+#include "certs/cert_warnings.h"
 #include "feed/feed.h"
 #include "leader/key_room.h"
 #include "members/bootstrap.h"
-#include "members/same_log.h"
+#include "members/diverged.h"
 #include "members/standing.h"
 #include "node/overwritten.h"
 #include "node/put_back.h"

@@ -9,9 +9,9 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "certs/certificates.h"
+#include "certs/cert_warnings.h"
 #include "leader/key_room.h"
-#include "members/same_log.h"
+#include "members/diverged.h"
 #include "node/scrub.h"
 #include "report/health.h"
 #include "report/status.h"

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/path.h"
 #include "base/thread.h"
-#include "certs/secure.h"
+#include "certs/cert_reload.h"
 #include "machine/program.h"
 #include "raftkit_member.h"
 #include "server/reactor.h"

@@ -13,7 +13,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "certs/secure.h"
+#include "certs/cert_reload.h"
 #include "members/standing.h"
 #include "node/settings_changed.h"
 #include "server/notify.h"

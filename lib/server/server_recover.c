@@ -13,7 +13,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/prng.h"
-#include "certs/secure.h"
+#include "certs/cert_reload.h"
 #include "entry/line.h"
 #include "members/bootstrap.h"
 #include "members/exchange.h"

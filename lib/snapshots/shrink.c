@@ -14,7 +14,7 @@
 
 #include "base/mem.h"
 #include "core/configuration.h"
-#include "members/same_log.h"
+#include "members/diverged.h"
 #include "node/disk.h"
 #include "node/scrub.h"
 #include "snapshots/erase_parts.h"

@@ -12,7 +12,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "records/problem_field.h"
-#include "status/copies.h"
+#include "status/witness_copies.h"
 
 /* ---- reading ---- */
 

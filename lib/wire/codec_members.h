@@ -40,7 +40,7 @@
 #define VERSION_KEYS    4
 #define VERSION_LATER   5
 #define VERSION_AUTHORS 5
-#define VERSION_HEADS   5 /* Erasures record hashes: wire/chain.h. */
+#define VERSION_HEADS   5 /* Erasures record hashes: wire/signed_head.h. */
 #define VERSION_FENCE   6
 #define VERSION_STATES  6 /* A backup can have the state of a machine. */
 
@@ -55,7 +55,7 @@ struct member_address {
 	char incarnation[MEMBER_INCARNATION];
 	/* A learner that becomes a voter once it has caught up. */
 	bool joining;
-	bool witness; /* It keeps no history: node/roles.h. */
+	bool witness; /* It keeps no history: node/witness_roles.h. */
 	/* The newest cluster version that it has reported; 0: no leader has
 	 * recorded one. */
 	uint64_t knows;

@@ -8,6 +8,7 @@ is_declared() {
 	stem=$2
 	until [ -e "$1/$stem.h" ]; do
 		case $stem in
+		lists_targets) stem=lists_send ;;
 		*_*) stem=${stem%_*} ;;
 		inspect) stem=log ;;
 		payload) stem=outbound ;;

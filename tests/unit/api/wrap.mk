@@ -1,7 +1,7 @@
 # wrap.mk - the functions that these tests replace
 
 # Its requests are only flags.
-WRAP_test_tickets = -Wl,--wrap=inbound_has_left
+WRAP_test_wait_order = -Wl,--wrap=inbound_has_left
 WRAP_test_append_keyed = $(WRAP_ALONE)
 WRAP_test_reads_searches = $(WRAP_ALONE)
 WRAP_test_status_page = -Wl,--wrap=status_write,--wrap=outbound_start \

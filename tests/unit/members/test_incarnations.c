@@ -8,10 +8,10 @@
 
 #include "unit.h"
 
+#include "members/diverged.h"
 #include "members/incarnations.h"
 #include "members/members_parts.h"
 #include "members/peers.h"
-#include "members/same_log.h"
 #include "members/standing.h"
 #include "node/node.h"
 

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "lone.h"
+#include "members/diverged.h"
 #include "members/members.h"
-#include "members/same_log.h"
 #include "node/node.h"
 #include "node/put_back.h"
 #include "node/torn.h"

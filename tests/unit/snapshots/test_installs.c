@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "members/diverged.h"
 #include "members/members.h"
 #include "members/members_parts.h"
-#include "members/same_log.h"
 #include "taker.h"
 
 static void

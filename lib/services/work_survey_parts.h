@@ -1,0 +1,119 @@
+/* work_survey_parts.h - private declarations of work_survey*.c. */
+
+#ifndef SERVICES_WORK_SURVEY_PARTS_H
+#define SERVICES_WORK_SURVEY_PARTS_H
+
+#include "history/backlog.h"
+#include "machine/keys.h"
+#include "records/position.h"
+#include "records/run_record.h"
+
+/* The newest entry of a key in a folder. */
+struct work_record {
+	char *name; /* The key without the folder. */
+	struct key_entry entry;
+	bool is_read;
+	uint64_t time_ms;
+	char *text; /* The beginning of the data; NULL: they are not text. */
+	/* Of a job: what decides its rank. A report has no time to parse all
+	 * records. */
+	struct run_summary {
+		enum run_state state;
+		uint64_t began_ms, late_ms;
+	} run;
+	bool is_running; /* Of a job: a host holds its lock. */
+};
+
+static inline struct rk_data
+work_record_data(const struct work_record *r)
+{
+	return (struct rk_data){r->text, r->text != NULL ? strlen(r->text) : 0};
+}
+
+/* The records of a folder (machine/keys.h), sorted by name. */
+struct folder {
+	struct work_record *records;
+	size_t count, cap;
+	uint64_t version;  /* Of the folder. */
+	bool is_truncated; /* It has only the newest. */
+};
+
+/* The keys below a prefix of a group. */
+struct group_keys {
+	uint64_t version; /* Of the folder. */
+	uint64_t count;
+	/* The one whose time is reported, once it is read. */
+	struct work_record shown;
+};
+
+struct queue {
+	char *name;
+	const struct work_record *position,
+		*selection_record; /* NULL: there is none. */
+	struct group_keys failed, retried;
+	bool is_paused;
+	/* These follow from the entries with the indexes `counted_*`. */
+	rk_index counted_position, counted_selection;
+	bool has_selection;
+	struct selection selection;
+	rk_index first; /* The first entry that is not done; 0: unknown. */
+	rk_index next;
+	enum position_loss loss, loss_without_workers;
+	uint64_t claimed; /* The jobs in the ranges before `next`. */
+	uint64_t claimed_ms;
+	struct backlog rest; /* The jobs from `next` on. */
+};
+
+/* The state of the cluster's work when `applied` was the last entry. */
+struct survey {
+	rk_index applied;
+	uint64_t delayed;
+	struct folder jobs, locks, positions, selections, workers;
+	struct queue *queues; /* Sorted by name. */
+	size_t queue_count;
+};
+
+/* How far the keys of a survey are listed. Begin with LISTING_FOLDER and zeros.
+ */
+struct listing {
+	enum listing_stage {
+		LISTING_DONE,
+		LISTING_FOLDER, /* For each folder: these four. */
+		LISTING_NEWEST,
+		LISTING_NAMES,
+		LISTING_SORT,
+		LISTING_RUNNING,
+		LISTING_QUEUE, /* For each queue: these three. */
+		LISTING_RETRIED,
+		LISTING_FAILED,
+	} stage;
+	size_t folder_number, job;
+	size_t cost; /* Of this step. */
+	struct folder_walk walk;
+	/* The new copy of the folder, which gets the entries from `oldest` on.
+	 */
+	struct folder folder;
+	struct key_list newest;
+	rk_index oldest;
+	/* The new queues, and the next records in their folders. */
+	struct queue *queues;
+	size_t queue_count, position, selection_record;
+	size_t old_queue; /* The next one of the last survey. */
+	bool is_counting; /* The walk through a folder of the last one. */
+};
+
+/* Do the next step. The survey must not be read until the stage is DONE. */
+void survey_list(struct survey *s, struct listing *l, const struct keys *keys);
+void listing_close(struct listing *l);
+void survey_close(struct survey *s);
+
+#define SURVEY_FOLDERS 5
+struct folder *survey_folder(struct survey *s, size_t i);
+
+/* The number of records whose names sort before `name`. */
+size_t folder_seek(const struct folder *s, const char *name);
+
+/* Append the survey as JSON. `now_ms` is Unix time. */
+void survey_write(const struct survey *s, uint64_t now_ms, struct bytes *out);
+
+#endif /* SERVICES_WORK_SURVEY_PARTS_H */
