@@ -1,5 +1,13 @@
 /* repair.h - repair a damaged log, before the member takes part.
  *
+ * Other damage is handled elsewhere:
+ *
+ *   a lost snapshot                  repair/refill.h
+ *   a damaged history                node/scrub.h, node/rebuild.h
+ *   an incomplete last write         node/torn.h
+ *   a directory from an old copy     node/put_back.h
+ *   entries that a leader replaces   node/overwritten.h
+ *
  * Lost entries come from the history, or else from other members. While the
  * member asks them, it has no core. It answers only their requests and GET
  * /v1/status, so members that are all damaged can help one another. Then it
