@@ -452,7 +452,7 @@ run_attempt(struct attempt *a)
 	 * before this attempt ends. Otherwise the outcome would be unknown. */
 	snprintf(wait, sizeof wait, "Raft-Wait-Ms: %" PRIu64, answer_ms / 2);
 	headers[count++] = wait;
-	if (q->changes)
+	if (q->changes || q->is_urgent)
 		headers[count++] = "Connection: " HEADER_PROGRESS;
 	if (client_wants_members(a->c)) {
 		/* Another process may have learned of them. */
@@ -1102,7 +1102,8 @@ postpone(struct client_deadline *deadline, struct tries *t,
 	const uint64_t moving_ms = a->active_ms - a->began_ms;
 
 	if (a->outcome == OUTBOUND_OK && a->c->reply.has_progress) {
-		deadline->end_ms = clock_now_ms() + a->c->timeout_ms;
+		if (deadline->end_ms < clock_now_ms() + a->c->timeout_ms)
+			deadline->end_ms = clock_now_ms() + a->c->timeout_ms;
 	} else if (moving_ms > t->moving_ms && !a->had_data) {
 		deadline->end_ms += moving_ms - t->moving_ms;
 		t->moving_ms = moving_ms;

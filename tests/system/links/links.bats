@@ -405,6 +405,12 @@ reset_long_connections() { # HOST
 	harms_nothing 0 bulk_load 1 12000
 }
 
+@test "full-least: nor does it if the leader has only 256 kbit/s" {
+	members_start
+	narrow 1 256 2000 30
+	harms_nothing 0 bulk_load 1 1500
+}
+
 @test "full-all: nor does it if all members are narrow" {
 	for host in 1 2 3; do narrow "$host" 2000 2000 30; done
 	members_start
