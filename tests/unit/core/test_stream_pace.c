@@ -100,6 +100,27 @@ window_grows_once_with_what_arrives_until_a_failure(void **state)
 	assert_int_equal(pace_window_bytes(&f->stream.pace), 4 * QUARTER);
 }
 
+static void
+requests_that_wait_behind_a_slow_disk_count_as_arrived(void **state)
+{
+	struct flow *f = *state;
+	const uint64_t sent_ms = f->view.now_ms;
+
+	flow_prove(f);
+	grow(f, 2, QUARTER);
+	fill_window(f);
+	f->stream.received = 101;
+	hear(f);
+	pass(f, 100);
+	move(f, f->request - 1, f->view.now_ms);
+	assert_false(f->stream.window.requests[1].has_arrived);
+	grow(f, 1, QUARTER);
+	fill_window(f);
+	move(f, f->request - 2, sent_ms);
+	assert_true(f->stream.window.requests[1].has_arrived);
+	assert_false(f->stream.window.requests[2].has_arrived);
+}
+
 /* Let the next append time out. Returns how many request timeouts it had. */
 static uint64_t
 time_out(struct flow *f, bool answers_heartbeats)
@@ -200,6 +221,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		TEST(progress_of_the_oldest_request_extends_all_deadlines),
+		TEST(requests_that_wait_behind_a_slow_disk_count_as_arrived),
 		TEST(other_progress_extends_nothing),
 		TEST(window_grows_once_with_what_arrives_until_a_failure),
 		TEST(timeout_of_a_large_entry_doubles_until_it_arrives),
