@@ -26,8 +26,10 @@
 /* A time that is too short to tell from none. */
 #define INSTANT_MS 5
 
-/* A link is narrow if bytes wait for longer than a delayed acknowledgement, and
- * move far more slowly than a host compresses them. */
+/* A link is narrow if bytes wait for it, and move far more slowly than a host
+ * compresses them. A delayed acknowledgement looks like a wait of 40 ms. So it
+ * takes a longer wait, or several that are much shorter. */
+#define SHORT_WAIT_MS       25
 #define NARROW_WAIT_MS      45
 #define NARROW_BYTES_PER_MS 25000
 #define NARROW_FOR_MS       30000
@@ -55,6 +57,22 @@ note_detour(struct flow *f, const struct flow_sample *s, bool is_late,
 	f->detour_ms = clamp(f->detour_ms, 0, most_ms);
 }
 
+static void
+note_rate(struct flow *f, const struct flow_sample *s, uint64_t most_ms)
+{
+	const uint64_t bytes = f->timed.bytes, least_ms = f->timed.least_ms;
+	const bool is_slow = least_ms > s->least_trip_ms + 1 &&
+			     bytes / least_ms < NARROW_BYTES_PER_MS;
+	const uint64_t wait_ms = is_slow ? least_ms - s->least_trip_ms : 0;
+
+	f->waited_ms =
+		is_slow && wait_ms < SHORT_WAIT_MS ? f->waited_ms + wait_ms : 0;
+	if (bytes / most_ms >= NARROW_BYTES_PER_MS)
+		f->narrow_until_ms = 0;
+	else if (wait_ms > NARROW_WAIT_MS || f->waited_ms > SHORT_WAIT_MS)
+		f->narrow_until_ms = s->now_ms + NARROW_FOR_MS;
+}
+
 /* The timed window has arrived, at some time between the last two samples. The
  * window changes only by as much as is certain. */
 static void
@@ -78,11 +96,7 @@ scale(struct flow *f, const struct flow_sample *s)
 		f->window = clamp(bytes * goal_ms / least_ms, 0, f->window);
 	else if (grown > f->window)
 		f->window = grown;
-	if (bytes / most_ms >= NARROW_BYTES_PER_MS)
-		f->narrow_until_ms = 0;
-	else if (least_ms > s->least_trip_ms + NARROW_WAIT_MS &&
-		 bytes / least_ms < NARROW_BYTES_PER_MS)
-		f->narrow_until_ms = s->now_ms + NARROW_FOR_MS;
+	note_rate(f, s, most_ms);
 	f->took_ms = least_ms;
 	f->timed.end = 0;
 }

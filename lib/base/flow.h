@@ -55,6 +55,7 @@ struct flow {
 		uint64_t began_ms;
 		uint64_t least_ms; /* It takes at least this long. */
 	} timed;
+	uint64_t waited_ms; /* The sum of short waits in a row. */
 	uint64_t detour_ms; /* Delay that is not ours: see note_detour(). */
 };
 

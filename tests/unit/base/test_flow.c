@@ -18,6 +18,7 @@ struct model {
 	uint64_t detour_ms; /* The part of it that the kernel does not know. */
 	uint64_t now_ms;
 	uint64_t written;
+	uint64_t unaware; /* Written while the link did not count as narrow. */
 	uint64_t passed[3 * RUN_MS + 1]; /* What had left the queue, by time. */
 	uint64_t longest_ms;             /* Of the queue, in the last run. */
 };
@@ -40,6 +41,7 @@ write_some(struct model *m)
 		room = m->flow.window - m->flow.used;
 		m->flow.used += room;
 		m->written += room;
+		m->unaware += m->flow.narrow_until_ms == 0 ? room : 0;
 	} while (room != 0);
 }
 
@@ -84,6 +86,16 @@ window_fills_a_narrow_link_but_not_its_queue(void **state)
 		assert_in_range(m.longest_ms, 1, 2 * FLOW_QUEUE_MS);
 		assert_true(m.flow.narrow_until_ms > m.now_ms);
 	}
+}
+
+static void
+link_of_10_mbit_counts_as_narrow_within_100_kb(void **state)
+{
+	struct model m = {.bytes_per_ms = 1250};
+
+	(void)state;
+	run(&m);
+	assert_in_range(m.unaware, 1, 100000);
 }
 
 static void
@@ -199,6 +211,8 @@ main(void)
 		cmocka_unit_test(
 			link_that_widens_to_a_gigabit_is_filled_and_not_narrow),
 		cmocka_unit_test(link_is_filled_after_its_round_trip_has_grown),
+		cmocka_unit_test(
+			link_of_10_mbit_counts_as_narrow_within_100_kb),
 		cmocka_unit_test(slow_reader_is_no_narrow_link),
 		cmocka_unit_test(
 			narrow_link_keeps_its_window_while_the_reader_pauses),
