@@ -8,7 +8,7 @@ check-alerts:
 	@$(MAKE) --no-print-directory check-alerts-now
 
 check-alerts-now: export PATH := $(PATH):$(abspath build/debian/prometheus/usr/bin)
-check-alerts-now: all
+check-alerts-now: all $B/tests/skewed.so
 	@$(RUN_TESTS) --jobs $(JOBS) $(ALERTS)
 
 .PHONY: check-alerts check-alerts-now
