@@ -6,6 +6,11 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
+teardown() {
+	[ -z "${site-}" ] || kill "$site"
+	cluster_stop
+}
+
 leader_is_not() { # URL
 	local leader
 	leader=$(raft-status --leader) && [ "$leader" != "$1" ]
@@ -46,6 +51,25 @@ leader_is_not() { # URL
 	run_census 3 raft-status --check --cluster=0123456789abcdef
 	[[ $output == "RAFT UNKNOWN - "* ]]
 	run -3 sh -c 'raft-status --check >/dev/full'
+}
+
+@test "raft-status: --check exits 0 for head_warning, and 3 if too few voters answer" {
+	cluster_start 1
+	wait_for raft-status
+	status_at 1 >real
+	raft-cluster kill 1
+	mkdir v1
+	jq -c '.head_warning = "heads wait"' real >v1/status
+	python3 -m http.server -b 127.0.0.1 "$(url_of 1 | cut -d : -f 3)" >site.trace 2>&1 3>&- &
+	site=$!
+	wait_for curl -sSf "$(url_of 1)/v1/status"
+	run_census 0 raft-status --check
+	[[ $output == 'RAFT OK - healthy: member 1: heads wait;'* ]]
+
+	jq -c '.role = "follower" | .leader = 2 | .voters = [1, 2] |
+		.addresses["2"] = "http://127.0.0.1:1"' real >v1/status
+	run_census 3 raft-status --check
+	[[ $output == 'RAFT UNKNOWN - cannot tell whether there is a quorum'* ]]
 }
 
 @test "raft-status: --watch ends when its output cannot be written" {
