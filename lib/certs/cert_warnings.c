@@ -361,16 +361,22 @@ warn_of_clients(const struct node *n, struct bytes *out)
 			     e.count - i);
 }
 
+const char *
+certificates_fault(const struct node *n)
+{
+	const struct certificates *c = n->certificates;
+
+	if (c->name_fault[0] != '\0')
+		return c->name_fault;
+	return c->key_fault[0] != '\0' ? c->key_fault : NULL;
+}
+
 bool
 certificates_warning(const struct node *n, char text[CERTIFICATES_TEXT_BYTES])
 {
-	const struct certificates *c = n->certificates;
 	struct bytes out = {0};
 
-	bytes_append_text(&out, c->name_fault[0] != '\0' ? c->name_fault
-							 : c->key_fault);
-	if (out.len == 0)
-		warn_of_own(n, &out);
+	warn_of_own(n, &out);
 	if (out.len == 0)
 		warn_of_clients(n, &out);
 	bytes_append_char(&out, '\0');

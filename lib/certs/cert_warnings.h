@@ -42,7 +42,11 @@ struct ending_clients {
 };
 void certificates_ending(const struct node *n, struct ending_clients *out);
 
-/* Write what needs attention; false if nothing does. */
+/* A message if the certificate lacks this member's address, or the authority's
+ * files cannot be used; otherwise NULL. */
+const char *certificates_fault(const struct node *n);
+
+/* Write which certificates expire soon; false if none does. */
 #define CERTIFICATES_TEXT_BYTES 256
 bool certificates_warning(const struct node *n,
 			  char text[CERTIFICATES_TEXT_BYTES]);

@@ -182,6 +182,13 @@ find_clock(struct node *n, char *text)
 }
 
 static const char *
+find_certificate_files(struct node *n, char *text)
+{
+	(void)text;
+	return n->trust != NULL ? certificates_fault(n) : NULL;
+}
+
+static const char *
 find_certificate(struct node *n, char *text)
 {
 	return n->trust != NULL && certificates_warning(n, text) ? text : NULL;
@@ -215,6 +222,8 @@ const struct health_check health_checks[] = {
 	{"key-limits", STATUS_KEYS_WARNING, find_key_limits},
 	{"keep-waits", STATUS_KEEP_WARNING, find_keep_waits},
 	{"clock", STATUS_CLOCK_WARNING, find_clock},
+	{"certificate-files", STATUS_CERTIFICATE_WARNING,
+	 find_certificate_files},
 	{"certificate", STATUS_CERTIFICATE_WARNING, find_certificate},
 	{"head-waits", STATUS_HEAD_WARNING, find_head_waits},
 };

@@ -175,6 +175,7 @@ ask() { # DIR KEY-DIR
 	cp tls/key.pem tls/ca-key.pem
 	kill -HUP "$(<1.pid)"
 	wait_for says 'member 1: cannot sign: ca-key.pem is not the key of ca.pem'
+	reports_problem "$one" certificate-files certificate_warning
 	rm tls/ca-key.pem
 	mkdir tls/ca-key.pem
 	kill -HUP "$(<1.pid)"
