@@ -6,7 +6,7 @@
 #define REQUESTS 4
 
 /* The most by which the window grows in a round trip. */
-#define GROWTH 4
+#define GROWTH 8
 
 /* The rate is an average over about this time. */
 #define RATE_MS 4000

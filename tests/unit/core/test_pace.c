@@ -32,12 +32,12 @@ request_is_a_quarter_of_the_window_up_to_the_limit(void **state)
 }
 
 static void
-window_grows_to_a_second_of_the_link_and_at_most_fourfold(void **state)
+window_grows_to_a_second_of_the_link_and_at_most_eightfold(void **state)
 {
 	(void)state;
 	assert_int_equal(after(LEAST, LEAST, LEAST, 1000), LEAST);
 	assert_int_equal(after(LEAST, LEAST, LEAST, 500), 2 * LEAST);
-	assert_int_equal(after(LEAST, LEAST, LEAST, 1), 4 * LEAST);
+	assert_int_equal(after(LEAST, LEAST, LEAST, 1), 8 * LEAST);
 	/* One entry may be far larger than the window. */
 	assert_int_equal(after(LEAST, 8 * LEAST, 8 * LEAST, 4000), 2 * LEAST);
 }
@@ -95,7 +95,7 @@ main(void)
 		cmocka_unit_test(
 			request_is_a_quarter_of_the_window_up_to_the_limit),
 		cmocka_unit_test(
-			window_grows_to_a_second_of_the_link_and_at_most_fourfold),
+			window_grows_to_a_second_of_the_link_and_at_most_eightfold),
 		cmocka_unit_test(window_stays_while_it_is_hardly_used),
 		cmocka_unit_test(window_shrinks_by_the_share_of_a_late_request),
 		cmocka_unit_test(rate_follows_the_link_and_leaves_out_pauses),

@@ -91,11 +91,11 @@ window_grows_once_with_what_arrives_until_a_failure(void **state)
 	assert_int_equal(f->stream.window.count, 5);
 	f->stream.received = 101;
 	hear(f);
-	assert_int_equal(pace_window_bytes(&f->stream.pace), 7 * QUARTER);
+	assert_int_equal(pace_window_bytes(&f->stream.pace), 8 * QUARTER);
 	/* Its disk is slow, not the link. */
 	pass(f, f->settings.request_timeout_ms - 1);
 	flow_ack(f, f->request - 4, 101);
-	assert_int_equal(pace_window_bytes(&f->stream.pace), 7 * QUARTER);
+	assert_int_equal(pace_window_bytes(&f->stream.pace), 8 * QUARTER);
 	flow_lose(f, 0);
 	assert_int_equal(pace_window_bytes(&f->stream.pace), 4 * QUARTER);
 }
