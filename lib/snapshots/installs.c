@@ -337,9 +337,9 @@ is_same(const struct installs *i, const struct message_snapshot *m)
 
 /* Whether to receive the snapshot into this member's history, so that only the
  * missing part is sent. If the member then restarts, it truncates its history,
- * and the received part is lost. So the history must have at least a third of
- * the bytes: the loss is then at most twice what was saved. A damaged history
- * would stay damaged. */
+ * and the received part is lost. So a history that is only a small part of the
+ * snapshot is sent again, which adds less than a tenth to the transfer. A
+ * damaged history would stay damaged. */
 static bool
 should_reuse_history(const struct node *n, uint64_t total_bytes)
 {
@@ -348,7 +348,7 @@ should_reuse_history(const struct node *n, uint64_t total_bytes)
 	return n->installs->switches == 0 && !machine_is_pending(n->machine) &&
 	       scrub_trouble(n) == NULL &&
 	       history_bytes(h) - history_beginning(h)->offset >
-		       total_bytes / 3;
+		       total_bytes / 12;
 }
 
 static enum rk_code

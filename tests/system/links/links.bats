@@ -378,6 +378,22 @@ reset_long_connections() { # HOST
 	is_sent_once "$(bytes_to 3)" "$(history_bytes 1)" "$SECONDS"
 }
 
+@test "once-part: a member that has a fifth of a snapshot gets only the rest" {
+	local had
+	members_start --trailing-entries=0
+	append 0 6000
+	gets_all 3
+	compact 3
+	had=$(history_bytes 3)
+	member_kill 3
+	append 0 24000
+	compact 1 2
+	narrow 3 10000
+	SECONDS=0
+	catches_up snapshot
+	is_sent_once "$(bytes_to 3)" $(($(history_bytes 1) - had)) "$SECONDS"
+}
+
 @test "once-client: a client sends the largest entry once" {
 	members_start
 	narrow 4 1000 1000 30

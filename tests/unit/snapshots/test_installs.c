@@ -292,10 +292,10 @@ snapshot_of_another_log_is_refused(void **state)
 {
 	struct taker *f = *state;
 
-	take_others(f, 20);
+	take_others(f, 5);
 	taker_chunk(f, &f->first, 2, 1, 0, f->first.bytes.len);
 	taker_wait(f, 1);
-	snapshot_is_refused_at(f, 20);
+	snapshot_is_refused_at(f, 5);
 }
 
 /* With so much of its own the member takes that for the beginning at first. */

@@ -113,7 +113,7 @@ part_of_another_log_does_not_make_the_leader_a_stranger(void **state)
 	struct taker *f = *state;
 	const struct sent *s = &f->second;
 
-	apply(f, 20);
+	apply(f, 5);
 	taker_change_times(&f->first.bytes, head_of(&f->first));
 	taker_chunk(f, &f->first, 2, 1, 0, 5000);
 	taker_chunk(f, s, 3, 2, 0, s->bytes.len);
