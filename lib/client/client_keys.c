@@ -342,6 +342,7 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 						 "the lease was not renewed",
 					 .is_urgent = true,
 					 .ends_at_other_cluster = true};
+	const uint64_t began_ms = clock_now_ms();
 	struct bytes path = {.data = NULL};
 	enum rk_code rc;
 
@@ -356,8 +357,9 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 	if (key[0] == KEY_RESERVED)
 		bytes_append_text(&path, "&reserved=1");
 	rc = call_key(c, request, &path, there, err);
-	/* Afterwards, so that the renewal is not delayed. */
-	if (!rc)
+	/* Afterwards, so that the renewal is not delayed. After a slow one, the
+	 * caller must have the result at once. */
+	if (!rc && clock_now_ms() - began_ms < CLIENT_ATTEMPT_MS)
 		client_rediscover(c);
 	bytes_close(&path);
 	return rc;
