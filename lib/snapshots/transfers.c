@@ -86,6 +86,7 @@ struct transfer {
 	struct sent_chunk *chunks; /* Newest first. */
 	uint64_t offset;           /* The peer has the bytes before it. */
 	bool is_in_step; /* The peer has accepted the last chunk as it was. */
+	bool is_near;    /* It has answered a chunk within PIPELINE_MS. */
 	struct pace pace;
 	uint64_t next_ms;  /* Send the next chunk at this time or later. */
 	unsigned failures; /* In a row. */
@@ -427,6 +428,7 @@ on_reply(void *user, struct outbound_call *call,
 		return;
 	}
 	pace_note(&t->pace, &n->settings.core, c.timing, n->now_ms);
+	t->is_near |= n->now_ms < c.timing.sent_ms + PIPELINE_MS;
 	handle_reply(n, t, &c, &m.message);
 	peer_message_close(&m);
 }
@@ -460,6 +462,16 @@ make_chunk(struct node *n, const struct transfer *t, uint64_t len)
 	};
 }
 
+/* Whether chunks wait for the link, and not for a peer that is busy or hangs.
+ */
+static bool
+waits_for_link(const struct node *n, const struct transfer *t)
+{
+	const char *url = members_url(n, t->what.peer);
+
+	return !t->is_near || (url != NULL && outbound_is_narrow(n->out, url));
+}
+
 /* When the next chunk may be sent; 0: not before a reply. */
 static uint64_t
 chunk_due_ms(const struct node *n, const struct transfer *t)
@@ -472,7 +484,8 @@ chunk_due_ms(const struct node *n, const struct transfer *t)
 	for (c = t->chunks; c != NULL; c = c->next)
 		count++;
 	if (t->chunks != NULL) {
-		if (!t->is_in_step || count >= s->max_inflight_requests ||
+		if (!t->is_in_step || !waits_for_link(n, t) ||
+		    count >= s->max_inflight_requests ||
 		    bytes >= s->max_inflight_bytes ||
 		    bytes >= pace_window_bytes(&t->pace) ||
 		    next_offset(t) == snapshot_source_bytes(t->share->source))

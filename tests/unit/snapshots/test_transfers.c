@@ -21,6 +21,7 @@ static struct leader {
 	struct exchange_request request; /* `done` is NULL once answered. */
 	uint64_t wanted;                 /* The offset in the peer's reply. */
 	unsigned cancelled;
+	bool is_narrow;
 } * leader;
 
 static void (*on_reply)(void *user, struct outbound_call *call,
@@ -33,6 +34,7 @@ void __wrap_node_submit(struct node *n,
 					    struct rk_error *),
 			void (*done)(struct node *, void *, struct rk_error *),
 			void *job, size_t size);
+bool __wrap_outbound_is_narrow(const struct outbound *out, const char *url);
 void __wrap_outbound_cancel(struct outbound_call *call);
 const char *__wrap_members_url(const struct node *n, rk_id id);
 struct outbound_call *
@@ -85,6 +87,14 @@ __wrap_exchange_begin(struct node *n, struct exchange *x,
 	leader->request = *request;
 	on_reply = request->done;
 	return request->user;
+}
+
+bool
+__wrap_outbound_is_narrow(const struct outbound *out, const char *url)
+{
+	(void)out;
+	(void)url;
+	return leader->is_narrow;
 }
 
 void
@@ -260,6 +270,9 @@ pipelined_chunks_are_cancelled_if_the_peer_wants_another_offset(void **state)
 	const struct exchange_request third = leader->request;
 
 	(void)state;
+	/* A near peer gets one at a time, unless its link is narrow. */
+	assert_int_equal(transfers_deadline_ms(&leader->node), 0);
+	leader->is_narrow = true;
 	leader->request.done = NULL;
 	expect_chunk(OLDER, 3 * CHUNK_BYTES);
 	assert_int_equal(leader->request.order, OUTBOUND_MUST_FOLLOW);

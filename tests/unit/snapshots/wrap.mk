@@ -13,4 +13,4 @@ WRAP_test_installs_random = $(WRAP_test_installs) \
 WRAP_test_snapshots = $(WRAP_test_installs) -Wl,--wrap=clock_now_ms
 WRAP_test_transfers = -Wl,--wrap=node_step,--wrap=node_submit \
 	-Wl,--wrap=members_url,--wrap=exchange_begin,--wrap=exchange_end \
-	-Wl,--wrap=outbound_cancel
+	-Wl,--wrap=outbound_cancel,--wrap=outbound_is_narrow
