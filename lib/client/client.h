@@ -383,8 +383,9 @@ bool client_wants_leader(const struct client *c);
 /* ---- client_lists.c ---- */
 
 /* If the last reply announced a longer revocation list, get it from the
- * endpoint at c->at, verify it, use it, and store it if that is possible. */
-void client_learn_revoked(struct client *c);
+ * endpoint at c->at, verify it, use it, and store it if that is possible. After
+ * a request that `is_urgent`, progress does not extend the time for that. */
+void client_learn_revoked(struct client *c, bool is_urgent);
 
 /* ---- client_upkeep.c ---- */
 

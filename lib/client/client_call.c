@@ -468,7 +468,7 @@ run_attempt(struct attempt *a)
 	a->c->reply.revoked = 0;
 	wait_for_end(a, outbound_start(a->c->out, &request));
 	cancel_probes(a);
-	client_learn_revoked(a->c);
+	client_learn_revoked(a->c, q->is_urgent);
 	if (a->outcome == OUTBOUND_OK)
 		client_renew(a->c, request.url, request.first_address);
 	/* The caller may need the rest of its time for another request. */

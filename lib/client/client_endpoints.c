@@ -232,12 +232,13 @@ may_switch_to(struct client *c, struct endpoint *e)
 		return true;
 	if (clock_now_ms() < e->avoid_until_ms)
 		return false;
-	side_call_start(c, &s,
-			(struct outbound_request){
-				.method = "GET",
-				.url = e->url,
-				.path = "/livez",
-				.stall_ms = PROBE_MS + client_patience_ms(c)});
+	side_call_start(
+		c, &s,
+		(struct outbound_request){
+			.method = "GET",
+			.url = e->url,
+			.path = "/livez",
+			.deadline_ms = PROBE_MS + client_patience_ms(c)});
 	side_call_await(c, &s);
 	if (s.status == 0)
 		avoid(e);
@@ -262,9 +263,10 @@ client_discover(struct client *c)
 	const struct client_request request = {.path = "/v1/status",
 					       .once = true};
 	uint64_t now_ms = clock_now_ms();
+	/* Progress does not extend it: the result of a renewal may be waiting.
+	 */
 	struct client_deadline deadline = {
-		now_ms, now_ms + DISCOVER_MS + client_patience_ms(c),
-		c->uses_idle_timeout};
+		now_ms, now_ms + DISCOVER_MS + client_patience_ms(c), false};
 	struct rk_error ignored;
 	const char *id, *leader;
 	json_t *addresses, *url;

@@ -5,7 +5,7 @@
 #define LEARN_MS 2000
 
 void
-client_learn_revoked(struct client *c)
+client_learn_revoked(struct client *c, bool is_urgent)
 {
 	struct side_call s = {.status = 0};
 	struct trust *next = NULL;
@@ -21,7 +21,9 @@ client_learn_revoked(struct client *c)
 			.url = c->endpoints[c->at].url,
 			.first_address = c->endpoints[c->at].first_address,
 			.path = "/v1/revoked",
-			.deadline_ms = c->uses_idle_timeout ? 0 : LEARN_MS,
+			.deadline_ms = c->uses_idle_timeout && !is_urgent
+					       ? 0
+					       : LEARN_MS,
 			.stall_ms = LEARN_MS});
 	side_call_await(c, &s);
 	if (s.status != 0)

@@ -28,6 +28,7 @@ struct member {
 	atomic_bool is_full;       /* So it refuses appends. */
 	atomic_bool is_busy;       /* An append blocks it for BUSY_MS. */
 	atomic_uint progress_ms;   /* An append first moves for this long. */
+	atomic_uint status_ms;     /* So does the status. */
 	atomic_bool cuts;          /* It closes the connection of an append. */
 	atomic_uint refusals;      /* So many more appends find it waiting. */
 	atomic_uint appends;
@@ -59,6 +60,8 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 	m->appends += is_append;
 	if (is_append)
 		fake_progress(r, m->progress_ms);
+	if (strcmp(r->path, "/v1/status") == 0)
+		fake_progress(r, m->status_ms);
 	if (m->cuts && is_append)
 		return FAKE_CUT;
 	if (m->refusals > 0 && is_append) {
@@ -347,6 +350,22 @@ renewal_that_moves_keeps_its_deadline(void **state)
 }
 
 static void
+renewal_does_not_wait_for_a_status_that_trickles(void **state)
+{
+	struct rk_error err;
+	struct pair p;
+
+	(void)state;
+	start(&p, 60000);
+	rk_client_use_idle_timeout(p.client);
+	p.first.status_ms = p.second.status_ms = 30000;
+	assert_int_equal(rk_client_key_renew(p.client, "k", 1, NULL, &err),
+			 RK_OK);
+	assert_true(clock_now_ms() < p.began_ms + 30000);
+	stop(&p);
+}
+
+static void
 append_that_moves_and_always_fails_is_given_up(void **state)
 {
 	struct pair p;
@@ -382,6 +401,8 @@ main(void)
 		cmocka_unit_test(append_that_moves_is_neither_late_nor_silent),
 		cmocka_unit_test(
 			timeout_that_was_set_ends_an_append_that_moves),
+		cmocka_unit_test(
+			renewal_does_not_wait_for_a_status_that_trickles),
 		cmocka_unit_test(renewal_that_moves_keeps_its_deadline),
 		cmocka_unit_test(
 			append_that_moves_and_always_fails_is_given_up),
