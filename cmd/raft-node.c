@@ -496,13 +496,16 @@ add_options(struct config *c)
 	}
 	c->options[c->option_count++].text = "Settings (and defaults):";
 	for (i = 0; rk_settings_get(c->settings, i, &s); i++) {
+		const char *word = rk_settings_word(i);
+
 		assert(i < SETTINGS_MAX);
 		snprintf(c->texts[i], sizeof c->texts[i],
 			 s.initial[0] != '\0' ? "%s (%s)" : "%s", s.help,
 			 s.initial);
-		add_option(c, (struct cmd_option){OPTION_SETTING + (int)i,
-						  s.name, rk_settings_word(i),
-						  c->texts[i]});
+		add_option(c,
+			   (struct cmd_option){OPTION_SETTING + (int)i, s.name,
+					       word != NULL ? word : "[yes|no]",
+					       c->texts[i]});
 	}
 }
 

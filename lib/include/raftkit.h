@@ -534,7 +534,7 @@ RK_API void rk_settings_check(const struct rk_settings *settings,
 RK_API bool rk_settings_get(const struct rk_settings *settings, size_t i,
 			    struct rk_setting *setting);
 /* The placeholder for the value of the i-th setting: `DUR`, `FILE`, `full|off`,
- * ... Static. */
+ * ... Static. NULL for `compression`, which is yes or no, and for rules. */
 RK_API const char *rk_settings_word(size_t i);
 
 /* One member. The strings must stay valid during the call. */

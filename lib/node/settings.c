@@ -528,7 +528,7 @@ rk_settings_get(const struct rk_settings *handle, size_t i,
 const char *
 rk_settings_word(size_t i)
 {
-	return i < LEN(rows) ? value_words[rows[i].kind] : NULL;
+	return i < FIRST_ROWS ? value_words[rows[i].kind] : NULL;
 }
 
 enum rk_code
