@@ -10,8 +10,8 @@
 #include "base/clock.h"
 
 /* The least window. A receiver delays its acknowledgement of one segment. */
-#define LEAST_SEGMENTS 3
-#define FIRST_BYTES    4096
+#define LEAST_SEGMENTS 2
+#define FIRST_BYTES    3000
 
 /* More than a socket accepts by default. */
 #define MOST_BYTES (UINT64_C(16) << 20)
@@ -36,7 +36,7 @@
 
 /* How much of a delay that is not ours is allowed for, in steps, up to this
  * round trip. */
-#define DETOUR_STEP_MS 100
+#define DETOUR_STEP_MS 20
 #define DETOUR_MOST_MS 300
 
 static uint64_t
@@ -45,13 +45,14 @@ clamp(uint64_t value, uint64_t least, uint64_t most)
 	return value < least ? least : value > most ? most : value;
 }
 
-/* If even the least window is late, the route has changed, or others keep a
- * queue. Allow for that, but not without limit: the others may do the same. */
+/* If even a window near the least has no time to spare, the route has changed,
+ * or others keep a queue. Allow for that, but not without limit: the others may
+ * do the same. */
 static void
 note_detour(struct flow *f, const struct flow_sample *s, bool is_late,
 	    uint64_t most_ms)
 {
-	if (is_late && f->window <= LEAST_SEGMENTS * s->segment_bytes)
+	if (is_late && f->window < 2 * LEAST_SEGMENTS * s->segment_bytes)
 		f->detour_ms =
 			clamp(f->detour_ms + DETOUR_STEP_MS, 0, DETOUR_MOST_MS);
 	f->detour_ms = clamp(f->detour_ms, 0, most_ms);
@@ -91,7 +92,7 @@ scale(struct flow *f, const struct flow_sample *s)
 		clamp(has_waited ? bytes * goal_ms / most_ms : UINT64_MAX, 0,
 		      may_be_burst ? bytes + bytes / 4 : 2 * bytes);
 
-	note_detour(f, s, least_ms > goal_ms, most_ms);
+	note_detour(f, s, least_ms > goal_ms - goal_ms / 4, most_ms);
 	if (least_ms > goal_ms)
 		f->window = clamp(bytes * goal_ms / least_ms, 0, f->window);
 	else if (grown > f->window)
@@ -109,7 +110,7 @@ begin_timing(struct flow *f, const struct flow_sample *s)
 	const uint64_t written = s->acked + s->queued;
 
 	f->timed.bytes = is_fresh && f->used > s->queued ? f->used : s->queued;
-	if (f->timed.bytes <= 2 * s->segment_bytes ||
+	if (f->timed.bytes < 2 * s->segment_bytes ||
 	    written <= s->segment_bytes)
 		return;
 	/* Without the last segment, whose acknowledgement may be delayed. */
