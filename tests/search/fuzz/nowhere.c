@@ -131,3 +131,18 @@ outbound_reply_header(const struct outbound_call *call, const char *name)
 	(void)name;
 	return NULL;
 }
+
+uint64_t
+outbound_moved_ms(struct outbound_call *call)
+{
+	(void)call;
+	return 0;
+}
+
+bool
+outbound_is_narrow(const struct outbound *out, const char *url)
+{
+	(void)out;
+	(void)url;
+	return false;
+}
