@@ -465,6 +465,15 @@ enum rk_code __wrap_repair_begin(struct node *n, struct snapshot_header *s,
 				 const struct configuration *initial,
 				 bool is_torn, struct rk_error *err);
 
+/* A power cut may destroy the synced note in log.begun. A member whose history
+ * is ahead of its log then cannot prove that the log is whole, and must ask. */
+static bool
+has_lost_note(const struct host *h, const struct rk_error *err)
+{
+	return platter_is_garbled(h->disk, "/data/raft/log.begun") &&
+	       strstr(err->text, "the log ends before the history") != NULL;
+}
+
 /* A repair must not hide that a member wrote its log wrongly. One that was
  * interrupted leaves old and new segments, and is made again. */
 enum rk_code
@@ -475,7 +484,7 @@ __wrap_repair_begin(struct node *n, struct snapshot_header *s,
 	struct host *h = world_now()->running;
 
 	if (!is_torn && !h->began_repair && !host_is_hurt(h) &&
-	    !platter_is_ill(h->disk) && !h->is_blank)
+	    !platter_is_ill(h->disk) && !h->is_blank && !has_lost_note(h, err))
 		world_fail("member %" PRIu64 " has a sound disk and a damaged "
 			   "log: %s",
 			   h->id, err->text);

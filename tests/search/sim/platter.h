@@ -66,6 +66,8 @@ bool platter_is_sound(const struct platter *d, const char *path, size_t from,
 bool platter_is_last(const struct platter *d, const char *path, size_t at);
 /* From now on no write to this file leaves garbage when it is interrupted. */
 void platter_spare(struct platter *d, const char *path);
+/* Whether the last write to its first sector has left garbage. */
+bool platter_is_garbled(const struct platter *d, const char *path);
 /* Whether some of [from, to) of an open file is damaged. A byte is not, if
  * `erased`, the file as erasures leave it, has the same there. */
 bool platter_has_rot(const struct platter *d, int fd, uint64_t from,

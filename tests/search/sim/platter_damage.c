@@ -102,6 +102,14 @@ platter_is_last(const struct platter *d, const char *path, size_t at)
 			    at / SECTOR_BYTES);
 }
 
+bool
+platter_is_garbled(const struct platter *d, const char *path)
+{
+	const struct name *name = names_find(&d->seen, path);
+
+	return name && name->file->is_garbled;
+}
+
 void
 platter_spare(struct platter *d, const char *path)
 {

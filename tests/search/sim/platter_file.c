@@ -108,6 +108,7 @@ static void
 write_sector(struct file *f, size_t sector)
 {
 	copy_sector(f->kept, f->seen, sector);
+	f->is_garbled &= sector != 0;
 	f->sectors[sector] = has_flip(f, sector) ? SECTOR_DAMAGED : 0;
 }
 
@@ -123,6 +124,7 @@ spoil_sector(struct file *f, size_t sector)
 		if (f->seen[i] != f->kept[i])
 			f->kept[i] = (uint8_t)world_draw(0, 256);
 	}
+	f->is_garbled |= sector == 0;
 	fault_count(FAULT_GARBAGE);
 }
 

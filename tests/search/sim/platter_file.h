@@ -35,6 +35,7 @@ struct file {
 	size_t flip_count;
 	bool is_dir;
 	bool is_spared;     /* A sector is written whole, or not at all. */
+	bool is_garbled;    /* Its first sector, by an interrupted write. */
 	bool is_used;       /* While sweeping. */
 	struct file *older; /* Of all. */
 };
