@@ -452,7 +452,7 @@ on_reply(struct core *c, const struct message *m)
 		return CORE_INVALID;
 	if (m->type == MESSAGE_VOTE_REPLY)
 		return election_on_vote_reply(c, m);
-	if (!is_for_leader(c, m))
+	if (!is_for_leader(c, m) || leader_detect_rollback(c, m))
 		return CORE_OK;
 	if (m->type == MESSAGE_TIMEOUT_NOW_REPLY)
 		transfer_on_reply(c, m->from);
@@ -581,6 +581,8 @@ on_event(struct core *c, const struct event *ev)
 		return transfer_on_transfer(c, ev->as.transfer_to);
 	case EVENT_CAMPAIGN:
 		return election_on_campaign(c);
+	case EVENT_RESIGN:
+		return leader_on_resign(c);
 	case EVENT_PERSISTED:
 		return on_persisted(c, ev->as.persisted_seq);
 	case EVENT_PERSIST_FAILED:
@@ -622,6 +624,7 @@ on_event_failed(const struct event *ev)
 	case EVENT_READ:
 	case EVENT_TRANSFER:
 	case EVENT_CAMPAIGN:
+	case EVENT_RESIGN:
 		return CORE_SHUTDOWN;
 	case EVENT_TIME:
 	case EVENT_PERSISTED:

@@ -106,6 +106,8 @@ enum event_type {
 	EVENT_READ,
 	EVENT_TRANSFER,
 	EVENT_CAMPAIGN,
+	/* A leader steps down, and lets the others stand first. */
+	EVENT_RESIGN,
 	EVENT_PERSISTED,
 	EVENT_PERSIST_FAILED,
 	/* The disk has finished a write that the core did not ask for. */
@@ -173,8 +175,8 @@ struct event {
 	enum event_type type;
 	uint64_t now_ms; /* Monotonic time. */
 	/* The latest configuration lists this server's id, but with the
-	 * incarnation of a data directory that was replaced. This server must
-	 * not start an election. */
+	 * incarnation of a data directory that was replaced; or this server is
+	 * a clone. It must not start an election. */
 	bool is_another;
 	/* An earlier leader's log had diverged from this one, so discard the
 	 * commit index that it sent. */
@@ -362,6 +364,7 @@ struct core_stream_status {
 	uint64_t contact_ms;       /* When the peer last replied; 0: never. */
 	bool voter;
 	bool is_spared;  /* A witness that is sent no entries at present. */
+	bool is_slow;    /* Entries arrive in time, but wait for its disk. */
 	uint64_t errors; /* Requests that failed. */
 	uint64_t retries;
 	/* AppendEntries that failed the consistency check. */

@@ -331,12 +331,12 @@ election_on_campaign(struct core *c)
 
 /* Whether this server has a live leader. If so, it rejects other candidates, so
  * that they cannot disrupt the leader (thesis, 4.2.3). This needs check_quorum,
- * which makes a leader step down when it loses its quorum. */
+ * which makes a leader step down when it loses its quorum. A candidate with the
+ * leader's id is no exception, as it may be a clone. */
 static bool
-is_sticky(const struct core *c, rk_id candidate)
+is_sticky(const struct core *c)
 {
-	if (!c->settings.check_quorum || c->leader == 0 ||
-	    c->leader == candidate)
+	if (!c->settings.check_quorum || c->leader == 0)
 		return false;
 	if (c->role == ROLE_LEADER)
 		return true;
@@ -372,7 +372,7 @@ election_on_vote(struct core *c, const struct message *m)
 		own = c->owed;
 	if (m->term < c->hard_state.term ||
 	    (state_term_is_too_high(c, m->term) && !is_joining(c)) ||
-	    (is_sticky(c, m->from) && !vote->transfer)) {
+	    (is_sticky(c) && !vote->transfer)) {
 		reply_vote(c, m, false);
 		return CORE_OK;
 	}

@@ -226,6 +226,7 @@ detect_rollback(struct core *c, const struct message *m)
 int
 follower_on_heartbeat(struct core *c, const struct message *m)
 {
+	const bool ends_in_term = ledger_last(&c->ledger).term == m->term;
 	rk_index commit = m->as.heartbeat.commit;
 	struct effect_send *send;
 
@@ -236,11 +237,13 @@ follower_on_heartbeat(struct core *c, const struct message *m)
 	/* Only the leader creates entries of its term. So a log that ends with
 	 * such an entry matches the leader's up to there. Otherwise its last
 	 * entries may come from another leader. */
-	if (ledger_last(&c->ledger).term == m->term && commit <= c->ledger.last)
+	if (ends_in_term && commit <= c->ledger.last)
 		state_commit(c, commit);
 	send = state_reply(c, m, MESSAGE_HEARTBEAT_REPLY);
 	send->message.as.heartbeat_reply.round = m->as.heartbeat.round;
 	send->message.as.heartbeat_reply.last = c->ledger.last;
+	send->message.as.heartbeat_reply.is_of_term =
+		ends_in_term && commit < c->ledger.last;
 	send->message.as.heartbeat_reply.owes =
 		c->witness == c->settings.id && state_is_rolled_back(c);
 	return CORE_OK;

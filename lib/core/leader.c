@@ -12,6 +12,10 @@
 #include "core/replication.h"
 #include "core/witness_stream.h"
 
+/* For this many election timeouts, a leader that has resigned does not stand.
+ * That allows the others a split vote. */
+#define RESIGN_TIMEOUTS 3
+
 /* Step down without changing the term. */
 static void
 leader_step_down(struct core *c)
@@ -19,6 +23,37 @@ leader_step_down(struct core *c)
 	assert(c->role == ROLE_LEADER);
 	role_revert(c);
 	c->leader = 0;
+}
+
+int
+leader_on_resign(struct core *c)
+{
+	if (c->role != ROLE_LEADER)
+		return CORE_NOT_LEADER;
+	/* This log is the longest, so this server would win again. */
+	c->votes_due_ms = c->now_ms +
+			  RESIGN_TIMEOUTS * c->settings.election_timeout_max_ms;
+	leader_step_down(c);
+	return CORE_OK;
+}
+
+bool
+leader_detect_rollback(struct core *c, const struct message *m)
+{
+	const struct message_heartbeat_reply *reply = &m->as.heartbeat_reply;
+	const struct stream *s = replication_find(c, m->from);
+
+	if (m->type != MESSAGE_HEARTBEAT_REPLY || !reply->is_of_term ||
+	    reply->last <= c->ledger.last || reply->last > LIMIT_NUMBER)
+		return false;
+	/* Otherwise it may be the follower that has another log. */
+	if (s == NULL || !s->proven)
+		return true;
+	/* Those entries may be committed, and this server may have been part of
+	 * their majority. */
+	c->owed = (struct log_end){reply->last, m->term};
+	leader_step_down(c);
+	return true;
 }
 
 /* ---- reads ---- */

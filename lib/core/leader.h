@@ -14,6 +14,14 @@ void leader_stop(struct core *c);
  * CORE_INVALID. */
 int leader_on_propose(struct core *c, const struct event_propose *ev);
 
+/* Step down, and do not stand for a while. CORE_NOT_LEADER. */
+int leader_on_resign(struct core *c);
+
+/* Whether this reply shows entries of the leader's term that the leader lacks.
+ * Such a reply must confirm nothing. If the follower's log was proven to be the
+ * leader's, the leader was rolled back: it steps down, and owes the entries. */
+bool leader_detect_rollback(struct core *c, const struct message *m);
+
 /* A write has completed, or a follower has acknowledged more entries: advance
  * the commit index. */
 void leader_advance(struct core *c);

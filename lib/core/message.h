@@ -80,6 +80,9 @@ struct message_heartbeat_reply {
 	/* The follower's last index. Below `match` means that it lost
 	 * entries. */
 	rk_index last;
+	/* Entry `last` is of the current term, and after the heartbeat's commit
+	 * index. A leader that lacks it was rolled back. */
+	bool is_of_term;
 	bool owes; /* A witness has lost entries: see core_owed(). */
 };
 
@@ -110,8 +113,8 @@ struct message {
 	uint64_t request; /* Increases with each request of a process. */
 	/* In a leader's request, until the match index is known: an entry that
 	 * the target should have, and that entry's timestamp; otherwise 0. Only
-	 * the node uses the timestamp. Within one cluster, index and term
-	 * identify an entry. */
+	 * the node uses the timestamp; it also adds an entry to some replies.
+	 * Within one cluster, index and term identify an entry. */
 	struct {
 		rk_index index;
 		uint64_t time_ms;

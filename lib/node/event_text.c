@@ -16,6 +16,7 @@ static const char *const event_name[] = {
 	[EVENT_READ] = "read",
 	[EVENT_TRANSFER] = "transfer",
 	[EVENT_CAMPAIGN] = "campaign",
+	[EVENT_RESIGN] = "resign",
 	[EVENT_PERSISTED] = "persisted",
 	[EVENT_PERSIST_FAILED] = "persist_failed",
 	[EVENT_DISK_ANSWERED] = "disk_answered",
@@ -189,6 +190,7 @@ fields(struct bytes *out, const struct event *ev)
 	switch (ev->type) {
 	case EVENT_TIME:
 	case EVENT_CAMPAIGN:
+	case EVENT_RESIGN:
 	case EVENT_PERSIST_FAILED:
 	case EVENT_DISK_ANSWERED:
 		break;

@@ -446,6 +446,8 @@ def HandleHeartbeat(c, i, m, d, reply):
     accept(c, i, m)
     must(reply["round"] == m["round"], "it answers another round")
     must(reply["last_index"] == i.log.last, f"its log ends at {i.log.last}")
+    if reply.get("of_term"):
+        must(i.log.last_term == m["term"], "its last entry is of another term")
     commit = committed_by(i, d)
     if commit > i.commit:
         must(commit <= m["commit"], f"the leader has committed {m['commit']}")

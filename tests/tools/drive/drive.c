@@ -156,6 +156,7 @@ brief_cause(const struct event *ev)
 	case EVENT_READ:
 	case EVENT_TRANSFER:
 	case EVENT_CAMPAIGN:
+	case EVENT_RESIGN:
 	case EVENT_PERSIST_FAILED:
 	case EVENT_DISK_ANSWERED:
 	case EVENT_SNAPSHOT_TAKEN:

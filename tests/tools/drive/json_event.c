@@ -218,6 +218,7 @@ read_fields(const struct driven *n, const json_t *line, struct json_event *e,
 	switch (ev->type) {
 	case EVENT_TIME:
 	case EVENT_CAMPAIGN:
+	case EVENT_RESIGN:
 	case EVENT_PERSIST_FAILED:
 	case EVENT_DISK_ANSWERED:
 		return RK_OK;

@@ -55,6 +55,8 @@ static const struct field fields[] = {
 	 AT(heartbeat_reply.round), false},
 	{MESSAGE_HEARTBEAT_REPLY, JFIELD_NUMBER, "last_index",
 	 AT(heartbeat_reply.last), false},
+	{MESSAGE_HEARTBEAT_REPLY, JFIELD_FLAG, "of_term",
+	 AT(heartbeat_reply.is_of_term), false},
 	{MESSAGE_HEARTBEAT_REPLY, JFIELD_FLAG, "owes", AT(heartbeat_reply.owes),
 	 false},
 	{MESSAGE_SNAPSHOT, JFIELD_NUMBER, "transfer", AT(snapshot.transfer),

@@ -323,6 +323,7 @@ use(struct hostile *h)
 		ev.type = EVENT_CAMPAIGN;
 		break;
 	case EVENT_CAMPAIGN:
+	case EVENT_RESIGN:
 	case EVENT_DISK_ANSWERED:
 	case EVENT_READ:
 	case EVENT_APPLIED:
