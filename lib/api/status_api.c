@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "api/proxy.h"
+#include "members/clone.h"
 #include "members/standing.h"
 #include "node/reply.h"
 #include "report/status.h"
@@ -12,6 +13,7 @@
 void
 status_handle(struct node *n, struct inbound_request *r)
 {
+	clone_note_request(n, r);
 	reply_json(n, r, status_object(n));
 }
 

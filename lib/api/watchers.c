@@ -7,6 +7,7 @@
 #include "members/peers.h"
 #include "members/standing.h"
 #include "node/reply.h"
+#include "services/stall.h"
 #include "snapshots/erase.h"
 
 /* A client that follows the log gets a blank line this often, which shows that
@@ -90,7 +91,8 @@ static bool
 is_lost(const struct node *n, const struct watcher *f)
 {
 	return f->kind == FOLLOW && !f->ends &&
-	       (members_is_outside(n) || n->now_ms >= lost_ms(n, f));
+	       (members_is_outside(n) || n->now_ms >= lost_ms(n, f) ||
+		(stall_is_found(n) && !f->waits));
 }
 
 /* End the stream with a blank line and without its proper end. So the client
@@ -273,7 +275,8 @@ watchers_tick(struct node *n)
 	if (heard_ms > all->heard_ms)
 		all->heard_ms = heard_ms;
 	if (all->first == NULL ||
-	    (n->now_ms < all->due_ms && !members_is_outside(n)))
+	    (n->now_ms < all->due_ms && !members_is_outside(n) &&
+	     !stall_is_found(n)))
 		return;
 	all->due_ms = UINT64_MAX;
 	for (f = all->first; f != NULL; f = f->next) {

@@ -10,6 +10,7 @@
 #include "leader/changes.h"
 #include "leader/changes_parts.h"
 #include "leader/service.h"
+#include "leader/succession.h"
 #include "members/bootstrap.h"
 #include "members/incarnations.h"
 #include "members/members.h"
@@ -279,10 +280,44 @@ keep_own_address(struct node *n, struct membership *m)
 		addresses_set(&m->addresses, n->self.id, url);
 }
 
+/* The new voters need a majority that works, or nothing could be committed. If
+ * too many disks are full already, the change may be the way out. */
+static enum rk_code
+check_quorum(const struct node *n, const struct change *c, struct rk_error *err)
+{
+	const struct core_stream_status *t, *idle = NULL;
+	struct core_status s;
+	struct id_set up;
+	char why[256];
+
+	changes_up(n, &up);
+	if (member_change_check(&c->after, &up, err))
+		return err->code;
+	if (space_is_short(n, why))
+		return RK_OK;
+	core_status(n->core, &s);
+	for (t = s.streams; t < s.streams + s.stream_count; t++) {
+		if (membership_kind(&c->after, t->peer) != MEMBER_VOTER ||
+		    !id_set_contains(&up, t->peer) || succession_works(n, t))
+			continue;
+		id_set_remove(&up, t->peer);
+		idle = t;
+	}
+	if (idle == NULL || member_change_check(&c->after, &up, err) == RK_OK)
+		return RK_OK;
+	error_set(err, RK_REJECTED,
+		  "the quorum would be lost: member %" PRIu64 " %s", idle->peer,
+		  id_set_contains(&n->down, idle->peer) ? "is down"
+		  : id_set_contains(&n->space.full, idle->peer)
+			  ? "has a full disk"
+			  : "lags behind");
+	return error_hint(err, "repair or remove that member first; see "
+			       "raft-status");
+}
+
 static enum rk_code
 plan(struct node *n, struct change *c, struct rk_error *err)
 {
-	struct id_set up;
 	enum rk_code rc;
 
 	if (check_is_wanted(n, &c->spec, err))
@@ -302,10 +337,9 @@ plan(struct node *n, struct change *c, struct rk_error *err)
 	c->needs_contact = !rc && c->is_changed && votes_change(c);
 	if (!c->needs_contact)
 		return rc;
-	changes_up(n, &up);
 	rc = check_caught_up(n, c, err);
 	if (!rc)
-		rc = member_change_check(&c->after, &up, err);
+		rc = check_quorum(n, c, err);
 	return rc || c->dry_run ? rc : introduce(n, c, err);
 }
 
@@ -456,9 +490,7 @@ find_successor(const struct node *n, const struct change *c)
 	for (i = 0; i < s.stream_count; i++) {
 		const struct core_stream_status *t = &s.streams[i];
 
-		if (!changes_is_reachable(n, t) ||
-		    t->state != STREAM_LINE_RATE || t->match <= match ||
-		    !space_is_available(n, t->peer) ||
+		if (!succession_works(n, t) || t->match <= match ||
 		    node_is_witness(n, t->peer) ||
 		    membership_kind(&c->before, t->peer) != MEMBER_VOTER ||
 		    membership_kind(&c->after, t->peer) != MEMBER_VOTER)

@@ -145,8 +145,8 @@ diverged_tick(struct node *n)
 
 /* ---- comparing the logs ---- */
 
-static bool
-has_other_time(struct node *n, rk_index index, uint64_t time_ms)
+bool
+diverged_has_other_time(struct node *n, rk_index index, uint64_t time_ms)
 {
 	uint64_t own_ms = node_entry_time_ms(n, index);
 
@@ -172,7 +172,7 @@ first_other(struct node *n, const struct peer_message *pm)
 	if (pm->message.held.time_ms != 0 && at <= core_last(n->core).index &&
 	    core_term_at(n->core, at) == a->runs[0].term &&
 	    line_step(pm->body.data, pm->body.len, &line) &&
-	    has_other_time(n, at, line.time_ms))
+	    diverged_has_other_time(n, at, line.time_ms))
 		return at;
 	for (i = 0; i < a->run_count; i++) {
 		for (j = 0; j < a->runs[i].count && at <= commit; j++, at++) {
@@ -204,7 +204,7 @@ holds_another(struct node *n, const struct message *m)
 	    (m->type != MESSAGE_APPEND ||
 	     core_term_at(n->core, at) != m->as.append.prev.term))
 		return false;
-	return has_other_time(n, at, m->held.time_ms);
+	return diverged_has_other_time(n, at, m->held.time_ms);
 }
 
 bool

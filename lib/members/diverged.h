@@ -10,6 +10,9 @@
  * directories, so that it may have the only copy of its entries; else NULL. */
 const char *members_survivor_trouble(const struct node *n);
 
+/* Whether entry `index` has another time here. False if either is not known. */
+bool diverged_has_other_time(struct node *n, rk_index index, uint64_t time_ms);
+
 /* Whether this log and that of the leader have different entries at the same
  * index. */
 bool members_have_another_entry(struct node *n, const struct peer_message *pm);

@@ -10,6 +10,8 @@
 #include "members/bootstrap.h"
 #include "members/incarnations.h"
 #include "members/members.h"
+#include "members/reach.h"
+#include "members/rollback.h"
 #include "members/versions.h"
 #include "node/reply.h"
 #include "wire/compress.h"
@@ -92,6 +94,10 @@ exchange_begin(struct node *n, struct exchange *x,
 	if (m.type == MESSAGE_HEARTBEAT ||
 	    (m.type == MESSAGE_APPEND && node_is_witness(n, m.to)))
 		self.everywhere = witness_everywhere(n);
+	if (m.type == MESSAGE_HEARTBEAT && node_is_witness(n, m.to))
+		self.log_end = core_last(n->core).index;
+	self.contacts = reach_contacts(n, m.type);
+	self.prev_time_ms = rollback_prev_time_ms(n, &m);
 	peer_encode(&head, &self, &m, lines);
 	out.head = (struct slice){head.data, head.len};
 	*x = (struct exchange){m.to, m.type, head.len + lines.len};

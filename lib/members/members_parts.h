@@ -38,6 +38,14 @@ struct unsure {
 	size_t turn;
 };
 
+/* The question to this member's own address: clone.c. */
+struct clone {
+	bool is_asking;
+	bool has_seen_request; /* It has arrived at this process. */
+	bool is_found;
+	uint64_t next_ms;
+};
+
 /* The votes that a campaign with an empty log has won so far: bootstrap.c. */
 struct founding {
 	rk_term term;
@@ -104,6 +112,7 @@ struct members {
 	enum standing traced;
 	rk_id refused; /* The last refused member, as traced. */
 	struct unsure unsure;
+	struct clone clone;
 	struct founding founding;
 	uint64_t campaign_ms; /* When to become a candidate; or 0. */
 	struct prng prng;     /* For `campaign_ms`. */

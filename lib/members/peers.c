@@ -18,6 +18,8 @@
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/peers.h"
+#include "members/reach.h"
+#include "members/rollback.h"
 #include "members/versions.h"
 #include "node/overwritten.h"
 #include "node/reply.h"
@@ -449,6 +451,8 @@ receive(struct node *n, const struct peer_call *c, struct peer_message *m)
 	if (m->message.type == MESSAGE_HEARTBEAT_REPLY) {
 		states_heard(n, m);
 		keep_compare_heard(n, m);
+		reach_hear(n, m);
+		rollback_compare(n, &m->message);
 	}
 	if (!bootstrap_hold_vote(n, &m->message) &&
 	    members_may_step_reply(n, &m->message) &&
@@ -606,6 +610,7 @@ peer_call(struct node *n, const struct effect_send *send)
 void
 peers_reply(struct node *n, const struct message *reply)
 {
+	struct peer_identity self = n->self;
 	struct message m = *reply;
 	struct bytes body = {0};
 	struct held_request h;
@@ -615,7 +620,9 @@ peers_reply(struct node *n, const struct message *reply)
 		return;
 	if (m.type == MESSAGE_APPEND_REPLY)
 		m.as.append_reply.is_watched = n->peers->watcher_count > 0;
-	peer_encode(&body, &n->self, &m, (struct slice){0});
+	self.contacts = reach_contacts(n, m.type);
+	rollback_describe(n, &m);
+	peer_encode(&body, &self, &m, (struct slice){0});
 	inbound_reply(h.request, 200, "application/json", &body);
 }
 
@@ -751,6 +758,10 @@ step_message(struct node *n, struct inbound_request *r, struct peer_message *pm)
 	if (space_refuse_append(n, r, m, pm->body) ||
 	    overwritten_refuse(n, r, m))
 		return;
+	if (rollback_is_fork(n, pm)) {
+		hold(n, r, m);
+		return;
+	}
 	if (m->type == MESSAGE_APPEND) {
 		lines.first = m->as.append.prev.index + 1;
 		lines.count = m->as.append.count;
@@ -769,6 +780,7 @@ step_message(struct node *n, struct inbound_request *r, struct peer_message *pm)
 	if (m->type == MESSAGE_HEARTBEAT && m->from == core_leader(n->core)) {
 		n->self.to_forget = pm->to_forget;
 		keep_compare_heard(n, pm);
+		reach_hear(n, pm);
 	}
 	if (rc == 0)
 		witness_hear(n, pm);

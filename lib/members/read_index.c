@@ -18,6 +18,7 @@
 #include "base/mem.h"
 #include "members/incarnations.h"
 #include "members/members.h"
+#include "members/reach.h"
 #include "members/read_index.h"
 
 /* Pause before a round that failed is tried again. */
@@ -48,7 +49,8 @@ struct confirms {
 	rk_index commit;            /* The Raft-Commit, if `has_commit`. */
 	/* When the current round began, by clock_boot_ms(). */
 	uint64_t began_ms;
-	uint64_t refresh_ms; /* When to begin a round without a read. */
+	uint64_t refresh_ms;    /* When to begin a round without a read. */
+	uint64_t refresh_round; /* The last such round. */
 	uint64_t fresh_ms; /* From the last bound whose entries are applied. */
 	/* The next one whose entries will be applied, and the newest. */
 	struct bound bounds[2];
@@ -87,6 +89,12 @@ read_index_is_done(const struct node *n, uint64_t round, rk_index *index)
 		return false;
 	*index = c->index;
 	return true;
+}
+
+rk_index
+read_index_newest(const struct node *n)
+{
+	return n->confirms->index;
 }
 
 bool
@@ -259,9 +267,12 @@ refresh(struct node *n)
 {
 	if (members_lead_alone(n) || n->now_ms < n->confirms->refresh_ms)
 		return;
+	/* The round that began last time has not succeeded. */
+	if (n->confirms->confirmed < n->confirms->refresh_round)
+		reach_doubt_leader(n);
 	n->confirms->refresh_ms = n->now_ms + REFRESH_MS;
 	note_applied(n);
-	read_index_want(n, n->now_ms + 1);
+	n->confirms->refresh_round = read_index_want(n, n->now_ms + 1);
 }
 
 void

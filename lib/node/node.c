@@ -126,6 +126,13 @@ node_entry_time_ms(struct node *n, rk_index index)
 
 	if (index == n->witness.base)
 		return n->witness.base_time_ms;
+	if (index != 0 && index >= tail_first(&n->tail) &&
+	    index <= tail_last(&n->tail)) {
+		const struct slice kept =
+			tail_look(&n->tail, index, index + 1, 1, &end);
+
+		return line_head(kept.data, kept.len, &line) ? line.time_ms : 0;
+	}
 	core_status(n->core, &s);
 	/* Entries that a snapshot has replaced are on disk until the log is
 	 * reset. */
@@ -154,15 +161,17 @@ struct outbound_call *
 node_ask(const struct node *n, struct outbound_request request)
 {
 	char cluster[64];
-	const char *headers[] = {NULL, cluster, NULL};
+	const char *headers[4] = {cluster};
+	size_t i;
 
 	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
 		 n->self.cluster);
-	if (request.headers != NULL) {
-		assert(request.headers[1] == NULL);
-		headers[0] = request.headers[0];
+	for (i = 0; request.headers != NULL && request.headers[i] != NULL;
+	     i++) {
+		assert(i + 2 < LEN(headers));
+		headers[i + 1] = request.headers[i];
 	}
-	request.headers = headers[0] != NULL ? headers : headers + 1;
+	request.headers = headers;
 	if (request.method == NULL)
 		request.method = "GET";
 	if (request.max_reply_bytes == 0)

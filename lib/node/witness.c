@@ -2,6 +2,7 @@
 
 #include "node/witness.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "core/configuration.h"
@@ -125,6 +126,38 @@ hear_candidate(struct node *n, const struct message_vote *vote)
 	}
 }
 
+const char *
+witness_trouble(const struct node *n, char *text, size_t size)
+{
+	if (!n->witness.is_leader_short)
+		return NULL;
+	snprintf(text, size,
+		 "votes for nobody: the others lost entries up to %" PRIu64
+		 "; replace this witness; see raftkit-operations(7)",
+		 n->witness.everywhere);
+	return text;
+}
+
+static void
+hear_log_end(struct node *n, rk_index log_end)
+{
+	struct witness *w = &n->witness;
+	char text[160];
+
+	if (log_end >= w->everywhere) {
+		w->short_ms = 0;
+		w->is_leader_short = false;
+	} else if (w->short_ms == 0) {
+		w->short_ms = n->now_ms;
+	} else if (!w->is_leader_short &&
+		   n->now_ms - w->short_ms >=
+			   n->settings.core.election_timeout_min_ms) {
+		w->is_leader_short = true;
+		trace_line(n->trace, TRACE_ERROR, "%s",
+			   witness_trouble(n, text, sizeof text));
+	}
+}
+
 void
 witness_hear(struct node *n, const struct peer_message *pm)
 {
@@ -142,6 +175,8 @@ witness_hear(struct node *n, const struct peer_message *pm)
 	}
 	/* Requests overtake one another, and a new leader may know less. */
 	raise_to(w, pm->everywhere);
+	if (pm->log_end != 0)
+		hear_log_end(n, pm->log_end);
 }
 
 bool

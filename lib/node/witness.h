@@ -39,6 +39,10 @@ struct witness {
 	char leader[MEMBER_INCARNATION];
 	rk_index before;
 	rk_index saved; /* As in DIR/everywhere. */
+	/* Since when the leader's log ends before `everywhere`; 0: it does not.
+	 * One heartbeat may only be late. */
+	uint64_t short_ms;
+	bool is_leader_short;
 	/* The last entry of the newest snapshot, and its time. */
 	rk_index base;
 	uint64_t base_time_ms;
@@ -91,6 +95,10 @@ struct witness_state {
 };
 
 void witness_state(const struct node *n, struct witness_state *s);
+
+/* What to do if the data members have lost entries that this witness knows as
+ * committed, so that it votes for none of them; else NULL. */
+const char *witness_trouble(const struct node *n, char *text, size_t size);
 
 /* How many entries this witness has dropped that a second data member is not
  * known to have; 0 on other members. */

@@ -20,6 +20,10 @@ enum problem_field {
 	STATUS_FIRST_WARNING = STATUS_ERROR + 1,
 };
 
+/* The beginnings of two errors that the verdict depends on. */
+#define PROBLEM_NO_COMMIT    "nothing was committed for "
+#define PROBLEM_CANNOT_REACH "cannot reach "
+
 struct problem_field_info {
 	const char *name;
 	const char *command; /* For the page, unless it knows a better one. */

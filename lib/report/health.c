@@ -9,14 +9,18 @@
 #include "certs/cert_warnings.h"
 #include "feed/feed.h"
 #include "leader/key_room.h"
+#include "leader/succession.h"
 #include "members/bootstrap.h"
+#include "members/clone.h"
 #include "members/diverged.h"
+#include "members/reach.h"
 #include "members/standing.h"
 #include "node/overwritten.h"
 #include "node/put_back.h"
 #include "node/scrub.h"
 #include "services/keep_warning.h"
 #include "services/signing.h"
+#include "services/stall.h"
 
 const char *
 health_trust_error(const struct node *n)
@@ -35,6 +39,25 @@ find_ending(struct node *n, char *text)
 	if (n->ending.fatal.code)
 		return n->ending.fatal.text;
 	return n->ending.retired.code ? n->ending.retired.text : NULL;
+}
+
+static const char *
+find_clone(struct node *n, char *text)
+{
+	(void)text;
+	return clone_trouble(n);
+}
+
+static const char *
+find_no_commit(struct node *n, char *text)
+{
+	if (succession_stalled_ms(n) == 0)
+		return NULL;
+	snprintf(text, HEALTH_TEXT_BYTES,
+		 PROBLEM_NO_COMMIT "%" PRIu64
+				   " s: no majority stores entry %" PRIu64,
+		 succession_stalled_ms(n) / 1000, core_commit(n->core) + 1);
+	return text;
 }
 
 static const char *
@@ -158,6 +181,38 @@ find_entries_overwritten(struct node *n, char *text)
 }
 
 static const char *
+find_witness_ahead(struct node *n, char *text)
+{
+	return witness_trouble(n, text, HEALTH_TEXT_BYTES);
+}
+
+static const char *
+find_disk_hangs(struct node *n, char *text)
+{
+	struct core_status s;
+
+	core_status(n->core, &s);
+	if (s.writing_ms < n->settings.core.disk_timeout_ms)
+		return NULL;
+	snprintf(text, HEALTH_TEXT_BYTES,
+		 "the disk hangs: a write has taken %" PRIu64 " s",
+		 s.writing_ms / 1000);
+	return text;
+}
+
+static const char *
+find_stalled(struct node *n, char *text)
+{
+	return stall_trouble(n, text);
+}
+
+static const char *
+find_unreachable(struct node *n, char *text)
+{
+	return reach_trouble(n, text, HEALTH_TEXT_BYTES);
+}
+
+static const char *
 find_disk_filling(struct node *n, char *text)
 {
 	return fullness_warns(n, text) ? text : NULL;
@@ -203,6 +258,8 @@ find_head_waits(struct node *n, char *text)
 
 const struct health_check health_checks[] = {
 	{"ending", STATUS_ERROR, find_ending},
+	{"clone", STATUS_ERROR, find_clone},
+	{"no-commit", STATUS_ERROR, find_no_commit},
 	{"diverged", STATUS_ERROR, find_diverged},
 	{"other-log", STATUS_ERROR, find_other_log},
 	{"last-copy", STATUS_ERROR, find_last_copy},
@@ -218,6 +275,11 @@ const struct health_check health_checks[] = {
 	{"bootstrap", STATUS_ERROR, find_bootstrap},
 	{"entries-owed", STATUS_ERROR, find_entries_owed},
 	{"entries-overwritten", STATUS_ERROR, find_entries_overwritten},
+	{"witness-ahead", STATUS_ERROR, find_witness_ahead},
+	{"disk-hangs", STATUS_ERROR, find_disk_hangs},
+	{"stalled", STATUS_ERROR, find_stalled},
+	/* Last of the errors, as the fault may be the other member's. */
+	{"unreachable", STATUS_ERROR, find_unreachable},
 	{"disk-filling", STATUS_DISK_WARNING, find_disk_filling},
 	{"key-limits", STATUS_KEYS_WARNING, find_key_limits},
 	{"keep-waits", STATUS_KEEP_WARNING, find_keep_waits},

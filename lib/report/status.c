@@ -14,6 +14,7 @@
 #include "members/diverged.h"
 #include "members/incarnations.h"
 #include "members/members.h"
+#include "members/reach.h"
 #include "members/standing.h"
 #include "members/versions.h"
 #include "report/health.h"
@@ -345,6 +346,7 @@ status_object(struct node *n)
 		put(o, "old_voters", ids(&c->old));
 	put(o, "learners", ids(&c->learners));
 	add_addresses(o, n);
+	put(o, "reaches", ids(&reach_of(n, n->self.id)->reaches));
 	add_witness(o, n);
 	for (i = 0; i < s.stream_count; i++)
 		json_array_append_new(streams,

@@ -268,6 +268,13 @@ find_leader(const struct rk_cluster_status *s)
 	return leader;
 }
 
+static bool
+has_error(const struct rk_member_status *m, const char *beginning)
+{
+	return m->reachable &&
+	       strncmp(m->error, beginning, strlen(beginning)) == 0;
+}
+
 /* What is wrong with a member; NULL: nothing. */
 static const char *
 find_problem(const struct rk_member_status *m,
@@ -322,35 +329,71 @@ add_full_disks(struct rk_cluster_status *s)
 	bytes_close(&ids);
 }
 
-/* Append the members from the `first` on that are down to the reason. */
 static void
-add_down(struct rk_cluster_status *s, size_t first)
+add_problem(struct rk_cluster_status *s, const struct rk_member_status *m,
+	    const char *what)
+{
+	const size_t len = strlen(s->reason);
+
+	snprintf(s->reason + len, sizeof s->reason - len,
+		 "%smember %" PRIu64 ": %s", len > 0 ? "; " : "", m->id, what);
+}
+
+/* Append the members other than `named` that are down to the reason. */
+static void
+add_down(struct rk_cluster_status *s, const struct rk_member_status *named)
 {
 	const struct rk_member_status *m;
 
-	for (m = s->members + first; m < s->members + s->count; m++) {
-		size_t len = strlen(s->reason);
+	for (m = s->members; m < s->members + s->count; m++) {
+		if (m != named && m->id != 0 && !m->reachable)
+			add_problem(s, m, find_problem(m, NULL));
+	}
+}
 
-		if (m->id != 0 && !m->reachable)
-			snprintf(s->reason + len, sizeof s->reason - len,
-				 "; member %" PRIu64 ": %s", m->id,
-				 find_problem(m, NULL));
+/* The first member with a problem; NULL: there is none. One that only cannot
+ * reach another comes last, as the other may name the cause. */
+static const struct rk_member_status *
+find_troubled(const struct rk_cluster_status *s,
+	      const struct rk_member_status *leader)
+{
+	const struct rk_member_status *m, *reporter = NULL;
+
+	for (m = s->members; m < s->members + s->count; m++) {
+		const char *what = find_problem(m, leader);
+
+		if (what == m->error && has_error(m, PROBLEM_CANNOT_REACH))
+			reporter = reporter != NULL ? reporter : m;
+		else if (what != NULL)
+			return m;
+	}
+	return reporter;
+}
+
+/* The leader has a majority that follows it, but commits nothing. */
+static void
+explain_no_commit(struct rk_cluster_status *s,
+		  const struct rk_member_status *leader)
+{
+	const struct rk_member_status *m;
+
+	snprintf(s->reason, sizeof s->reason, "%s", leader->error);
+	for (m = s->members; m < s->members + s->count; m++) {
+		if (m != leader && m->voter && find_problem(m, leader) != NULL)
+			add_problem(s, m, find_problem(m, leader));
 	}
 }
 
 void
 status_judge(struct rk_cluster_status *s)
 {
-	const struct rk_member_status *leader = find_leader(s);
+	const struct rk_member_status *leader = find_leader(s), *m;
 	size_t followers = 0;
 	size_t voters = 0;
 	rk_id start;
-	size_t i;
 
 	s->verdict = RK_NO_QUORUM;
-	for (i = 0; i < s->count; i++) {
-		const struct rk_member_status *m = &s->members[i];
-
+	for (m = s->members; m < s->members + s->count; m++) {
 		if (m->reachable && m->term > s->term)
 			s->term = m->term;
 		voters += m->voter;
@@ -372,26 +415,24 @@ status_judge(struct rk_cluster_status *s)
 		add_full_disks(s);
 		return;
 	}
-	s->verdict = RK_HEALTHY;
-	for (i = 0; i < s->count && s->verdict == RK_HEALTHY; i++) {
-		const char *what = find_problem(&s->members[i], leader);
-
-		if (what == NULL)
-			continue;
-		s->verdict = RK_DEGRADED;
-		if (s->members[i].id == 0)
-			snprintf(s->reason, sizeof s->reason, "%.120s: %s",
-				 status_short_url(s->members[i].address), what);
-		else if (is_full(&s->members[i]))
-			add_full_disks(s); /* It names all such members. */
-		else
-			snprintf(s->reason, sizeof s->reason, "member %llu: %s",
-				 (unsigned long long)s->members[i].id, what);
+	if (has_error(leader, PROBLEM_NO_COMMIT)) {
+		explain_no_commit(s, leader);
+		return;
 	}
-	add_down(s, i);
-	if (s->verdict == RK_HEALTHY &&
-	    copies_reason(s, s->reason, sizeof s->reason))
-		s->verdict = RK_DEGRADED;
+	m = find_troubled(s, leader);
+	s->verdict = RK_DEGRADED;
+	if (m == NULL && !copies_reason(s, s->reason, sizeof s->reason))
+		s->verdict = RK_HEALTHY;
+	if (m == NULL)
+		return;
+	if (m->id == 0)
+		snprintf(s->reason, sizeof s->reason, "%.120s: %s",
+			 status_short_url(m->address), find_problem(m, leader));
+	else if (is_full(m))
+		add_full_disks(s); /* It names all such members. */
+	else
+		add_problem(s, m, find_problem(m, leader));
+	add_down(s, m);
 }
 
 /* ---- the state of a cluster in one sentence ---- */
@@ -628,7 +669,7 @@ rk_cluster_tolerance_text(const struct rk_cluster_status *status, char *text,
 {
 	bool is_whole = status->verdict == RK_HEALTHY;
 	struct sentence to = {text, size, 0};
-	size_t voters = 0, up = 0, reliable = 0, majority, i;
+	size_t voters = 0, up = 0, reliable = 0, apart = 0, majority, i;
 	size_t spare = copies_spare(status);
 	char why[COPIES_TEXT_BYTES];
 	rk_id start;
@@ -641,8 +682,12 @@ rk_cluster_tolerance_text(const struct rk_cluster_status *status, char *text,
 		voters += m->voter;
 		up += m->voter && m->reachable;
 		reliable += m->voter && is_reliable(m, status);
+		apart += m->voter && has_error(m, PROBLEM_CANNOT_REACH);
 	}
 	majority = voters / 2 + 1;
+	/* Voters that cannot reach some others still work with this leader. */
+	if (reliable < majority && reliable + apart >= majority)
+		reliable = majority;
 	/* A vote does not help if only the failed members have some entries. */
 	if (reliable > majority && reliable - majority > spare)
 		reliable = majority + spare;

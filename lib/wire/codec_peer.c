@@ -88,6 +88,7 @@ static const struct {
 		{"round", FIELD_NUMBER, AT(as.heartbeat_reply.round)},
 		{"last", FIELD_NUMBER, AT(as.heartbeat_reply.last),
 		 "last_index"},
+		{"of_term", FIELD_IF_TRUE, AT(as.heartbeat_reply.is_of_term)},
 		{"owes", FIELD_IF_TRUE, AT(as.heartbeat_reply.owes)}}},
 	[MESSAGE_SNAPSHOT] = {"snapshot", "/v1/peer/snapshot", {
 		{"last_index", FIELD_NUMBER, AT(as.snapshot.meta.last.index)},
@@ -204,6 +205,25 @@ put_keep(struct bytes *out, const struct keep_hashes *keep)
 		put_u64(out, "keep_rules", keep->rules);
 }
 
+static void
+put_ids(struct bytes *out, const char *name, const struct id_set *set)
+{
+	size_t i;
+
+	json_put_open(out, name, '[');
+	for (i = 0; i < set->count; i++)
+		json_put_u64(out, NULL, set->ids[i]);
+	bytes_append_char(out, ']');
+}
+
+static void
+put_contacts(struct bytes *out, const struct peer_contacts *c)
+{
+	put_ids(out, "reaches", &c->reaches);
+	if (c->misses.count != 0)
+		put_ids(out, "misses", &c->misses);
+}
+
 static bool
 has_body(enum message_type type)
 {
@@ -249,6 +269,12 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 		put_u64(out, "saved", self->saved);
 	if (m->type == MESSAGE_HEARTBEAT || m->type == MESSAGE_HEARTBEAT_REPLY)
 		put_keep(out, &self->keep);
+	if (self->contacts != NULL)
+		put_contacts(out, self->contacts);
+	if (self->log_end > 0)
+		put_u64(out, "log_end", self->log_end);
+	if (self->prev_time_ms > 0)
+		put_u64(out, "prev_time_ms", self->prev_time_ms);
 	put_fields(out, types[m->type].fields, m, false);
 	if (m->type == MESSAGE_APPEND)
 		put_append(out, &m->as.append, lines);
@@ -289,6 +315,19 @@ get_keep(struct header *header, struct keep_hashes *keep, struct rk_error *err)
 	if (get_optional(header, "keep", &keep->plain, err))
 		return err->code;
 	return get_optional(header, "keep_rules", &keep->rules, err);
+}
+
+static enum rk_code
+get_contacts(struct header *header, struct peer_message *m,
+	     struct rk_error *err)
+{
+	m->tells_contacts = header_has(header, "reaches");
+	if (m->tells_contacts &&
+	    header_ids(header, "reaches", &m->contacts.reaches, err))
+		return err->code;
+	return header_has(header, "misses")
+		       ? header_ids(header, "misses", &m->contacts.misses, err)
+		       : RK_OK;
 }
 
 static enum rk_code
@@ -623,16 +662,20 @@ decode_special(struct header *header, struct peer_message *m,
 					 "later term than the candidate");
 		break;
 	case MESSAGE_APPEND:
-		if (get_optional(header, "everywhere", &m->everywhere, err))
+		if (get_optional(header, "everywhere", &m->everywhere, err) ||
+		    get_optional(header, "prev_time_ms", &m->prev_time_ms, err))
 			return err->code;
 		return decode_append(header, m, err);
 	case MESSAGE_HEARTBEAT:
 		if (get_optional(header, "everywhere", &m->everywhere, err) ||
-		    get_keep(header, &m->keep, err))
+		    get_keep(header, &m->keep, err) ||
+		    get_contacts(header, m, err) ||
+		    get_optional(header, "log_end", &m->log_end, err))
 			return err->code;
 		return get_optional(header, "to_forget", &m->to_forget, err);
 	case MESSAGE_HEARTBEAT_REPLY:
-		if (get_keep(header, &m->keep, err))
+		if (get_keep(header, &m->keep, err) ||
+		    get_contacts(header, m, err))
 			return err->code;
 		m->tells_saved = header_has(header, "saved");
 		return get_optional(header, "saved", &m->saved, err);

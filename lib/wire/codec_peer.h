@@ -20,7 +20,10 @@
  * entry up to which all data members have the log on disk: see node/witness.h.
  * In a heartbeat and its reply, `keep` and `keep_rules` are hashes of the
  * setting `keep`: see node/keep_compare.h. `torn_term` is the newest term in
- * which a member has given up a torn write: see node/torn.h.
+ * which a member has given up a torn write: see node/torn.h. In a heartbeat and
+ * its reply, `reaches` and `misses` are lists of members: see members/reach.h.
+ * `log_end` is the leader's last index, for a witness. `prev_time_ms` is the
+ * time of the entry before those of an append: see members/rollback.h.
  *
  * A new field goes into the table `types` of codec_peer.c. Writing, reading and
  * recorded events come from there. */
@@ -36,6 +39,12 @@
 struct keep_hashes {
 	uint64_t plain; /* Of the size or age; 0: not said. */
 	uint64_t rules; /* Of the rules for keys; 0: there are none. */
+};
+
+/* The voters that a member reaches, and those that it cannot reach. */
+struct peer_contacts {
+	struct id_set reaches;
+	struct id_set misses;
 };
 
 /* This member. Its data are written into each message that it sends, and
@@ -56,6 +65,10 @@ struct peer_identity {
 	rk_index everywhere; /* All data members have these; 0: not said. */
 	rk_term torn_term;   /* 0: none is known. */
 	struct keep_hashes keep;
+	/* These are for one message; NULL or 0: not said. */
+	const struct peer_contacts *contacts;
+	rk_index log_end;
+	uint64_t prev_time_ms;
 };
 
 /* The path for a type of request, such as `/v1/peer/append`. Static. */
@@ -89,6 +102,10 @@ struct peer_message {
 		everywhere; /* As in struct peer_identity; or 0. */
 	rk_term torn_term;  /* As in struct peer_identity; or 0. */
 	struct keep_hashes keep;
+	bool tells_contacts; /* The message has `reaches`. */
+	struct peer_contacts contacts;
+	rk_index log_end;      /* As in struct peer_identity; or 0. */
+	uint64_t prev_time_ms; /* The same. */
 	struct slice body; /* Canonical lines or a chunk, within the input. */
 	struct bytes expanded; /* The input, if it came compressed. */
 	struct term_run *runs;

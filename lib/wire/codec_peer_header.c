@@ -63,20 +63,27 @@ skip_text(const char *p, const char *end)
 	return skip_char(p, end, '"');
 }
 
-/* Skip the rest of an array of pairs of numbers, after its first bracket. */
 static const char *
-skip_pairs(const char *p, const char *end)
+skip_pair(const char *p, const char *end)
+{
+	p = skip_char(p, end, '[');
+	p = skip_number(p, end);
+	p = skip_char(p, end, ',');
+	p = skip_number(p, end);
+	return skip_char(p, end, ']');
+}
+
+/* Skip the rest of an array of numbers or of pairs, after its first bracket. */
+static const char *
+skip_array(const char *p, const char *end)
 {
 	const char *next = p;
 
 	if (p < end && *p == ']')
 		return p + 1;
 	while (next != NULL) {
-		p = skip_char(next, end, '[');
-		p = skip_number(p, end);
-		p = skip_char(p, end, ',');
-		p = skip_number(p, end);
-		p = skip_char(p, end, ']');
+		p = next < end && *next == '[' ? skip_pair(next, end)
+					       : skip_number(next, end);
 		next = skip_char(p, end, ',');
 	}
 	return skip_char(p, end, ']');
@@ -91,7 +98,7 @@ skip_value(const char *p, const char *end)
 	case '"':
 		return skip_text(p + 1, end);
 	case '[':
-		return skip_pairs(p + 1, end);
+		return skip_array(p + 1, end);
 	case 't':
 		return skip_word(p, end, "true");
 	case 'f':
@@ -291,6 +298,60 @@ header_array(struct header *h, const char *name, json_t **array,
 	rc = json_read(f->value, LIMIT_JSON_BYTES, &h->array, err);
 	*array = h->array;
 	return rc;
+}
+
+/* Append `id`. False if the set would not be valid. */
+static bool
+add_id(struct id_set *set, uint64_t id)
+{
+	if (set->count == LIMIT_MEMBERS || id > LIMIT_NUMBER ||
+	    id <= (set->count != 0 ? set->ids[set->count - 1] : 0))
+		return false;
+	set->ids[set->count++] = id;
+	return true;
+}
+
+/* Read an array that split() has accepted. */
+static bool
+split_ids(struct slice array, struct id_set *set)
+{
+	const char *p = (const char *)array.data + 1, *next;
+	const char *end = p + array.len - 2;
+	uint64_t id;
+
+	for (; p < end; p = next + 1) {
+		next = skip_number(p, end);
+		if (next == NULL ||
+		    !bytes_parse_u64(p, (size_t)(next - p), LIMIT_NUMBER,
+				     &id) ||
+		    !add_id(set, id))
+			return false;
+	}
+	return true;
+}
+
+enum rk_code
+header_ids(struct header *h, const char *name, struct id_set *set,
+	   struct rk_error *err)
+{
+	const struct header_field *f = find(h, name);
+	json_t *array, *id;
+	size_t i;
+
+	set->count = 0;
+	if (f != NULL && f->value.data[0] == '[' && split_ids(f->value, set))
+		return RK_OK;
+	set->count = 0;
+	if (json_get_array(parsed(h), name, &array, err))
+		return err->code;
+	json_array_foreach(array, i, id)
+	{
+		if (!add_id(set, (uint64_t)json_integer_value(id)))
+			return error_set(err, RK_USAGE,
+					 "field \"%s\": not ascending ids",
+					 name);
+	}
+	return RK_OK;
 }
 
 enum rk_code

@@ -6,6 +6,7 @@
 #define WIRE_CODEC_PEER_HEADER_H
 
 #include "base/json.h"
+#include "core/types.h"
 
 /* Members write fewer fields than this. */
 #define HEADER_FIELDS_MAX 24
@@ -47,6 +48,9 @@ RK_CHECKED enum rk_code header_text(struct header *h, const char *name,
  * header_close(). */
 RK_CHECKED enum rk_code header_array(struct header *h, const char *name,
 				     json_t **array, struct rk_error *err);
+/* An array of at most LIMIT_MEMBERS ids, in ascending order. */
+RK_CHECKED enum rk_code header_ids(struct header *h, const char *name,
+				   struct id_set *set, struct rk_error *err);
 RK_CHECKED enum rk_code header_object(struct header *h, const char *name,
 				      json_t **object, struct rk_error *err);
 

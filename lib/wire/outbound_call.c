@@ -528,6 +528,17 @@ outbound_pause(struct outbound_call *call, bool is_paused)
 }
 
 bool
+outbound_is_connecting(const struct outbound_call *call)
+{
+	const struct transfer *t = &call->transfer;
+	struct sockaddr_storage peer;
+	socklen_t len = sizeof peer;
+
+	return !t->is_connected && t->fd >= 0 &&
+	       getpeername(t->fd, (struct sockaddr *)&peer, &len) < 0;
+}
+
+bool
 outbound_was_sent(const struct outbound_call *call)
 {
 	return call->was_sent;

@@ -132,6 +132,13 @@ outbound_reply_header(const struct outbound_call *call, const char *name)
 	return NULL;
 }
 
+bool
+outbound_is_connecting(const struct outbound_call *call)
+{
+	(void)call;
+	return false;
+}
+
 uint64_t
 outbound_moved_ms(struct outbound_call *call)
 {

@@ -408,6 +408,12 @@ outbound_was_sent(const struct outbound_call *call)
 	return true;
 }
 
+bool
+outbound_is_connecting(const struct outbound_call *call)
+{
+	return !call->reply && call->moved_us == call->start_us;
+}
+
 uint64_t
 outbound_moved_ms(struct outbound_call *call)
 {

@@ -1,0 +1,95 @@
+/* clone.c - notice that this member is a copy of one that still runs. */
+
+#include "members/clone.h"
+
+#include <string.h>
+
+#include "base/json.h"
+#include "members/bootstrap.h"
+#include "members/members.h"
+#include "members/members_parts.h"
+#include "status/codec_status.h"
+
+/* In the longest election timeouts. */
+#define ASK_TIMEOUTS 2
+
+#define MARK "self"
+
+static bool
+has_this_directory(const struct node *n, struct slice text)
+{
+	const char *incarnation;
+	struct rk_error ignored;
+	json_t *status;
+	bool has;
+
+	if (status_read(text, &status, &ignored))
+		return false;
+	has = json_get_text(status, "incarnation", &incarnation, &ignored) ==
+		      RK_OK &&
+	      strcmp(incarnation, n->self.incarnation) == 0;
+	json_decref(status);
+	return has;
+}
+
+static void
+on_answer(void *user, struct outbound_call *call,
+	  const struct outbound_reply *reply)
+{
+	struct node *n = user;
+	struct clone *c = &n->members->clone;
+
+	(void)call;
+	c->is_asking = false;
+	if (reply->outcome != OUTBOUND_OK || reply->status != 200 ||
+	    c->has_seen_request || !has_this_directory(n, reply->body))
+		return;
+	c->is_found = true;
+	trace_line(n->trace, TRACE_ERROR, "%s", clone_trouble(n));
+}
+
+void
+clone_tick(struct node *n)
+{
+	const uint64_t timeout_ms = n->settings.core.election_timeout_max_ms;
+	struct clone *c = &n->members->clone;
+	const char *url;
+
+	if (node_has_live_leader(n)) {
+		c->is_found &= node_is_leader(n);
+		/* An ordinary election is over by then, and is not slowed. */
+		c->next_ms = n->now_ms + timeout_ms / 2;
+		return;
+	}
+	if (c->is_found || c->is_asking || n->now_ms < c->next_ms)
+		return;
+	c->next_ms = n->now_ms + ASK_TIMEOUTS * timeout_ms;
+	url = members_own_url(n);
+	if (url == NULL || n->addresses.count < 2 || bootstrap_is_pending(n))
+		return;
+	c->is_asking = true;
+	c->has_seen_request = false;
+	node_ask(n, (struct outbound_request){.url = url,
+					      .path = "/v1/status?" MARK "=1",
+					      .lane = LANE_STATUS,
+					      .deadline_ms =
+						      ASK_TIMEOUTS * timeout_ms,
+					      .user = n,
+					      .done = on_answer});
+}
+
+void
+clone_note_request(struct node *n, const struct inbound_request *r)
+{
+	n->members->clone.has_seen_request |= inbound_query(r, MARK) != NULL;
+}
+
+const char *
+clone_trouble(const struct node *n)
+{
+	if (!n->members->clone.is_found)
+		return NULL;
+	return "this is a clone: the member with this data directory runs at "
+	       "its own address; stop one of the two; see "
+	       "raftkit-operations(7)";
+}

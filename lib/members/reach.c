@@ -1,0 +1,419 @@
+/* reach.c - which voters can reach which, at their recorded addresses. */
+
+#include "members/reach.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/mem.h"
+#include "core/configuration.h"
+#include "members/members.h"
+#include "records/problem_field.h"
+
+/* Times, in halves of the longest election timeout. */
+enum {
+	/* From one probe to the next: after a success, and while the voter is
+	 * missed. A probe costs a TLS handshake. */
+	PERIOD = 30,
+	MISSED_PERIOD = 4,
+	/* A voter is missed after two failures in a row that span this time. A
+	 * host that accepts the connection may only be busy. */
+	PATIENCE = 3,
+	BUSY_PATIENCE = 16,
+	/* Without a leader's list for this long, failures are forgotten. */
+	LIST_LIFE = 10,
+};
+
+/* The time to connect doubles with this many failures. */
+#define DOUBLINGS_MAX 2
+
+/* A doubt is ignored for this multiple of a good probe's duration, so probes
+ * take little of a narrow link or a busy host. */
+#define DOUBT_FACTOR 8
+
+/* More than an Ethernet frame carries. */
+#define PADDING_BYTES 1600
+
+/* Another voter. */
+struct target {
+	struct node *node;
+	rk_id id; /* 0: the slot is free. */
+	struct outbound_call *call;
+	uint64_t sent_ms;    /* When the last probe began. */
+	uint64_t took_ms;    /* The duration of the last good one. */
+	uint64_t next_ms;    /* When the next one is due. */
+	uint64_t failing_ms; /* When the first of `failures` began. */
+	unsigned failures;   /* In a row. */
+	char why[128];
+	struct peer_contacts said; /* To this member as its leader. */
+	bool has_said;             /* Older versions say nothing. */
+};
+
+struct reach {
+	/* A joint configuration has no more voters than that. */
+	struct target targets[LIMIT_MEMBERS];
+	struct peer_contacts own;
+	struct peer_contacts list; /* The leader's. */
+	uint64_t list_ms;          /* When it came; 0: never. */
+	rk_term list_term;
+	uint64_t due_ms;
+};
+
+void
+reach_open(struct node *n)
+{
+	n->reach = mem_alloc(1, sizeof *n->reach);
+}
+
+void
+reach_close(struct node *n)
+{
+	mem_free(n->reach);
+}
+
+static uint64_t
+span_ms(const struct node *n, unsigned halves)
+{
+	return halves * n->settings.core.election_timeout_max_ms / 2;
+}
+
+/* NULL: there is none. An id of 0 finds a free slot. */
+static struct target *
+find(const struct node *n, rk_id id)
+{
+	struct target *t = n->reach->targets;
+
+	for (; t < n->reach->targets + LIMIT_MEMBERS; t++) {
+		if (t->id == id)
+			return t;
+	}
+	return NULL;
+}
+
+static struct target *
+find_leader(const struct node *n)
+{
+	return core_leader(n->core) != 0 ? find(n, core_leader(n->core)) : NULL;
+}
+
+/* ---- the result of a probe ---- */
+
+static void
+clear_failures(struct target *t)
+{
+	t->failures = 0;
+	id_set_remove(&t->node->reach->own.misses, t->id);
+}
+
+static void
+succeed(struct target *t)
+{
+	struct node *n = t->node;
+
+	if (id_set_contains(&n->reach->own.misses, t->id))
+		trace_line(n->trace, TRACE_INFO,
+			   "member %" PRIu64 " can be reached again", t->id);
+	clear_failures(t);
+	id_set_add(&n->reach->own.reaches, t->id);
+	t->took_ms = n->now_ms - t->sent_ms;
+	t->next_ms = n->now_ms + span_ms(n, PERIOD);
+}
+
+/* The leader may have to choose a successor, and needs new results for that. */
+static void
+renew_results(struct reach *r)
+{
+	size_t i;
+
+	r->own.reaches.count = 0;
+	for (i = 0; i < LIMIT_MEMBERS; i++)
+		r->targets[i].next_ms = 0;
+}
+
+static void
+fail(struct target *t, const char *why, unsigned patience)
+{
+	struct node *n = t->node;
+	struct peer_contacts *own = &n->reach->own;
+
+	if (t->failures == 0) {
+		t->failing_ms = t->sent_ms;
+		if (t == find_leader(n))
+			renew_results(n->reach);
+	}
+	t->failures++;
+	id_set_remove(&own->reaches, t->id);
+	snprintf(t->why, sizeof t->why, "%s", why);
+	bytes_utf8_trim(t->why);
+	if (t->failures > 1 &&
+	    n->now_ms >= t->failing_ms + span_ms(n, patience) &&
+	    id_set_add(&own->misses, t->id))
+		trace_line(n->trace, TRACE_WARNING,
+			   "member %" PRIu64 " is up, but cannot be reached "
+			   "from here: %s",
+			   t->id, t->why);
+	t->next_ms =
+		t->sent_ms + span_ms(n, id_set_contains(&own->misses, t->id)
+						? MISSED_PERIOD
+						: 1);
+}
+
+static bool
+names(const struct outbound_call *call, const char *header, rk_id id)
+{
+	const char *text = outbound_reply_header(call, header);
+	rk_id named;
+
+	return text != NULL &&
+	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &named) &&
+	       named == id;
+}
+
+static void
+on_answer(void *user, struct outbound_call *call,
+	  const struct outbound_reply *reply)
+{
+	struct target *t = user;
+	struct rk_error err;
+
+	t->call = NULL;
+	if (reply->outcome == OUTBOUND_CANCELLED)
+		return;
+	if (reply->outcome != OUTBOUND_OK) {
+		fail(t, reply->why,
+		     reply->outcome == OUTBOUND_TIMEOUT ||
+				     cause_is_silence(reply->cause)
+			     ? BUSY_PATIENCE
+			     : PATIENCE);
+	} else if (reply->status != 200) {
+		problem_decode(reply->status, reply->body, &err, NULL);
+		fail(t, err.text, PATIENCE);
+	} else if (!names(call, "Raft-Node", t->id) ||
+		   (t == find_leader(t->node) &&
+		    !names(call, "Raft-Leader", t->id))) {
+		/* If the leader is a clone, the original answers. */
+		fail(t, "another process answers at its address", PATIENCE);
+	} else {
+		succeed(t);
+	}
+}
+
+/* ---- probes ---- */
+
+static void
+probe(struct target *t)
+{
+	struct node *n = t->node;
+	char padding[PADDING_BYTES];
+	const char *const headers[] = {"Connection: close", padding, NULL};
+
+	snprintf(padding, sizeof padding, "Raft-Padding: %0*d",
+		 PADDING_BYTES - 16, 0);
+	t->sent_ms = n->now_ms;
+	t->call = node_ask(n, (struct outbound_request){
+				      .url = members_url(n, t->id),
+				      .path = "/livez",
+				      .lane = LANE_PROBE,
+				      .headers = headers,
+				      .deadline_ms = span_ms(n, BUSY_PATIENCE),
+				      .stall_ms = span_ms(n, BUSY_PATIENCE / 2),
+				      .user = t,
+				      .done = on_answer});
+}
+
+/* Whether the host's kernel should have answered by now. */
+static bool
+is_overdue(const struct target *t)
+{
+	const unsigned doublings =
+		t->failures < DOUBLINGS_MAX ? t->failures : DOUBLINGS_MAX;
+
+	return t->node->now_ms >= t->sent_ms + t->took_ms +
+					  span_ms(t->node, 1U << doublings) &&
+	       outbound_is_connecting(t->call);
+}
+
+static void
+stop(struct target *t)
+{
+	if (t->call != NULL)
+		outbound_cancel(t->call);
+	clear_failures(t);
+}
+
+static void
+advance(struct target *t)
+{
+	struct node *n = t->node;
+	const struct reach *r = n->reach;
+	const bool is_listed =
+		t == find_leader(n) || id_set_contains(&r->list.reaches, t->id);
+
+	if (r->list_ms == 0 || !is_listed ||
+	    n->now_ms >= r->list_ms + span_ms(n, LIST_LIFE)) {
+		if (t->failures != 0 || t->call != NULL)
+			t->next_ms = 0;
+		stop(t);
+		return;
+	}
+	if (t->call != NULL && is_overdue(t)) {
+		outbound_cancel(t->call);
+		fail(t, OUTBOUND_CONNECT_LATE, PATIENCE);
+	}
+	if (t->call == NULL && n->now_ms >= t->next_ms &&
+	    n->now_ms < r->list_ms + span_ms(n, 1))
+		probe(t);
+}
+
+void
+reach_doubt_leader(struct node *n)
+{
+	struct target *t = find_leader(n);
+	uint64_t soon_ms;
+
+	if (t == NULL || t->failures != 0 || t->call != NULL)
+		return;
+	soon_ms = t->sent_ms + span_ms(n, 2) + DOUBT_FACTOR * t->took_ms;
+	if (soon_ms < t->next_ms)
+		t->next_ms = soon_ms;
+}
+
+/* ---- the lists ---- */
+
+/* Give each other voter a target, if this member is a voter. */
+static void
+follow_voters(struct node *n)
+{
+	const struct configuration *c =
+		&core_configuration(n->core)->configuration;
+	const bool is_voter = configuration_is_voter(c, n->self.id);
+	struct target *t = n->reach->targets;
+	size_t i;
+
+	for (; t < n->reach->targets + LIMIT_MEMBERS; t++) {
+		if (t->id == 0 ||
+		    (is_voter && configuration_is_voter(c, t->id) &&
+		     members_url(n, t->id) != NULL))
+			continue;
+		stop(t);
+		id_set_remove(&n->reach->own.reaches, t->id);
+		t->id = 0;
+	}
+	for (i = 0; is_voter && i < n->addresses.count; i++) {
+		const rk_id id = n->addresses.members[i].id;
+
+		if (id != n->self.id && configuration_is_voter(c, id) &&
+		    find(n, id) == NULL)
+			*find(n, 0) = (struct target){.node = n, .id = id};
+	}
+}
+
+static void
+make_list(struct node *n)
+{
+	struct reach *r = n->reach;
+	const struct core_stream_status *p;
+	bool is_doubted = false;
+	struct core_status s;
+	struct target *t;
+	uint64_t heard_ms;
+
+	core_status(n->core, &s);
+	r->list.reaches.count = 0;
+	for (p = s.streams; p < s.streams + s.stream_count; p++) {
+		t = find(n, p->peer);
+		if (t == NULL)
+			continue;
+		heard_ms = p->contact_ms != 0 ? p->contact_ms : p->since_ms;
+		if (id_set_contains(&n->down, p->peer) ||
+		    n->now_ms >= heard_ms + span_ms(n, 1))
+			continue;
+		id_set_add(&r->list.reaches, p->peer);
+		is_doubted |= t->has_said &&
+			      !id_set_contains(&t->said.reaches, n->self.id);
+	}
+	if (!is_doubted)
+		id_set_add(&r->list.reaches, n->self.id);
+	r->list_term = s.hard_state.term;
+	r->list_ms = n->now_ms;
+}
+
+void
+reach_tick(struct node *n)
+{
+	struct reach *r = n->reach;
+	size_t i;
+
+	if (n->now_ms < r->due_ms)
+		return;
+	r->due_ms = n->now_ms + n->settings.core.heartbeat_interval_ms / 2;
+	follow_voters(n);
+	if (node_is_leader(n))
+		make_list(n);
+	for (i = 0; i < LIMIT_MEMBERS; i++) {
+		if (r->targets[i].id != 0)
+			advance(&r->targets[i]);
+	}
+}
+
+const struct peer_contacts *
+reach_contacts(const struct node *n, enum message_type type)
+{
+	const struct reach *r = n->reach;
+
+	if (r->list_term != core_term(n->core))
+		return NULL;
+	if (type == MESSAGE_HEARTBEAT)
+		return &r->list;
+	return type == MESSAGE_HEARTBEAT_REPLY ? &r->own : NULL;
+}
+
+void
+reach_hear(struct node *n, const struct peer_message *pm)
+{
+	const struct message *m = &pm->message;
+	struct reach *r = n->reach;
+	struct target *t = find(n, m->from);
+
+	if (m->term != core_term(n->core) || t == NULL)
+		return;
+	if (m->type == MESSAGE_HEARTBEAT_REPLY) {
+		t->said = pm->contacts;
+		t->has_said = pm->tells_contacts;
+		return;
+	}
+	if (!pm->tells_contacts || t != find_leader(n))
+		return;
+	if (id_set_contains(&r->list.reaches, m->from) &&
+	    !id_set_contains(&pm->contacts.reaches, m->from))
+		reach_doubt_leader(n);
+	r->list = pm->contacts;
+	r->list_term = m->term;
+	r->list_ms = n->now_ms;
+}
+
+const struct peer_contacts *
+reach_of(const struct node *n, rk_id id)
+{
+	static const struct peer_contacts none = {.reaches.count = 0};
+	const struct target *t = find(n, id);
+
+	if (id == n->self.id)
+		return &n->reach->own;
+	return t != NULL ? &t->said : &none;
+}
+
+const char *
+reach_trouble(const struct node *n, char *text, size_t size)
+{
+	const struct id_set *misses = &n->reach->own.misses;
+	char members[SPACE_NAMES_BYTES];
+
+	if (misses->count == 0)
+		return NULL;
+	space_name_members(misses, members);
+	snprintf(text, size, PROBLEM_CANNOT_REACH "%s: %s", members,
+		 find(n, misses->ids[0])->why);
+	return text;
+}
