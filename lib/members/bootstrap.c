@@ -287,6 +287,11 @@ campaign_tick(struct node *n)
 
 	if (n->members->campaign_ms == 0 || n->now_ms < n->members->campaign_ms)
 		return;
+	/* A clone must find that out first. */
+	if (n->members->clone.is_asking) {
+		campaign_soon(n);
+		return;
+	}
 	n->members->campaign_ms = 0;
 	if (core_leader(n->core) == 0)
 		/* The core refuses if this member has no vote. */

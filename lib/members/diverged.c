@@ -168,8 +168,10 @@ first_other(struct node *n, const struct peer_message *pm)
 	if (pm->message.type != MESSAGE_APPEND || a->count == 0)
 		return 0;
 	/* Without a time the leader has confirmed that the logs are the same.
+	 * If they share an entry of its term, it was rolled back: rollback.h.
 	 */
-	if (pm->message.held.time_ms != 0 && at <= core_last(n->core).index &&
+	if (pm->message.held.time_ms != 0 && a->prev.term != pm->message.term &&
+	    at <= core_last(n->core).index &&
 	    core_term_at(n->core, at) == a->runs[0].term &&
 	    line_step(pm->body.data, pm->body.len, &line) &&
 	    diverged_has_other_time(n, at, line.time_ms))

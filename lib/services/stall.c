@@ -95,8 +95,8 @@ stall_trouble(const struct node *n, char text[STALL_TEXT_BYTES])
 	if (!stall_is_found(n))
 		return NULL;
 	snprintf(text, STALL_TEXT_BYTES, "stalled: entry %" PRIu64 " %s", next,
-		 next > core_last(n->core).index
+		 next > core_last(n->core).index && !space_is_out(n)
 			 ? "does not arrive; check the network and its MTU"
-			 : "cannot be applied; check the disk");
+			 : "cannot be stored; check the disk");
 	return text;
 }

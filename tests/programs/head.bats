@@ -75,7 +75,7 @@ setup() {
 check_forged() { # STATUS SCRIPT
 	sed "$2" export.ndjson >forged.ndjson
 	run -1 cmp -s export.ndjson forged.ndjson
-	python3 -IS "$BATS_TEST_DIRNAME/reseal.py" "$F/backup.snap" <forged.ndjson >forged.snap
+	python3 -BES "$BATS_TEST_DIRNAME/reseal.py" "$F/backup.snap" <forged.ndjson >forged.snap
 	raft-snapshot inspect --verify forged.snap
 	run "-$1" raft-dump --check --head=paper forged.ndjson
 	run "-$1" raft-dump --check --head=paper forged.snap

@@ -6,21 +6,7 @@ The lines are renumbered, and all checksums are made right.
 import re
 import sys
 
-
-def remainder(crc):
-    for _ in range(8):
-        crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
-    return crc
-
-
-TABLE = [remainder(byte) for byte in range(256)]
-
-
-def crc32c(data):
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc = crc >> 8 ^ TABLE[crc & 0xFF ^ byte]
-    return crc ^ 0xFFFFFFFF
+from crc32c import crc32c
 
 
 def put(text, name, value):

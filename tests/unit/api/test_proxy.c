@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "api/proxy.h"
+#include "members/reach.h"
 #include "members/standing.h"
 #include "node/reply.h"
 
@@ -280,6 +281,7 @@ begin(void **state)
 	call_count = 0;
 	leader = 2;
 	proxies_open(n);
+	reach_open(n);
 	n->self.cluster = "123abc";
 	n->now_ms = 1000;
 	*state = n;
@@ -292,6 +294,7 @@ end(void **state)
 	struct node *n = *state;
 
 	proxies_close(n);
+	reach_close(n);
 	mem_free(n);
 	return 0;
 }

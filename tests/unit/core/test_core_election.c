@@ -192,13 +192,17 @@ voter_of_a_lower_term_helps_an_election_to_its_end(void **state)
 
 /* E9 */
 static void
-leader_that_campaigns_anew_is_not_refused_for_itself(void **state)
+leader_that_campaigns_anew_gets_a_vote_once_it_is_gone(void **state)
 {
 	struct lone *l = *state;
 
 	lone_heartbeat(l, 2, 1, 0);
 	lone_pre_vote(l, 3, 2, none);
 	assert_false(lone_granted(l));
+	lone_pre_vote(l, 2, 2, none); /* It may be a clone. */
+	assert_false(lone_granted(l));
+	lone_step(l, (struct event){.type = EVENT_PEER_UNREACHABLE,
+				    .as.unreachable.peer = 2});
 	lone_pre_vote(l, 2, 2, none);
 	assert_true(lone_granted(l));
 }
@@ -555,7 +559,7 @@ main(void)
 		TEST(votes_count_only_once_the_own_is_on_disk),
 		cmocka_unit_test(
 			voter_of_a_lower_term_helps_an_election_to_its_end),
-		TEST(leader_that_campaigns_anew_is_not_refused_for_itself),
+		TEST(leader_that_campaigns_anew_gets_a_vote_once_it_is_gone),
 		cmocka_unit_test(learner_votes_for_those_who_know_that_it_may),
 		cmocka_unit_test(partly_connected_cluster_keeps_one_leader),
 		cmocka_unit_test(leader_that_hears_nobody_steps_down),

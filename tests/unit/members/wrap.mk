@@ -6,3 +6,6 @@ WRAP_test_read_index = -Wl,--wrap=node_step,--wrap=node_is_leader \
 WRAP_test_bootstrap_campaign = -Wl,--wrap=node_step
 WRAP_test_standing_unsure = -Wl,--wrap=outbound_start
 WRAP_test_incarnations = -Wl,--wrap=node_is_leader,--wrap=node_entry_time_ms
+WRAP_test_rollback = -Wl,--wrap=node_entry_time_ms
+WRAP_test_reach = -Wl,--wrap=outbound_start,--wrap=outbound_cancel \
+	-Wl,--wrap=outbound_is_connecting,--wrap=outbound_reply_header

@@ -236,6 +236,7 @@ torn_debt_outlasts_the_loss_of_a_leader(void **state)
 	n->debt = DEBT_TORN;
 	pass(f, n->settings.torn_wait_ms);
 	lone_heartbeat(&f->lone, 2, 1, 3);
+	pass(f, n->settings.core.election_timeout_min_ms);
 	lone_vote(&f->lone, 2, 2, (struct log_end){3, 1});
 	assert_int_equal(core_leader(n->core), 0);
 	put_back_follow(n);

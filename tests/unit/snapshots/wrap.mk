@@ -4,7 +4,8 @@ WRAP_test_erase_steps = $(WRAP_ALONE),--wrap=portion_is_over,--wrap=erasing_writ
 WRAP_test_downloads = $(WRAP_ALONE)
 
 # These play the rest of the node.
-WRAP_test_installs = -Wl,--wrap=peers_reply,--wrap=peers_refuse
+WRAP_test_installs = -Wl,--wrap=inbound_counts \
+	-Wl,--wrap=peers_reply,--wrap=peers_refuse
 WRAP_test_installs_part = $(WRAP_test_installs)
 WRAP_test_installs_forgotten = $(WRAP_test_installs)
 WRAP_test_installs_random = $(WRAP_test_installs) \

@@ -161,6 +161,38 @@ witness_that_leads_is_no_leader(void **state)
 	expect(&f, "no-quorum: no leader;", "no leader has a majority", NULL);
 }
 
+static void
+voters_that_are_apart_cost_the_tolerance(void **state)
+{
+	struct fixture f;
+
+	(void)state;
+	fill(&f, 9000, 9001, 0);
+	strcpy(f.members[1].error, "cannot reach member 3: timed out");
+	strcpy(f.members[2].error, "cannot reach member 2: timed out");
+	expect(&f, "degraded: member 2: cannot reach member 3: timed out; l",
+	       NEXT, NULL);
+	/* A cause comes before its effect. */
+	strcpy(f.members[2].error, "its certificate has expired");
+	expect(&f, "degraded: member 3: its certificate has expired; l", NEXT,
+	       NULL);
+}
+
+static void
+cluster_that_commits_nothing_has_no_quorum(void **state)
+{
+	struct fixture f;
+
+	(void)state;
+	fill(&f, 9000, 9001, 0);
+	strcpy(f.members[0].error, "nothing was committed for 7 s");
+	strcpy(f.members[1].error, "the disk hangs");
+	expect(&f,
+	       "no-quorum: nothing was committed for 7 s; member 2: the disk "
+	       "hangs; l",
+	       "no leader has a majority", NULL);
+}
+
 int
 main(void)
 {
@@ -169,6 +201,8 @@ main(void)
 		cmocka_unit_test(witness_is_the_second_copy_within_its_limit),
 		cmocka_unit_test(only_copy_is_named_until_there_is_another),
 		cmocka_unit_test(witness_that_leads_is_no_leader),
+		cmocka_unit_test(voters_that_are_apart_cost_the_tolerance),
+		cmocka_unit_test(cluster_that_commits_nothing_has_no_quorum),
 	};
 
 	return unit_run("witness_copies", tests, LEN(tests));

@@ -23,6 +23,15 @@ void __wrap_peers_reply(struct node *n, const struct message *reply);
 void __wrap_peers_refuse(struct node *n, const struct message *reply,
 			 enum problem_kind kind, const char *why);
 
+struct inbound_counts __wrap_inbound_counts(const struct inbound *in);
+
+struct inbound_counts
+__wrap_inbound_counts(const struct inbound *in)
+{
+	(void)in;
+	return (struct inbound_counts){.slow_body_ms = 0};
+}
+
 void
 __wrap_peers_reply(struct node *n, const struct message *reply)
 {

@@ -175,7 +175,8 @@ replies_travel(void **state)
 	pass_reply(&m, &got);
 
 	m = peers_message(MESSAGE_HEARTBEAT_REPLY);
-	m.as.heartbeat_reply = (struct message_heartbeat_reply){3, 9, true};
+	m.as.heartbeat_reply =
+		(struct message_heartbeat_reply){3, 9, true, true};
 	pass_reply(&m, &got);
 
 	m = peers_message(MESSAGE_SNAPSHOT_REPLY);
@@ -187,6 +188,49 @@ replies_travel(void **state)
 
 	m = peers_message(MESSAGE_TIMEOUT_NOW_REPLY);
 	pass_reply(&m, &got);
+}
+
+static void
+heartbeat_has_lists_of_members(void **state)
+{
+	static const struct peer_contacts contacts = {
+		.reaches = {2, {1, LIMIT_NUMBER}}, .misses = {1, {3}}};
+	static const char *const bad[] = {
+		"[2,1]",
+		"[1,1]",
+		"[0]",
+		"[-1]",
+		"[[1,2]]",
+		"[\"1\"]",
+		"7",
+		"[9007199254740992]",
+		"[1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17]"};
+	const struct message m = peers_message(MESSAGE_HEARTBEAT);
+	struct peer_identity from = peers_one;
+	struct peer_message got;
+	struct rk_error err;
+	struct bytes body;
+	size_t i;
+
+	(void)state;
+	from.contacts = &contacts;
+	from.log_end = 12;
+	body = peers_encode(&from, &m, peers_nothing);
+	assert_int_equal(peer_decode_request(peers_slice(&body),
+					     peer_path(m.type), &peers_two,
+					     &got, &err),
+			 RK_OK);
+	assert_true(got.tells_contacts);
+	assert_memory_equal(&got.contacts, &contacts, sizeof contacts);
+	assert_int_equal(got.log_end, 12);
+	peer_message_close(&got);
+	assert_int_equal(peers_decode_with(&body, m.type, "reaches", "[]"),
+			 RK_OK);
+	for (i = 0; i < LEN(bad); i++)
+		assert_int_equal(
+			peers_decode_with(&body, m.type, "reaches", bad[i]),
+			RK_USAGE);
+	bytes_close(&body);
 }
 
 static void
@@ -374,6 +418,7 @@ main(void)
 		cmocka_unit_test(heartbeat_and_timeout_now_travel),
 		cmocka_unit_test(saved_states_travel_with_heartbeats),
 		cmocka_unit_test(replies_travel),
+		cmocka_unit_test(heartbeat_has_lists_of_members),
 		cmocka_unit_test(append_travels_with_its_lines),
 		cmocka_unit_test(append_without_entries_travels),
 		cmocka_unit_test(snapshot_chunk_travels),

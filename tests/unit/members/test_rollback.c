@@ -1,0 +1,126 @@
+/* test_rollback.c - how the entries of a leader that was rolled back are told
+ * from those that it has forgotten. */
+
+#include "unit.h"
+
+#include "entry/line.h"
+#include "members/rollback.h"
+#include "peers.h"
+
+#define TERM 7
+
+uint64_t __wrap_node_entry_time_ms(struct node *n, rk_index index);
+
+static uint64_t time_ms; /* Of every entry here. */
+
+uint64_t
+__wrap_node_entry_time_ms(struct node *n, rk_index index)
+{
+	(void)n;
+	(void)index;
+	return time_ms;
+}
+
+/* The log has one entry of an older term, and two of this one. */
+static int
+setup(void **state)
+{
+	static const struct term_run runs[] = {{TERM - 1, 1}, {TERM, 2}};
+	const struct core_start start = {
+		.hard_state.term = TERM,
+		.runs = runs,
+		.run_count = LEN(runs),
+		.initial.voters = {.count = 3, .ids = {1, 2, 3}}};
+	struct node *n = mem_alloc(1, sizeof *n);
+
+	core_settings_init(&n->settings.core);
+	n->settings.core.id = 1;
+	n->core = core_new(&n->settings.core, &start);
+	*state = n;
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	struct node *n = *state;
+
+	core_free(n->core);
+	mem_free(n);
+	return 0;
+}
+
+/* Whether two entries after `prev` fork a log whose times differ by `skew_ms`.
+ */
+static bool
+forks(struct node *n, rk_index prev, uint64_t skew_ms)
+{
+	struct peer_message pm = {
+		.message = {MESSAGE_APPEND, .term = TERM,
+			    .as.append = {.prev = {prev, TERM}, .count = 2}}};
+	struct line line = {.index = 0};
+	struct bytes lines = {0};
+	bool is_fork;
+
+	peers_append_line(&lines, prev + 1, TERM, RK_ENTRY_DATA, "a");
+	peers_append_line(&lines, prev + 2, TERM, RK_ENTRY_DATA, "b");
+	assert_true(line_step(lines.data, lines.len, &line));
+	pm.body = peers_slice(&lines);
+	time_ms = line.time_ms;
+	pm.prev_time_ms = rollback_prev_time_ms(n, &pm.message);
+	time_ms += skew_ms;
+	is_fork = rollback_is_fork(n, &pm);
+	bytes_close(&lines);
+	return is_fork;
+}
+
+static void
+append_that_repeats_another_entry_is_a_fork(void **state)
+{
+	assert_false(forks(*state, 2, 0));
+	assert_true(forks(*state, 2, 1));
+}
+
+static void
+append_that_continues_another_entry_is_a_fork(void **state)
+{
+	assert_false(forks(*state, 3, 0));
+	assert_true(forks(*state, 3, 1));
+}
+
+static void
+append_beyond_the_log_is_no_fork(void **state)
+{
+	assert_false(forks(*state, 4, 1));
+}
+
+static void
+reply_with_another_entry_shows_a_longer_log(void **state)
+{
+	struct message reply = {
+		MESSAGE_HEARTBEAT_REPLY, .term = TERM,
+		.as.heartbeat_reply = {.last = 2, .is_of_term = true}};
+
+	time_ms = 1000;
+	rollback_describe(*state, &reply);
+	rollback_compare(*state, &reply);
+	assert_int_equal(reply.as.heartbeat_reply.last, 2);
+	time_ms++;
+	rollback_compare(*state, &reply);
+	assert_int_equal(reply.as.heartbeat_reply.last, 4);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		TEST(append_that_repeats_another_entry_is_a_fork),
+		TEST(append_that_continues_another_entry_is_a_fork),
+		TEST(append_beyond_the_log_is_no_fork),
+		TEST(reply_with_another_entry_shows_a_longer_log),
+	};
+
+	return unit_run("rollback", tests, LEN(tests));
+}
