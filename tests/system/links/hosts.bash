@@ -14,10 +14,11 @@
 #
 # Or run tests with them: make check-links LINKS='log join' RAFTKIT_BIN=DIRECTORY
 # The defaults are CONGESTION=cubic and COMPRESSION=off. programs[ID]=DIRECTORY gives one
-# member another raft-node, and options[ID] more options.
+# member another raft-node, options[ID] more options, machines[ID] a program to serve, and
+# wrappers[ID] a command that runs it. With NAMED=1 members know each other as hostID.test.
 
 cable=$(realpath -m "${RAFTKIT_TESTS:-${BASH_SOURCE[0]%/*}/../../../build/plain/tests}")/link-cable
-declare -ga hosts=() members=() programs=() options=() started=()
+declare -ga hosts=() members=() programs=() options=() machines=() wrappers=() started=()
 
 on() { # HOST COMMAND [ARG...]
 	nsenter -n -t "${hosts[$1]}" "${@:2}"
@@ -46,7 +47,7 @@ hosts_start() {
 		on 0 ip link add name "to$host" up master eth0 \
 			type veth peer name eth0 netns "${hosts[host]}"
 		set_address "$host" "10.9.0.$host"
-		raft-cert member tls "$host" "10.9.0.$host" >/dev/null
+		raft-cert member tls "$host" "10.9.0.$host" "host$host.test" >/dev/null
 	done
 }
 
@@ -59,10 +60,12 @@ set_address() { # HOST ADDRESS
 	END
 }
 
+# The newest first: a member cannot end while strace delays it.
 hosts_stop() {
-	local pid
-	for pid in $(jobs -p); do
-		[[ " ${started[*]} " != *" $pid "* ]] || end_process "$pid"
+	local pid running
+	running=" $(jobs -p | paste -sd ' ') "
+	for pid in $(printf '%s\n' "${started[@]}" | tac); do
+		[[ $running != *" $pid "* ]] || end_process "$pid"
 	done
 } 2>/dev/null
 
@@ -110,18 +113,23 @@ bytes_at() { # DEVICE
 	awk -v name="$1:" '$1 == name { print $2 }' "/proc/${hosts[0]}/net/dev"
 }
 
+address_of() { # ID
+	if [ -n "${NAMED-}" ]; then echo "host$1.test:7400"; else echo "10.9.0.$1:7400"; fi
+}
+
 # Members 1 to 3 are the first ones, and member 4 joins them.
 member_start() { # ID
-	local node=${programs[$1]:+${programs[$1]}/}raft-node
-	local words=--members=1=10.9.0.1:7400,2=10.9.0.2:7400,3=10.9.0.3:7400
-	[ "$1" -ne 4 ] || words=--join=10.9.0.1:7400
+	local node=${programs[$1]:+${programs[$1]}/}raft-node words
+	words=--members=1=$(address_of 1),2=$(address_of 2),3=$(address_of 3)
+	[ "$1" -ne 4 ] || words=--join=$(address_of 1)
 	if [ "${COMPRESSION:-off}" = off ] &&
 		"$node" serve --compression=off --help &>/dev/null; then
 		words+=' --compression=off'
 	fi
 	# shellcheck disable=SC2086 # Options are words.
-	spawn "$1" "$node" serve -D "$1" --id="$1" -l "10.9.0.$1:7400" --require-tls \
-		--tls="tls/member-$1" $words ${options[$1]-} &>>"$1.trace"
+	spawn "$1" ${wrappers[$1]-} "$node" serve -D "$1" --id="$1" -l "10.9.0.$1:7400" \
+		--require-tls --tls="tls/member-$1" $words ${options[$1]-} \
+		${machines[$1]:+-- ${machines[$1]}} &>>"$1.trace"
 	members[$1]=$!
 }
 
@@ -129,14 +137,14 @@ member_kill() { # ID
 	end_process "${members[$1]}"
 }
 
-# Start three members, of which the first leads.
+# Start three members, of which the first leads, or $LEADER.
 members_start() { # [OPTION...]
-	local id
+	local id leader=${LEADER:-1}
 	for id in 1 2 3 4; do options[id]+=" $*"; done
 	for id in 1 2 3; do member_start "$id"; done
 	on 0 raft-status --wait=healthy -t 120s >/dev/null || return
 	for _ in {1..20}; do
-		[[ $(on 0 raft-member transfer 1) != *' -> 1' ]] || return 0
+		[[ $(on 0 raft-member transfer "$leader") != *" -> $leader" ]] || return 0
 		sleep 1
 	done
 	return 1

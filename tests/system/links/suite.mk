@@ -5,7 +5,7 @@
 #   make check-links-quick              a few that also pass on a busy machine
 LINKS = $(shell sed -n 's/^@test "\([a-z0-9-]*\):.*/\1/p' tests/system/links/links.bats)
 
-$B/tests/link-cable: $B/tests/system/links/cable.o $(LIB_A)
+$B/tests/link-cable: $B/tests/system/links/cable.o $(patsubst %,$B/lib/base/%.o,clock mem prng)
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $^
 
