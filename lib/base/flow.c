@@ -231,3 +231,14 @@ flow_moved_ms(struct flow *f, int fd)
 		return f->moved_ms;
 	return clamp(f->moved_ms + RECOVERY_TRIPS * s.trip_ms, 0, s.now_ms);
 }
+
+bool
+flow_is_unacknowledged(int fd)
+{
+	struct tcp_info info = {.tcpi_unacked = 0};
+	socklen_t len = sizeof info;
+
+	return fd >= 0 &&
+	       getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
+	       info.tcpi_unacked != 0;
+}

@@ -70,6 +70,10 @@ void flow_drained(struct flow *f);
  * their way count as moving for a few round trips. */
 uint64_t flow_moved_ms(struct flow *f, int fd);
 
+/* Whether a packet that was sent on `fd`, which may be the first one of a
+ * connection, has no acknowledgement yet. */
+bool flow_is_unacknowledged(int fd);
+
 /* Learn from a sample. The functions above take their own. */
 void flow_note(struct flow *f, const struct flow_sample *s);
 

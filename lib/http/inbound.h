@@ -158,6 +158,7 @@ struct inbound_counts {
 	uint64_t held_bytes;  /* The memory that requests hold now. */
 	/* When a part of a member's message last came long after its head. */
 	uint64_t slow_body_ms;
+	uint64_t starved_ms; /* When accept() last lacked a descriptor. */
 };
 struct inbound_counts inbound_counts(const struct inbound *in);
 

@@ -288,10 +288,12 @@ accept_next(struct inbound *in, struct inbound_listener *listener)
 					"all connection slots are in use");
 	fd = accept4(listener->fd, &from.any, &len,
 		     SOCK_CLOEXEC | SOCK_NONBLOCK);
+	if (fd < 0 && (errno == EMFILE || errno == ENFILE)) {
+		in->counts.starved_ms = clock_now_ms();
+		return evict_for_client(in, listener, "no descriptors left");
+	}
 	if (fd >= 0)
 		open_link(in, listener, fd, &from);
-	else if (errno == EMFILE || errno == ENFILE)
-		return evict_for_client(in, listener, "no descriptors left");
 	else if (errno == EAGAIN)
 		listener->is_pending = false;
 	else if (errno != ECONNABORTED)

@@ -8,6 +8,7 @@
 
 #include <sys/types.h>
 
+#include "base/damper.h"
 #include "http/conn.h"
 #include "http/head.h"
 #include "http/inbound.h"
@@ -187,11 +188,12 @@ struct inbound {
 	uint64_t writes;     /* Requests other than GET and HEAD. */
 	uint64_t warned_ms;  /* When the last warning was traced. */
 	uint64_t suppressed; /* Warnings since then that were not traced. */
+	struct damper warnings;
 };
 
 /* inbound_server.c: move a node to the end of a list; NULL: off its list. */
 void list_move(struct link_node *node, struct link_list *list);
-/* Trace a warning, but at most one a second. */
+/* Trace a warning, but at most one a second, and fewer if they go on. */
 void inbound_warn(struct inbound *in, const char *what, const char *why);
 
 /* inbound_listen.c: accept the clients that are waiting, or some of them. */

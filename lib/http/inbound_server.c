@@ -80,7 +80,8 @@ inbound_warn(struct inbound *in, const char *what, const char *why)
 {
 	uint64_t now_ms = clock_now_ms();
 
-	if (in->warned_ms != 0 && now_ms < in->warned_ms + WARNING_STEP_MS) {
+	if ((in->warned_ms != 0 && now_ms < in->warned_ms + WARNING_STEP_MS) ||
+	    !damper_allows(&in->warnings, now_ms)) {
 		in->suppressed++;
 		return;
 	}

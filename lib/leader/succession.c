@@ -164,14 +164,23 @@ find_heir(const struct node *n, const struct core_status *s)
 }
 
 static bool
-is_missed_by_majority(const struct node *n, const struct core_status *s)
+misses(const struct node *n, rk_id from, rk_id to)
+{
+	return id_set_contains(&reach_of(n, from)->misses, to);
+}
+
+/* Whether probes fail, in either direction, with a majority that answers
+ * heartbeats. */
+static bool
+is_apart(const struct node *n, const struct core_status *s)
 {
 	const struct core_stream_status *p;
 	struct id_set missing = {.count = 0};
 
 	for (p = s->streams; p < s->streams + s->stream_count; p++) {
 		if (changes_is_reachable(n, p) &&
-		    id_set_contains(&reach_of(n, p->peer)->misses, n->self.id))
+		    (misses(n, p->peer, n->self.id) ||
+		     misses(n, n->self.id, p->peer)))
 			id_set_add(&missing, p->peer);
 	}
 	return is_majority(n, &missing);
@@ -212,8 +221,7 @@ consider(struct node *n, const struct core_status *s)
 {
 	const bool is_stalled = succession_stalled_ms(n) != 0;
 	const struct core_stream_status *heir =
-		is_stalled || is_missed_by_majority(n, s) ? find_heir(n, s)
-							  : NULL;
+		is_stalled || is_apart(n, s) ? find_heir(n, s) : NULL;
 
 	if (heir == NULL) {
 		n->succession->trouble_ms = 0;
@@ -226,9 +234,9 @@ consider(struct node *n, const struct core_status *s)
 		give_way(n, &(struct event){.type = EVENT_RESIGN});
 	} else if (succession_works(n, heir) && !s->transferring) {
 		trace_line(n->trace, TRACE_WARNING,
-			   "a majority cannot reach this member at %s: handing "
-			   "leadership over to member %" PRIu64,
-			   node_show_url(n, n->url).text, heir->peer);
+			   "new connections to or from a majority fail: "
+			   "handing leadership over to member %" PRIu64,
+			   heir->peer);
 		give_way(n, &(struct event){.type = EVENT_TRANSFER,
 					    .as.transfer_to = heir->peer});
 	}

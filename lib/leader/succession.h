@@ -3,7 +3,7 @@
  * A member works if it can be reached and stores entries. That it answers
  * heartbeats is not enough. A leader gives way in two cases:
  *
- *   - A majority cannot reach it: it hands over.
+ *   - A majority cannot reach it, or it cannot reach them: it hands over.
  *   - Its entries do not arrive: it resigns, as no other member has them all.
  *
  * It does so only if the probes (members/reach.h) show that another member

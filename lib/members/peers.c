@@ -14,6 +14,7 @@
 #include "core/configuration.h"
 #include "core/pace.h"
 #include "members/bootstrap.h"
+#include "members/contact.h"
 #include "members/exchange.h"
 #include "members/incarnations.h"
 #include "members/members.h"
@@ -44,12 +45,6 @@ struct early_append {
 	uint64_t until_ms;
 };
 
-/* When a member that could not be reached has last come back. */
-struct comeback {
-	rk_id id;
-	uint64_t at_ms;
-};
-
 struct peers {
 	struct held_list held;
 	struct peer_call *appends; /* Those in flight, oldest first. */
@@ -65,9 +60,6 @@ struct peers {
 	struct event_peer_unreachable *failed;
 	size_t failed_count;
 	size_t failed_cap;
-	struct comeback *comebacks;
-	size_t comeback_count;
-	size_t comeback_cap;
 	/* The last body. The next stream probably needs the same. */
 	struct payload *body;
 	rk_index body_from;
@@ -106,7 +98,6 @@ peers_free(struct peers *p)
 	held_close(&p->held);
 	payload_unref(p->body);
 	mem_free(p->failed);
-	mem_free(p->comebacks);
 	mem_free(p->gated);
 	mem_free(p->early);
 	mem_free(p);
@@ -200,64 +191,6 @@ held_take_crowded(struct held_list *list, rk_id from, struct held_request *h)
 	return true;
 }
 
-/* ---- which members can be reached; each change is traced once ---- */
-
-void
-contact_lost(struct node *n, rk_id id, const char *why)
-{
-	const char *url = members_url(n, id);
-
-	bootstrap_switch_address(n, id);
-	if (!id_set_add(&n->down, id))
-		return;
-	trace_line(n->trace, TRACE_WARNING,
-		   "member %" PRIu64 " (%s) cannot be reached: %s", id,
-		   node_show_url(n, url != NULL ? url : "-").text, why);
-}
-
-/* The position of a member's comeback; `comeback_count` if it has none. */
-static size_t
-find_comeback(const struct peers *p, rk_id id)
-{
-	size_t i = 0;
-
-	while (i < p->comeback_count && p->comebacks[i].id != id)
-		i++;
-	return i;
-}
-
-void
-contact_failed(struct node *n, rk_id id, uint64_t sent_ms, const char *why)
-{
-	const struct peers *p = n->peers;
-	const size_t i = find_comeback(p, id);
-
-	if (i == p->comeback_count || sent_ms > p->comebacks[i].at_ms)
-		contact_lost(n, id, why);
-}
-
-static void
-note_comeback(struct peers *p, rk_id id, uint64_t now_ms)
-{
-	const size_t i = find_comeback(p, id);
-
-	if (i == p->comeback_count)
-		p->comebacks =
-			mem_grow(p->comebacks, &p->comeback_cap,
-				 ++p->comeback_count, sizeof *p->comebacks);
-	p->comebacks[i] = (struct comeback){id, now_ms};
-}
-
-void
-contact_found(struct node *n, rk_id id)
-{
-	if (!id_set_contains(&n->down, id))
-		return;
-	note_comeback(n->peers, id, n->now_ms);
-	id_set_remove(&n->down, id);
-	trace_line(n->trace, TRACE_INFO, "member %" PRIu64 " is back", id);
-}
-
 /* A member's term is much too high, perhaps because of a forged message. The
  * core then ignores its messages, and it ignores those of the others: an
  * operator must act. */
@@ -273,22 +206,6 @@ report_far_term(struct node *n, const struct message *m)
 		 "directory and add it again",
 		 m->term, core_term(n->core));
 	contact_lost(n, m->from, why);
-}
-
-bool
-contact_has_voter(const struct node *n)
-{
-	const struct id_set *voters =
-		&core_configuration(n->core)->configuration.voters;
-	size_t i;
-
-	for (i = 0; i < voters->count; i++) {
-		if (voters->ids[i] != n->self.id &&
-		    !node_is_witness(n, voters->ids[i]) &&
-		    !id_set_contains(&n->down, voters->ids[i]))
-			return true;
-	}
-	return false;
 }
 
 /* ---- outgoing requests ---- */
@@ -475,10 +392,10 @@ is_out_of_reach(const struct node *n, const struct peer_call *c,
 	/* The connection of a stale append may have been closed on purpose. */
 	if (outcome == OUTBOUND_CUT)
 		return !c->is_stale;
-	if (outcome == OUTBOUND_OK || c->sent.type != MESSAGE_HEARTBEAT)
+	if (outcome == OUTBOUND_OK)
 		return true;
-	/* On a full link, a heartbeat may lose a packet or wait for a handshake
-	 * while later ones are answered. */
+	/* Later heartbeats may be answered while a request loses its packets or
+	 * waits for a handshake. */
 	core_status(n->core, &s);
 	for (i = 0; i < s.stream_count; i++) {
 		if (s.streams[i].peer == c->sent.to)

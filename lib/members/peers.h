@@ -31,18 +31,6 @@ void peers_refuse(struct node *n, const struct message *reply,
 void peers_watcher_came(struct node *n);
 void peers_watcher_left(struct node *n);
 
-/* ---- which members can be reached ---- */
-
-void contact_lost(struct node *n, rk_id id, const char *why);
-/* Like contact_lost(), for a request that was sent at `sent_ms`. It does not
- * count if the member has come back since: after an outage, old attempts to
- * connect still time out. */
-void contact_failed(struct node *n, rk_id id, uint64_t sent_ms,
-		    const char *why);
-void contact_found(struct node *n, rk_id id);
-/* Whether another voter may be running. */
-bool contact_has_voter(const struct node *n);
-
 /* ---- requests that wait for the core's reply ---- */
 
 struct held_request {

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "core/configuration.h"
+#include "members/contact.h"
 #include "members/members.h"
 #include "records/problem_field.h"
 
@@ -25,7 +26,7 @@ enum {
 	LIST_LIFE = 10,
 };
 
-/* The time to connect doubles with this many failures. */
+/* The time for the kernel's answer doubles with this many failures. */
 #define DOUBLINGS_MAX 2
 
 /* A doubt is ignored for this multiple of a good probe's duration, so probes
@@ -112,8 +113,8 @@ succeed(struct target *t)
 	struct node *n = t->node;
 
 	if (id_set_contains(&n->reach->own.misses, t->id))
-		trace_line(n->trace, TRACE_INFO,
-			   "member %" PRIu64 " can be reached again", t->id);
+		contact_trace(n, t->id, TRACE_INFO,
+			      "member %" PRIu64 " can be reached again", t->id);
 	clear_failures(t);
 	id_set_add(&n->reach->own.reaches, t->id);
 	t->took_ms = n->now_ms - t->sent_ms;
@@ -149,10 +150,10 @@ fail(struct target *t, const char *why, unsigned patience)
 	if (t->failures > 1 &&
 	    n->now_ms >= t->failing_ms + span_ms(n, patience) &&
 	    id_set_add(&own->misses, t->id))
-		trace_line(n->trace, TRACE_WARNING,
-			   "member %" PRIu64 " is up, but cannot be reached "
-			   "from here: %s",
-			   t->id, t->why);
+		contact_trace(n, t->id, TRACE_WARNING,
+			      "member %" PRIu64 " is up, but cannot be reached "
+			      "from here: %s",
+			      t->id, t->why);
 	t->next_ms =
 		t->sent_ms + span_ms(n, id_set_contains(&own->misses, t->id)
 						? MISSED_PERIOD
@@ -186,7 +187,8 @@ on_answer(void *user, struct outbound_call *call,
 				     cause_is_silence(reply->cause)
 			     ? BUSY_PATIENCE
 			     : PATIENCE);
-	} else if (reply->status != 200) {
+	} else if (reply->status != 200 && reply->status != 503) {
+		/* 503 only means that it knows no leader. */
 		problem_decode(reply->status, reply->body, &err, NULL);
 		fail(t, err.text, PATIENCE);
 	} else if (!names(call, "Raft-Node", t->id) ||
@@ -213,7 +215,7 @@ probe(struct target *t)
 	t->sent_ms = n->now_ms;
 	t->call = node_ask(n, (struct outbound_request){
 				      .url = members_url(n, t->id),
-				      .path = "/livez",
+				      .path = "/v1/leader",
 				      .lane = LANE_PROBE,
 				      .headers = headers,
 				      .deadline_ms = span_ms(n, BUSY_PATIENCE),
@@ -222,16 +224,17 @@ probe(struct target *t)
 				      .done = on_answer});
 }
 
-/* Whether the host's kernel should have answered by now. */
+/* Whether the host's kernel should have answered by now, however busy the
+ * member is. */
 static bool
 is_overdue(const struct target *t)
 {
 	const unsigned doublings =
 		t->failures < DOUBLINGS_MAX ? t->failures : DOUBLINGS_MAX;
 
-	return t->node->now_ms >= t->sent_ms + t->took_ms +
-					  span_ms(t->node, 1U << doublings) &&
-	       outbound_is_connecting(t->call);
+	return outbound_awaits_kernel(t->call) &&
+	       t->node->now_ms >= outbound_moved_ms(t->call) + t->took_ms +
+					  span_ms(t->node, 1U << doublings);
 }
 
 static void
@@ -258,8 +261,12 @@ advance(struct target *t)
 		return;
 	}
 	if (t->call != NULL && is_overdue(t)) {
+		const char *why = outbound_was_sent(t->call)
+					  ? "large packets do not arrive"
+					  : OUTBOUND_CONNECT_LATE;
+
 		outbound_cancel(t->call);
-		fail(t, OUTBOUND_CONNECT_LATE, PATIENCE);
+		fail(t, why, PATIENCE);
 	}
 	if (t->call == NULL && n->now_ms >= t->next_ms &&
 	    n->now_ms < r->list_ms + span_ms(n, 1))

@@ -22,6 +22,9 @@
 #include "services/signing.h"
 #include "services/stall.h"
 
+/* For this long a lack of descriptors counts, as it shows only at times. */
+#define STARVED_MS 60000
+
 const char *
 health_trust_error(const struct node *n)
 {
@@ -201,6 +204,18 @@ find_disk_hangs(struct node *n, char *text)
 }
 
 static const char *
+find_descriptors(struct node *n, char *text)
+{
+	const uint64_t starved_ms = inbound_counts(n->in).starved_ms;
+
+	(void)text;
+	return starved_ms != 0 && n->now_ms < starved_ms + STARVED_MS
+		       ? "out of file descriptors: raise the limit on open "
+			 "files"
+		       : NULL;
+}
+
+static const char *
 find_stalled(struct node *n, char *text)
 {
 	return stall_trouble(n, text);
@@ -277,6 +292,7 @@ const struct health_check health_checks[] = {
 	{"entries-overwritten", STATUS_ERROR, find_entries_overwritten},
 	{"witness-ahead", STATUS_ERROR, find_witness_ahead},
 	{"disk-hangs", STATUS_ERROR, find_disk_hangs},
+	{"descriptors", STATUS_ERROR, find_descriptors},
 	{"stalled", STATUS_ERROR, find_stalled},
 	/* Last of the errors, as the fault may be the other member's. */
 	{"unreachable", STATUS_ERROR, find_unreachable},

@@ -18,6 +18,7 @@
 #include "base/poller.h"
 #include "leader/proposals.h"
 #include "machine/program.h"
+#include "members/contact.h"
 #include "members/peers.h"
 #include "node/disk.h"
 #include "repair/repair.h"

@@ -351,6 +351,20 @@ add_down(struct rk_cluster_status *s, const struct rk_member_status *named)
 	}
 }
 
+/* Append the first member other than `named` that cannot reach another. */
+static void
+add_apart(struct rk_cluster_status *s, const struct rk_member_status *named)
+{
+	const struct rk_member_status *m = s->members;
+
+	for (; m < s->members + s->count; m++) {
+		if (m != named && has_error(m, PROBLEM_CANNOT_REACH)) {
+			add_problem(s, m, m->error);
+			return;
+		}
+	}
+}
+
 /* The first member with a problem; NULL: there is none. One that only cannot
  * reach another comes last, as the other may name the cause. */
 static const struct rk_member_status *
@@ -433,6 +447,8 @@ status_judge(struct rk_cluster_status *s)
 	else
 		add_problem(s, m, find_problem(m, leader));
 	add_down(s, m);
+	if (m->reachable)
+		add_apart(s, m);
 }
 
 /* ---- the state of a cluster in one sentence ---- */

@@ -134,9 +134,9 @@ void outbound_use_budget(struct outbound *out, const struct budget *budget);
 /* Stop or resume receiving. `data` may be called before this returns. */
 void outbound_pause(struct outbound_call *call, bool is_paused);
 
-/* Whether the call waits for the host's kernel to accept its connection. Not
- * for `is_peer`. */
-bool outbound_is_connecting(const struct outbound_call *call);
+/* Whether the host's kernel has yet to accept the call's connection, or to
+ * acknowledge some of its bytes. Not for `is_peer`. */
+bool outbound_awaits_kernel(const struct outbound_call *call);
 
 /* Whether the network has lately held back messages to this peer. */
 bool outbound_is_narrow(const struct outbound *out, const char *url);

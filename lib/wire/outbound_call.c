@@ -528,14 +528,9 @@ outbound_pause(struct outbound_call *call, bool is_paused)
 }
 
 bool
-outbound_is_connecting(const struct outbound_call *call)
+outbound_awaits_kernel(const struct outbound_call *call)
 {
-	const struct transfer *t = &call->transfer;
-	struct sockaddr_storage peer;
-	socklen_t len = sizeof peer;
-
-	return !t->is_connected && t->fd >= 0 &&
-	       getpeername(t->fd, (struct sockaddr *)&peer, &len) < 0;
+	return flow_is_unacknowledged(call->transfer.fd);
 }
 
 bool

@@ -104,7 +104,7 @@ followers_have() { # VALUE
 	only_at 2
 	raft-append --print=none line
 	[ "$(field_of 2 leader)" -eq 2 ]
-	grep 'a majority cannot reach this member' "$RAFT_CLUSTER_DIR/1.trace"
+	grep 'new connections to or from a majority fail' "$RAFT_CLUSTER_DIR/1.trace"
 }
 
 @test "half alive: a leader stays if no other voter can be reached either" {
@@ -120,7 +120,7 @@ followers_have() { # VALUE
 	wait_for is_not_ready 2 'the leader cannot be reached'
 	wait_for is_not_ready 3 'the leader cannot be reached'
 	raft-append --print=none line
-	fails grep -q 'a majority cannot reach' "$RAFT_CLUSTER_DIR/1.trace"
+	fails grep -q 'a majority fail' "$RAFT_CLUSTER_DIR/1.trace"
 	mend_network
 	raft-status --wait=healthy
 }

@@ -133,7 +133,7 @@ outbound_reply_header(const struct outbound_call *call, const char *name)
 }
 
 bool
-outbound_is_connecting(const struct outbound_call *call)
+outbound_awaits_kernel(const struct outbound_call *call)
 {
 	(void)call;
 	return false;

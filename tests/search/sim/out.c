@@ -409,7 +409,7 @@ outbound_was_sent(const struct outbound_call *call)
 }
 
 bool
-outbound_is_connecting(const struct outbound_call *call)
+outbound_awaits_kernel(const struct outbound_call *call)
 {
 	return !call->reply && call->moved_us == call->start_us;
 }

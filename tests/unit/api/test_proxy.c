@@ -233,6 +233,15 @@ __wrap_outbound_moved_ms(struct outbound_call *call)
 	return 0;
 }
 
+bool __wrap_outbound_awaits_kernel(const struct outbound_call *call);
+
+bool
+__wrap_outbound_awaits_kernel(const struct outbound_call *call)
+{
+	(void)call;
+	return false;
+}
+
 void
 __wrap_outbound_cancel(struct outbound_call *call)
 {

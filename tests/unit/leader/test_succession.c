@@ -105,6 +105,7 @@ setup(void **state)
 		contacts[id] =
 			(struct peer_contacts){.reaches = {2, {1, 5 - id}}};
 	}
+	contacts[1] = (struct peer_contacts){.reaches = {2, {2, 3}}};
 	step_count = 0;
 	is_moving = false;
 	return 0;
@@ -156,6 +157,19 @@ leader_that_a_majority_misses_hands_over_to_a_data_member(void **state)
 	assert_int_equal(step_count, 1);
 	assert_int_equal(stepped.type, EVENT_TRANSFER);
 	assert_int_equal(stepped.as.transfer_to, 3);
+}
+
+static void
+leader_that_cannot_open_connections_hands_over(void **state)
+{
+	(void)state;
+	cut(1, 2);
+	pass_ms(60000);
+	assert_int_equal(step_count, 0);
+	cut(1, 3);
+	pass_ms(100);
+	assert_int_equal(step_count, 1);
+	assert_int_equal(stepped.type, EVENT_TRANSFER);
 }
 
 static void
@@ -261,6 +275,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		TEST(leader_that_a_majority_misses_hands_over_to_a_data_member),
+		TEST(leader_that_cannot_open_connections_hands_over),
 		TEST(leader_stays_if_only_it_can_open_connections),
 		TEST(leader_resigns_when_its_entries_have_not_moved_for_five_seconds),
 		TEST(link_that_moves_is_progress),

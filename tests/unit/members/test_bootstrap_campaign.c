@@ -7,6 +7,7 @@
 
 #include "core/configuration.h"
 #include "members/bootstrap.h"
+#include "members/contact.h"
 #include "members/members_parts.h"
 #include "members/peers.h"
 #include "node/node.h"

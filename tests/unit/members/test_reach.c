@@ -7,6 +7,7 @@
 #include "unit.h"
 
 #include "core/configuration.h"
+#include "members/contact.h"
 #include "members/members.h"
 #include "members/reach.h"
 
@@ -15,6 +16,7 @@ enum host {
 	ANSWERS,
 	REFUSES,
 	DROPS,
+	IS_NARROW,   /* Bytes move, and it answers after three seconds. */
 	IS_BUSY,     /* Its kernel accepts, and then it is silent. */
 	IS_ORIGINAL, /* It answers, but does not lead. */
 };
@@ -36,7 +38,7 @@ struct outbound_call *
 __wrap_outbound_start(struct outbound *out,
 		      const struct outbound_request *request);
 void __wrap_outbound_cancel(struct outbound_call *call);
-bool __wrap_outbound_is_connecting(const struct outbound_call *call);
+bool __wrap_outbound_awaits_kernel(const struct outbound_call *call);
 const char *__wrap_outbound_reply_header(const struct outbound_call *call,
 					 const char *name);
 
@@ -74,9 +76,24 @@ __wrap_outbound_cancel(struct outbound_call *call)
 }
 
 bool
-__wrap_outbound_is_connecting(const struct outbound_call *call)
+__wrap_outbound_awaits_kernel(const struct outbound_call *call)
 {
-	return call->host == DROPS;
+	return call->host == DROPS || call->host == IS_NARROW;
+}
+
+uint64_t __wrap_outbound_moved_ms(struct outbound_call *call);
+bool __wrap_outbound_was_sent(const struct outbound_call *call);
+
+uint64_t
+__wrap_outbound_moved_ms(struct outbound_call *call)
+{
+	return call->host == IS_NARROW ? node->now_ms : call->sent_ms;
+}
+
+bool
+__wrap_outbound_was_sent(const struct outbound_call *call)
+{
+	return call->host != DROPS;
 }
 
 const char *
@@ -92,7 +109,8 @@ answer(struct outbound_call *c)
 {
 	if (!c->is_open)
 		return;
-	if (c->host == ANSWERS || c->host == IS_ORIGINAL)
+	if (c->host == ANSWERS || c->host == IS_ORIGINAL ||
+	    (c->host == IS_NARROW && node->now_ms >= c->sent_ms + 3000))
 		end_call(c, OUTBOUND_OK, NULL);
 	else if (c->host == REFUSES)
 		end_call(c, OUTBOUND_UNREACHABLE, "connection refused");
@@ -150,6 +168,7 @@ teardown(void **state)
 {
 	(void)state;
 	reach_close(node);
+	contact_close(node);
 	members_free(node->members);
 	core_free(node->core);
 	mem_free(node);
@@ -261,6 +280,22 @@ busy_leader_is_missed_only_after_eight_seconds(void **state)
 }
 
 static void
+leader_behind_a_narrow_link_is_reached_and_seldom_probed(void **state)
+{
+	int i;
+
+	(void)state;
+	calls[2].host = IS_NARROW;
+	for (i = 0; i < 120; i++) {
+		reach_doubt_leader(node);
+		pass_ms(500);
+		assert_false(misses(2));
+	}
+	assert_true(reaches(2));
+	assert_int_equal(calls[2].count, 4);
+}
+
+static void
 leader_is_missed_if_its_address_does_not_lead(void **state)
 {
 	(void)state;
@@ -282,6 +317,7 @@ main(void)
 		TEST(doubted_leader_that_drops_packets_is_missed_within_two_seconds),
 		TEST(leader_that_leaves_itself_out_is_probed_once),
 		TEST(busy_leader_is_missed_only_after_eight_seconds),
+		TEST(leader_behind_a_narrow_link_is_reached_and_seldom_probed),
 		TEST(leader_is_missed_if_its_address_does_not_lead),
 	};
 

@@ -170,12 +170,16 @@ voters_that_are_apart_cost_the_tolerance(void **state)
 	fill(&f, 9000, 9001, 0);
 	strcpy(f.members[1].error, "cannot reach member 3: timed out");
 	strcpy(f.members[2].error, "cannot reach member 2: timed out");
-	expect(&f, "degraded: member 2: cannot reach member 3: timed out; l",
+	expect(&f,
+	       "degraded: member 2: cannot reach member 3: timed out; member "
+	       "3: cannot reach member 2: timed out; l",
 	       NEXT, NULL);
 	/* A cause comes before its effect. */
 	strcpy(f.members[2].error, "its certificate has expired");
-	expect(&f, "degraded: member 3: its certificate has expired; l", NEXT,
-	       NULL);
+	expect(&f,
+	       "degraded: member 3: its certificate has expired; member 2: "
+	       "cannot reach member 3: timed out; l",
+	       NEXT, NULL);
 }
 
 static void
