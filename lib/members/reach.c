@@ -14,10 +14,8 @@
 
 /* Times, in halves of the longest election timeout. */
 enum {
-	/* From one probe to the next: after a success, and while the voter is
-	 * missed. A probe costs a TLS handshake. */
+	/* From a good probe to the next. Each costs a TLS handshake. */
 	PERIOD = 30,
-	MISSED_PERIOD = 4,
 	/* A voter is missed after two failures in a row that span this time. A
 	 * host that accepts the connection may only be busy. */
 	PATIENCE = 3,
@@ -132,6 +130,19 @@ renew_results(struct reach *r)
 		r->targets[i].next_ms = 0;
 }
 
+/* From a probe that has failed to the next. A fault that has lasted long will
+ * probably stay, and the link may be full. */
+static uint64_t
+pause_ms(const struct target *t)
+{
+	const struct node *n = t->node;
+	const uint64_t ms = span_ms(n, 1) + (n->now_ms - t->failing_ms) / 4;
+
+	if (!id_set_contains(&n->reach->own.misses, t->id))
+		return span_ms(n, 1);
+	return ms < span_ms(n, PERIOD) ? ms : span_ms(n, PERIOD);
+}
+
 static void
 fail(struct target *t, const char *why, unsigned patience)
 {
@@ -154,10 +165,7 @@ fail(struct target *t, const char *why, unsigned patience)
 			      "member %" PRIu64 " is up, but cannot be reached "
 			      "from here: %s",
 			      t->id, t->why);
-	t->next_ms =
-		t->sent_ms + span_ms(n, id_set_contains(&own->misses, t->id)
-						? MISSED_PERIOD
-						: 1);
+	t->next_ms = t->sent_ms + pause_ms(t);
 }
 
 static bool

@@ -20,6 +20,10 @@
  * Under load there are always some. */
 #define APPLY_LAG_MOST 1000
 
+/* The leader cannot reach a member that is up, and has not answered it for so
+ * long. */
+#define SILENT_MS 5000
+
 static const char *const verdict_name[] = {
 	[RK_HEALTHY] = "healthy",
 	[RK_DEGRADED] = "degraded",
@@ -351,12 +355,24 @@ add_down(struct rk_cluster_status *s, const struct rk_member_status *named)
 	}
 }
 
-/* Append the first member other than `named` that cannot reach another. */
+/* Append who cannot reach whom. The problem of `named` is in the reason
+ * already.
+ */
 static void
-add_apart(struct rk_cluster_status *s, const struct rk_member_status *named)
+add_apart(struct rk_cluster_status *s, const struct rk_member_status *named,
+	  const struct rk_member_status *leader)
 {
 	const struct rk_member_status *m = s->members;
+	char what[48];
 
+	if (named->leader == 0 && named->has_stream &&
+	    named->stream.contact_ms_ago > SILENT_MS &&
+	    named->uptime_ms > SILENT_MS) {
+		snprintf(what, sizeof what,
+			 PROBLEM_CANNOT_REACH "member %" PRIu64, named->id);
+		add_problem(s, leader, what);
+		return;
+	}
 	for (; m < s->members + s->count; m++) {
 		if (m != named && has_error(m, PROBLEM_CANNOT_REACH)) {
 			add_problem(s, m, m->error);
@@ -448,7 +464,7 @@ status_judge(struct rk_cluster_status *s)
 		add_problem(s, m, find_problem(m, leader));
 	add_down(s, m);
 	if (m->reachable)
-		add_apart(s, m);
+		add_apart(s, m, leader);
 }
 
 /* ---- the state of a cluster in one sentence ---- */

@@ -9,7 +9,7 @@ load disks
 QUICK='--election-timeout-min=1s --election-timeout-max=2s'
 
 teardown() {
-	[ -z "${FOLLOWERS-}" ] || kill "${FOLLOWERS[@]}" || true
+	[ -z "${CLIENTS-}" ] || kill "${CLIENTS[@]}" || true
 	[ -z "${TRACER-}" ] || mend_disk
 	cluster_stop
 	[ -z "${HAS_TABLE-}" ] || nft delete table inet faults
@@ -72,9 +72,9 @@ has_new_leader() { # OLD OTHER
 start_followers() {
 	raft-append --print=none -k app.conf old
 	raft-each --latest -k app.conf -- cat >"$BATS_TEST_TMPDIR/each" 3>&- &
-	FOLLOWERS=("$!")
+	CLIENTS=("$!")
 	raft-dump -f -k app.conf --raw >"$BATS_TEST_TMPDIR/dump" 3>&- &
-	FOLLOWERS+=("$!")
+	CLIENTS+=("$!")
 	wait_for followers_have old
 }
 
@@ -189,4 +189,31 @@ followers_have() { # VALUE
 	break_disk 2 delay_enter=600s
 	raft-append --print=none line
 	reports_problem 2 disk-hangs
+}
+
+@test "half alive: a rolling restart under load raises no alarm" {
+	local id
+	SAFE=1 cluster_start 3 "$QUICK"
+	yes line | raft-append -w 20 --print=none 3>&- &
+	CLIENTS=("$!")
+	for id in 1 2 3; do
+		raft-cluster restart "$id"
+		raft-status --wait=healthy
+	done
+	kill -0 "${CLIENTS[0]}"
+	raises_no_alarm "$RAFT_CLUSTER_DIR"/*.trace
+	fails grep stalled "$RAFT_CLUSTER_DIR"/*.trace
+}
+
+@test "half alive: a member that comes and goes does not fill the leader's trace" {
+	local began=$SECONDS
+	cluster_start 3 "$STEADY"
+	lead_by 1
+	for _ in {1..8}; do
+		raft-cluster kill 3
+		raft-append --print=none line
+		raft-cluster restart 3
+		raft-status --wait=healthy
+	done
+	[ "$(grep -c 'member 3' "$RAFT_CLUSTER_DIR/1.trace")" -le $((9 + (SECONDS - began) / 30)) ]
 }

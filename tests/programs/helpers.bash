@@ -299,6 +299,11 @@ takes_over() { # ID
 	[[ $(raft-member transfer "$1") == *" -> $1" ]]
 }
 
+# Fail if one of these traces takes a member for half alive.
+raises_no_alarm() { # TRACE...
+	prints_nothing sed -nE '/a majority fail|do not arrive|reached from here|is a clone/p' "$@"
+}
+
 # Whether every member has applied exactly the lines of FILE, in its order.
 members_hold() { # FILE
 	local id

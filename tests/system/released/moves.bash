@@ -57,6 +57,7 @@ there_and_back() { # FROM TO
 	touch enough
 	wait "$appender"
 	down_with lines
+	raises_no_alarm "$RAFT_CLUSTER_DIR"/*.trace
 	for bin in "$OLD" "$NEW"; do
 		"$bin/raft-dump" --diff "$RAFT_CLUSTER_DIR"/{1,2}
 		"$bin/raft-dump" --diff "$RAFT_CLUSTER_DIR"/{2,3}

@@ -183,6 +183,24 @@ voters_that_are_apart_cost_the_tolerance(void **state)
 }
 
 static void
+leader_that_cannot_reach_a_running_member_is_named(void **state)
+{
+	struct fixture f;
+
+	(void)state;
+	fill(&f, 9000, 9001, 0);
+	f.members[1].leader = 0;
+	f.members[1].stream.contact_ms_ago = 60000;
+	/* It has only just started. */
+	expect(&f, "member 2: does not follow the leader; leader 1", NEXT,
+	       NULL);
+	f.members[1].uptime_ms = 60000;
+	expect(&f,
+	       "follow the leader; member 1: cannot reach member 2; leader 1",
+	       NEXT, NULL);
+}
+
+static void
 cluster_that_commits_nothing_has_no_quorum(void **state)
 {
 	struct fixture f;
@@ -206,6 +224,8 @@ main(void)
 		cmocka_unit_test(only_copy_is_named_until_there_is_another),
 		cmocka_unit_test(witness_that_leads_is_no_leader),
 		cmocka_unit_test(voters_that_are_apart_cost_the_tolerance),
+		cmocka_unit_test(
+			leader_that_cannot_reach_a_running_member_is_named),
 		cmocka_unit_test(cluster_that_commits_nothing_has_no_quorum),
 	};
 
