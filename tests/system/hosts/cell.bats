@@ -49,10 +49,16 @@ cluster_begin() {
 	w-leader) LEADER=1 options[3]=--witness ;;
 	w-follower) LEADER=2 options[3]=--witness ;;
 	witness) LEADER=2 options[1]=--witness ;;
-	*) echo "no such role: $ROLE" && return 1 ;;
+	*)
+		echo "no such role: $ROLE"
+		return 1
+		;;
 	esac
-	[ "$(type -t "fault_$FAULT")" = function ]
-	[ "$(type -t "before_$FAULT")" != function ] || "before_$FAULT"
+	declare -F "fault_$FAULT" >/dev/null || {
+		echo "no such fault: $FAULT"
+		return 1
+	}
+	if declare -F "before_$FAULT" >/dev/null; then "before_$FAULT"; fi
 	members_start "$(scaled --election-timeout-min 500)" "$(scaled --election-timeout-max 1000)" \
 		"$(scaled --heartbeat-interval 100)" "$(scaled --disk-timeout 5000)"
 }
@@ -92,7 +98,7 @@ in_order() { # POINTS
 }
 
 @test "the other hosts go on working" {
-	local term began elections end=$((STAY * SCALE))
+	local term last_term began elections end=$((STAY * SCALE))
 	cluster_begin
 	clients_start
 	term=$(highest_term)
@@ -114,7 +120,8 @@ in_order() { # POINTS
 	point 1 appends_go_on
 	point 3 readers_go_on
 	point 2 locks_are_held
-	elections=$(($(highest_term) - term))
+	last_term=$(highest_term)
+	elections=$((last_term - term))
 	point 5 elections_are_few "$elections"
 	point L nothing_is_lost
 	printf '%6ss %2d %s%s\n' "$(longest_wait)" "$elections" \

@@ -28,5 +28,6 @@ cat <<'END'
 
 A cell has the longest wait of an append, the number of elections, and the failed points:
 1 appends, 2 locks, 3 readers, 4 verdict and metrics, 5 elections and traces, L lost lines.
-A point in parentheses is excused. With w-, and for the witness, there are two data members.
+With >, that append was still waiting at the end. A point in parentheses is excused.
+The columns w-leader, w-follower and witness have two data members and a witness.
 END
