@@ -13,6 +13,7 @@ static const char *const names[] = {
 	[CAUSE_REFUSED] = "refused",
 	[CAUSE_NO_HOST] = "no-host",
 	[CAUSE_NO_NAME] = "no-name",
+	[CAUSE_LOOKUP_LATE] = "lookup-late",
 	[CAUSE_CONNECT_LATE] = "connect-late",
 	[CAUSE_LATE] = "late",
 	[CAUSE_NO_TLS] = "no-tls",

@@ -12,6 +12,7 @@ enum cause {
 	CAUSE_REFUSED,      /* Nothing listens at the port or the path. */
 	CAUSE_NO_HOST,      /* No host has the address. */
 	CAUSE_NO_NAME,      /* The name cannot be resolved. */
+	CAUSE_LOOKUP_LATE,  /* No address for the name in time. */
 	CAUSE_CONNECT_LATE, /* No connection in time. */
 	CAUSE_LATE,         /* No answer in time. */
 	CAUSE_NO_TLS,       /* The handshake has failed. */
@@ -37,7 +38,8 @@ cause_is_absence(enum cause cause)
 static inline bool
 cause_is_silence(enum cause cause)
 {
-	return cause == CAUSE_CONNECT_LATE || cause == CAUSE_LATE;
+	return cause == CAUSE_LOOKUP_LATE || cause == CAUSE_CONNECT_LATE ||
+	       cause == CAUSE_LATE;
 }
 
 /* Whether a server has answered without a certificate of this authority. */

@@ -359,6 +359,10 @@ void client_add_learned(struct client *c, const char *list);
 /* If the name at c->at has several addresses, add an endpoint for each. */
 void client_add_addresses(struct client *c);
 
+/* Begin to look up all names that have no address. A renewal must not wait for
+ * a name server, whichever endpoint it needs. */
+void client_resolve_all(struct client *c);
+
 /* Whether the endpoint at c->at is a unix socket. */
 bool client_is_at_socket(const struct client *c);
 

@@ -359,13 +359,13 @@ should_fail_over(const struct attempt *a, const struct outbound_call *call)
 static void
 abandon(struct attempt *a, struct outbound_call *call)
 {
-	bool was_sent = outbound_was_sent(call);
+	const enum cause cause = outbound_late_cause(call);
 
 	outbound_cancel(call);
-	a->outcome = was_sent ? OUTBOUND_TIMEOUT : OUTBOUND_UNREACHABLE;
-	a->cause = was_sent ? CAUSE_LATE : CAUSE_CONNECT_LATE;
-	snprintf(a->why, sizeof a->why, "%s",
-		 was_sent ? "no answer in time" : OUTBOUND_CONNECT_LATE);
+	a->outcome =
+		cause == CAUSE_LATE ? OUTBOUND_TIMEOUT : OUTBOUND_UNREACHABLE;
+	a->cause = cause;
+	snprintf(a->why, sizeof a->why, "%s", outbound_late_text(cause));
 }
 
 /* A request may last longer than a certificate, or than the members. Returns

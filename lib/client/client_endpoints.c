@@ -100,6 +100,15 @@ client_add_addresses(struct client *c)
 		find_or_add(c, e->url, i, e->is_given);
 }
 
+void
+client_resolve_all(struct client *c)
+{
+	size_t i;
+
+	for (i = 0; i < c->endpoint_count; i++)
+		outbound_resolve(c->out, c->endpoints[i].url, false);
+}
+
 bool
 client_is_at_socket(const struct client *c)
 {

@@ -361,6 +361,7 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 	 * caller must have the result at once. */
 	if (!rc && clock_now_ms() - began_ms < CLIENT_ATTEMPT_MS)
 		client_rediscover(c);
+	client_resolve_all(c);
 	bytes_close(&path);
 	return rc;
 }

@@ -209,6 +209,17 @@ share_endpoints(struct rk_client *client, const struct client *from)
 		client_endpoint(c, from->endpoints[i].url, 0);
 }
 
+/* The lookups run beside the request for the lock. */
+static void
+resolve_endpoints(struct rk_client *client)
+{
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+
+	if (c != NULL)
+		client_resolve_all(c);
+}
+
 static enum rk_code
 delete_key(struct rk_client *c, const struct rk_lock *l, rk_index *there,
 	   struct rk_error *err)
@@ -242,6 +253,7 @@ keep_renewing(void *user)
 	if (!l->knows_members)
 		client_rediscover(c);
 	for (;;) {
+		client_resolve_all(c);
 		poll(timers, 2, -1);
 		if (rk_lock_until_ms(l) == 0)
 			return NULL;
@@ -475,6 +487,7 @@ take(struct rk_client *c, struct rk_lock *l, const struct rk_lock_options *o,
 	snprintf(own, sizeof own, "%s %d", host, (int)l->process);
 	q->data = (struct rk_data){data, strlen(data)};
 	client_swap_session(c, &q->session);
+	resolve_endpoints(c);
 	rc = acquire(c, l, q, o, err);
 	if (!q->in_doubt)
 		client_swap_session(c, &q->session);

@@ -98,7 +98,8 @@ take_outcome(struct census *s, bool is_whole, struct outcome *o)
 		rk_cluster_status_free(o->status);
 		o->status = NULL;
 	}
-	o->failure.is_partial = o->status == NULL && census_has_answer(s);
+	o->failure.is_partial = o->status == NULL && (census_has_answer(s) ||
+						      census_lacks_address(s));
 	o->failure.has_timed_out = o->status == NULL && census_has_timed_out(s);
 }
 

@@ -119,6 +119,17 @@ note_left(struct node *n, const struct addresses *before, rk_index index)
 	}
 }
 
+/* A follower first calls the other followers in an election. By then the name
+ * server may have failed with the leader's host. */
+static void
+resolve(struct node *n, const struct addresses *a)
+{
+	size_t i;
+
+	for (i = 0; n->out != NULL && i < a->count; i++)
+		outbound_resolve(n->out, a->members[i].url, true);
+}
+
 /* Make the newest addresses the current ones. For `index`, see note_left(). */
 static void
 publish(struct node *n, rk_index index)
@@ -131,6 +142,8 @@ publish(struct node *n, rk_index index)
 	    addresses_find(&n->addresses, n->self.id) != NULL)
 		addresses_set(&n->addresses, n->self.id, m->own_url);
 	note_left(n, &before, index);
+	resolve(n, &n->addresses);
+	resolve(n, &m->listed);
 }
 
 static void

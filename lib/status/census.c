@@ -188,7 +188,7 @@ census_is_complete(const struct census *s)
 const char *
 census_late_text(const struct outbound_call *call)
 {
-	return outbound_was_sent(call) ? OUTBOUND_LATE : OUTBOUND_CONNECT_LATE;
+	return outbound_late_text(outbound_late_cause(call));
 }
 
 static void

@@ -65,6 +65,10 @@ bool census_has_answer(const struct census *s);
 /* Whether a member has neither answered nor refused the connection. */
 bool census_has_silent(const struct census *s);
 
+/* Whether an address is unknown because its lookup has not ended. That says
+ * nothing about the member. */
+bool census_lacks_address(const struct census *s);
+
 /* Whether every endpoint has shown a certificate that this client refuses. */
 bool census_trusts_none(const struct census *s);
 
@@ -74,7 +78,8 @@ void census_reset(struct census *s);
 /* Begin the next round. */
 void census_again(struct census *s);
 
-/* RK_UNREACHABLE: `status` has no quorum only for lack of answers. */
+/* RK_UNREACHABLE: `status` has no quorum only for lack of answers, or a member
+ * is absent only because its name is still being resolved. */
 RK_CHECKED enum rk_code census_check(const struct census *s,
 				     const struct rk_cluster_status *status,
 				     struct rk_error *err);

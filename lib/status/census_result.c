@@ -32,7 +32,41 @@ cause_of(const struct query *q)
 {
 	if (q == NULL)
 		return CAUSE_OTHER;
-	return q->call != NULL ? CAUSE_LATE : q->cause;
+	if (q->call == NULL)
+		return q->cause;
+	return outbound_awaits_lookup(q->call) ? CAUSE_LOOKUP_LATE : CAUSE_LATE;
+}
+
+/* Whether our own lookup has kept `q` from asking. If a member's has, that
+ * member is really cut off. */
+static bool
+is_unresolved(const struct query *q)
+{
+	return q != NULL && !q->is_indirect && cause_of(q) == CAUSE_LOOKUP_LATE;
+}
+
+static const struct query *
+find_unresolved(const struct census *s)
+{
+	size_t i = 0;
+
+	while (i < s->count && !is_unresolved(s->queries[i]))
+		i++;
+	return i < s->count ? s->queries[i] : NULL;
+}
+
+bool
+census_lacks_address(const struct census *s)
+{
+	return find_unresolved(s) != NULL;
+}
+
+static enum rk_code
+explain_unresolved(const struct query *q, struct rk_error *err)
+{
+	error_set(err, RK_UNREACHABLE, "cannot tell whether %s is up: %s",
+		  status_short_url(q->url), OUTBOUND_LOOKUP_LATE);
+	return error_hint(err, "check the name servers, or use addresses");
 }
 
 /* The failed query for the member at `url`, or NULL. A member knows the reason
@@ -384,6 +418,8 @@ explain_silence(struct census *s, struct rk_error *err)
 		return error_set(err, RK_UNREACHABLE,
 				 "%.200s; %zu others cannot be reached",
 				 why->text, s->count - denied);
+	if (census_lacks_address(s))
+		return explain_unresolved(find_unresolved(s), err);
 	err->code = RK_UNREACHABLE;
 	if (s->count > 1)
 		error_wrap(err, "no endpoint reachable (%zu tried): %s",
@@ -464,6 +500,11 @@ census_check(const struct census *s, const struct rk_cluster_status *status,
 	bool has_leader = false;
 
 	for (i = 0; i < status->count; i++) {
+		const struct query *q =
+			find_failed(s, status->members[i].address);
+
+		if (!status->members[i].reachable && is_unresolved(q))
+			return explain_unresolved(q, err);
 		voters += status->members[i].voter;
 		up += status->members[i].voter && status->members[i].reachable;
 		has_leader |= status->members[i].leader != 0;
@@ -485,6 +526,8 @@ census_has_timed_out(const struct census *s)
 {
 	const struct survey *v = &s->survey;
 
+	if (census_lacks_address(s))
+		return true;
 	if (!census_has_answer(s))
 		return cause_is_silence(cause_of(s->queries[0]));
 	return v->call != NULL || v->why[0] == '\0' ||

@@ -33,15 +33,12 @@
 #define CONNECTING_MOST 6
 #define CONNECTING_MS   30
 
-/* CURLMOPT_QUICK_EXIT, which headers before version 8.20 do not have. */
-#define QUICK_EXIT ((CURLMoption)21)
-
 /* Trust only the cluster's authority, not those of the system. Since version
  * 8.17 libcurl uses those if the path is NULL. This path can have no files
  * below it, and both OpenSSL and GnuTLS accept it as an empty directory. */
 #define NO_AUTHORITIES "/dev/null"
 
-/* libcurl 7.87 has CURLOPT_QUICK_EXIT. The Makefile checks the same. */
+/* libcurl 7.87 has CURLOPT_CA_CACHE_TIMEOUT. The Makefile checks the same. */
 #define CURL_LEAST      0x075700
 #define CURL_LEAST_TEXT "7.87"
 
@@ -112,10 +109,6 @@ transfer_init(struct transfer *t, struct outbound_lane *lane,
 	TRANSFER_SET(t, CURLOPT_PATH_AS_IS, 1L);
 	TRANSFER_SET(t, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED);
 	TRANSFER_SET(t, CURLOPT_NOSIGNAL, 1L);
-	/* When a call ends, do not wait for a silent name server. */
-	TRANSFER_SET(t, CURLOPT_QUICK_EXIT, 1L);
-	/* Use an address until it fails; see outbound_host.c. */
-	TRANSFER_SET(t, CURLOPT_DNS_CACHE_TIMEOUT, OUTBOUND_FOR_EVER_S);
 	TRANSFER_SET(t, CURLOPT_TCP_NODELAY, 1L);
 	TRANSFER_SET(t, CURLOPT_TCP_KEEPALIVE, 1L);
 	TRANSFER_SET(t, CURLOPT_CONNECTTIMEOUT_MS, OUTBOUND_CONNECT_MS);
@@ -170,18 +163,25 @@ server_certificate(const struct transfer *t)
 }
 
 bool
+transfer_is_fresh(const struct transfer *t)
+{
+	long new_count = 0;
+
+	curl_easy_getinfo(t->easy, CURLINFO_NUM_CONNECTS, &new_count);
+	return new_count > 0;
+}
+
+bool
 transfer_check_name(struct transfer *t)
 {
 	struct revocations revoked = {.count = 0};
 	struct bytes list = {.data = NULL};
 	struct rk_error ignored;
-	long new_count = 0;
 
 	if (t->is_clear || !t->has_revocations)
 		return true;
 	/* A connection is reused only with the list that it was checked by. */
-	curl_easy_getinfo(t->easy, CURLINFO_NUM_CONNECTS, &new_count);
-	if (new_count == 0)
+	if (!transfer_is_fresh(t))
 		return true;
 	t->is_revoked =
 		list_read(t->lane->out->tls.files.revoked, &list, &ignored) ||
@@ -213,7 +213,8 @@ transfer_set_url(struct transfer *t)
 static void
 reset_state(struct transfer *t)
 {
-	t->is_connected = t->is_unwatched = t->is_revoked = false;
+	t->has_socket = t->is_connected = false;
+	t->is_unwatched = t->is_revoked = false;
 	t->why[0] = '\0';
 	t->started_ms = clock_now_ms();
 	t->check_ms = 0;
@@ -221,10 +222,16 @@ reset_state(struct transfer *t)
 }
 
 void
-transfer_start(struct transfer *t)
+transfer_hold(struct transfer *t)
 {
 	reset_state(t);
 	transfer_move(t, &t->lane->out->transfers);
+}
+
+void
+transfer_start(struct transfer *t)
+{
+	transfer_hold(t);
 	t->is_added = t->refused == NULL;
 	if (t->is_added)
 		MUST(curl_multi_add_handle(t->lane->multi, t->easy));
@@ -263,9 +270,8 @@ transfer_stop(struct transfer *t)
 	if (t->is_added)
 		curl_multi_remove_handle(t->lane->multi, t->easy);
 	t->is_added = false;
-	curl_slist_free_all(t->to);
-	curl_slist_free_all(t->unknown);
-	t->to = t->unknown = NULL;
+	curl_slist_free_all(t->addresses);
+	t->addresses = NULL;
 }
 
 void
@@ -276,15 +282,6 @@ transfer_close(struct transfer *t)
 		curl_easy_cleanup(t->easy);
 	t->easy = NULL;
 	bytes_close(&t->url);
-}
-
-bool
-transfer_has_resolved(const struct transfer *t)
-{
-	curl_off_t found_us = 0; /* Time from the start of the transfer. */
-
-	curl_easy_getinfo(t->easy, CURLINFO_NAMELOOKUP_TIME_T, &found_us);
-	return found_us != 0;
 }
 
 /* libcurl passes on the numbers of OpenSSL or of GnuTLS, whichever it uses. */
@@ -315,8 +312,6 @@ cause_of(CURLcode result, int number)
 {
 	if (result == CURLE_COULDNT_CONNECT)
 		return cause_of_errno(number);
-	if (result == CURLE_COULDNT_RESOLVE_HOST)
-		return CAUSE_NO_NAME;
 	if (result == CURLE_OPERATION_TIMEDOUT)
 		return CAUSE_CONNECT_LATE;
 	return result == CURLE_SSL_CONNECT_ERROR ? CAUSE_NO_TLS : CAUSE_OTHER;
@@ -332,8 +327,6 @@ transfer_explain(struct transfer *t, CURLcode result)
 	curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &number);
 	if (t->is_revoked)
 		result = CURLE_PEER_FAILED_VERIFICATION;
-	if (result == CURLE_COULDNT_RESOLVE_HOST)
-		host_not_found(t);
 	t->cause = t->refused != NULL || t->is_unwatched
 			   ? CAUSE_OTHER
 			   : cause_of(result, (int)number);
@@ -346,8 +339,6 @@ transfer_explain(struct transfer *t, CURLcode result)
 		text = certificate_fault(t);
 	else if (result == CURLE_COULDNT_CONNECT)
 		text = number != 0 ? strerror((int)number) : "cannot connect";
-	else if (result == CURLE_COULDNT_RESOLVE_HOST)
-		text = OUTBOUND_NO_NAME;
 	else if (result == CURLE_OPERATION_TIMEDOUT)
 		text = OUTBOUND_CONNECT_LATE;
 	else if (result == CURLE_SSL_CONNECT_ERROR)
@@ -395,7 +386,9 @@ on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *known)
 		curl_multi_assign(lane->multi, fd, NULL);
 		return 0;
 	}
-	if (what == CURL_POLL_IN && t != NULL && transfer_has_resolved(t))
+	if (t != NULL)
+		t->has_socket = true;
+	if (what == CURL_POLL_IN && t != NULL)
 		t->is_in_handshake = !t->is_connected;
 	ok = known == NULL && poller_add(poller, fd, wanted, tag);
 	if (!ok && (known != NULL || errno == EEXIST))
@@ -431,9 +424,6 @@ lane_use_curl(struct outbound_lane *lane)
 	MUST(curl_multi_setopt(m, CURLMOPT_TIMERDATA, lane));
 	MUST(curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, LANE_CONNECTIONS));
 	MUST(curl_multi_setopt(m, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING));
-	/* Do not wait for a silent name server at the end; older versions do
-	 * not need this, and reject it. */
-	(void)curl_multi_setopt(m, QUICK_EXIT, 1L);
 }
 
 static struct outbound_lane *
@@ -460,10 +450,8 @@ lane_free(struct outbound_lane *lane)
 		transfer_move(t, NULL);
 		outbound_call_free((struct outbound_call *)t);
 	}
-	if (lane->multi != NULL) {
-		curl_slist_free_all(lane->unknown);
+	if (lane->multi != NULL)
 		curl_multi_cleanup(lane->multi);
-	}
 	mem_free(lane);
 }
 
@@ -512,6 +500,7 @@ outbound_open_client(struct outbound **out, struct rk_error *err)
 
 	o->is_client = true;
 	o->ops = &direct_ops;
+	o->lookups = -1;
 	o->poller = poller_open();
 	if (o->poller < 0) {
 		error_set(err, RK_FAILED, "open a poller: %s", strerror(errno));
@@ -689,7 +678,7 @@ outbound_timeout_ms(struct outbound *out)
 		if (ms < due_ms)
 			due_ms = ms;
 	}
-	if (out->has_faulty)
+	if (out->has_faulty || out->has_lookup_ended)
 		return 0;
 	if (due_ms == NEVER)
 		return -1;
@@ -733,7 +722,7 @@ resume_connecting(struct outbound *out)
 
 	out->has_left_address = false;
 	for (t = out->transfers; t != NULL; t = t->next) {
-		if (t->is_connected || t->easy == NULL)
+		if (t->is_connected || !t->is_added)
 			continue;
 		curl_easy_pause(t->easy, CURLPAUSE_RECV);
 		curl_easy_pause(t->easy, CURLPAUSE_CONT);
@@ -803,7 +792,7 @@ count_connecting(const struct outbound_lane *lane, uint64_t since_ms)
 	size_t count = 0;
 
 	for (t = lane->out->transfers; t != NULL; t = t->next)
-		count += t->lane == lane && !t->is_connected &&
+		count += t->lane == lane && t->is_added && !t->is_connected &&
 			 t->started_ms + CONNECTING_MS > since_ms;
 	return count;
 }
@@ -823,13 +812,28 @@ start_queued(struct outbound_lane *lane, struct portion portion, bool is_behind)
 		lane->due_ms = NEVER;
 		curl_multi_socket_action(lane->multi, CURL_SOCKET_TIMEOUT, 0,
 					 &running);
-		connecting += !t->is_connected;
+		connecting += t->is_added && !t->is_connected;
 		if (portion_is_over(portion))
 			break;
 	}
 	lane->start_ms = t != NULL && connecting >= CONNECTING_MOST
 				 ? clock_now_ms() + 1
 				 : 0;
+}
+
+/* Queue the transfers that wait for a lookup. Calls on links ask by themselves
+ * in each run. */
+static void
+resume_held(struct outbound *out)
+{
+	struct transfer *t, *next;
+
+	out->has_lookup_ended = false;
+	for (t = out->transfers; t != NULL; t = next) {
+		next = t->next;
+		if (t->easy != NULL && !t->is_added && t->refused == NULL)
+			transfer_queue(t);
+	}
 }
 
 void
@@ -848,9 +852,13 @@ outbound_run(struct outbound *out)
 
 	count = poller_wait(out->poller, events, POLLER_EVENTS, 0);
 	for (j = 0; j < count; j++) {
-		if (on_event(out, &events[j], may_work))
+		if (events[j].tag == TAG_LOOKUPS)
+			hosts_note_lookups(out);
+		else if (on_event(out, &events[j], may_work))
 			may_work = !portion_is_over(portion);
 	}
+	if (out->has_lookup_ended)
+		resume_held(out);
 	for (i = 0; i < out->lane_count; i++) {
 		if (out->lanes[i]->queued != NULL)
 			start_queued(out->lanes[i], portion, !may_work);

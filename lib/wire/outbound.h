@@ -8,7 +8,9 @@
  *
  * libcurl carries what members send. A client's calls are direct: they use
  * sockets of their own, and GnuTLS if they are encrypted. Loading libcurl would
- * take ten times as long as all else that a short program does. */
+ * take ten times as long as all else that a short program does.
+ *
+ * Both take the addresses of names from one table (outbound_names.h). */
 
 #ifndef WIRE_OUTBOUND_H
 #define WIRE_OUTBOUND_H
@@ -44,6 +46,8 @@ enum outbound_outcome {
 
 /* The `why` of an OUTBOUND_UNREACHABLE that was not a refusal. */
 #define OUTBOUND_CONNECT_LATE "timed out while connecting"
+/* The same, if the call has waited for the first address of a name. */
+#define OUTBOUND_LOOKUP_LATE "timed out while resolving the host's name"
 /* The `why` of an OUTBOUND_TIMEOUT. */
 #define OUTBOUND_LATE "no answer in time"
 
@@ -185,6 +189,10 @@ void outbound_run(struct outbound *out);
 /* Wait for an event and handle it, but at most `timeout_ms` (-1: for ever). */
 void outbound_wait(struct outbound *out, int timeout_ms);
 
+/* If `url` has a name without an address, look it up in the background, so that
+ * no later call has to wait. With `is_again`, also if it has an address. */
+void outbound_resolve(struct outbound *out, const char *url, bool is_again);
+
 /* Start a call. `done` is called once, but not before this function returns.
  * The call belongs to `out` and is not valid after `done`. */
 struct outbound_call *outbound_start(struct outbound *out,
@@ -196,6 +204,27 @@ void outbound_cancel(struct outbound_call *call);
 
 /* Whether a part of the request was sent, or may have been. */
 bool outbound_was_sent(const struct outbound_call *call);
+
+/* Whether the call waits for the first address of its host's name. */
+bool outbound_awaits_lookup(const struct outbound_call *call);
+
+/* The cause of a call that is overdue, and the `why` for such a cause. */
+static inline enum cause
+outbound_late_cause(const struct outbound_call *call)
+{
+	if (outbound_was_sent(call))
+		return CAUSE_LATE;
+	return outbound_awaits_lookup(call) ? CAUSE_LOOKUP_LATE
+					    : CAUSE_CONNECT_LATE;
+}
+
+static inline const char *
+outbound_late_text(enum cause cause)
+{
+	if (cause == CAUSE_LOOKUP_LATE)
+		return OUTBOUND_LOOKUP_LATE;
+	return cause == CAUSE_LATE ? OUTBOUND_LATE : OUTBOUND_CONNECT_LATE;
+}
 
 /* When the call began, or bytes last moved for it or for a call that it
  * follows. This asks the kernel. */

@@ -34,6 +34,9 @@ outbound_call_moved_ms(struct outbound_call *c)
 	const uint64_t ms =
 		flow_moved_ms(t->is_connected ? &c->flow : &fresh, t->fd);
 
+	/* The end of a wait for the budget or for a lookup is no progress. */
+	if (ms == 0 && !t->is_connected)
+		return c->started_us / 1000;
 	return ms > t->started_ms ? ms : t->started_ms;
 }
 
@@ -52,6 +55,8 @@ outbound_call_check(struct outbound_call *c, uint64_t now_ms)
 	uint64_t stalled_ms;
 
 	t->check_ms = 0;
+	if (c->host_state != HOST_KNOWN)
+		return false;
 	if (c->is_held && flow_room(&c->flow, t->fd, 1) == 0) {
 		transfer_check_at(t, c->flow.due_ms);
 	} else if (c->is_held) {
@@ -60,8 +65,10 @@ outbound_call_check(struct outbound_call *c, uint64_t now_ms)
 	}
 	if (c->stall_ms == 0)
 		return true;
-	stalled_ms = (c->is_paused ? now_ms : outbound_call_moved_ms(c)) +
-		     c->stall_ms;
+	stalled_ms = c->is_paused ? now_ms : outbound_call_moved_ms(c);
+	if (stalled_ms < t->started_ms)
+		stalled_ms = t->started_ms;
+	stalled_ms += c->stall_ms;
 	transfer_check_at(t, stalled_ms);
 	return stalled_ms > now_ms;
 }
@@ -166,9 +173,14 @@ on_send(void *user, char *to, char *from, int to_port, int from_port)
 {
 	struct outbound_call *c = user;
 
-	(void)to;
 	(void)from;
 	(void)to_port;
+	/* libcurl chooses a kept connection by the name alone. It closes one
+	 * that is refused here. */
+	c->is_misdirected = !c->was_sent && !transfer_is_fresh(&c->transfer) &&
+			    host_has_left_address(&c->transfer, to);
+	if (c->is_misdirected)
+		return CURL_PREREQFUNC_ABORT;
 	if (from_port != c->port)
 		c->flow = (struct flow){.moved_ms = 0};
 	c->port = from_port;
@@ -240,6 +252,7 @@ reset(struct outbound_call *c)
 	c->payload = NULL;
 	c->transfer.url.len = c->head.len = c->reply.len = c->sent = 0;
 	c->was_sent = false;
+	c->transfer.host = NULL;
 }
 
 void
@@ -314,16 +327,28 @@ reason_of(const struct outbound_call *c, enum outbound_outcome outcome,
 	return c->transfer.why;
 }
 
-/* Clear text was refused, so the request had no effect. */
+/* The request has had no effect. */
 static void
-resend_encrypted(struct outbound_call *c)
+begin_again(struct outbound_call *c)
 {
 	transfer_stop(&c->transfer);
 	c->sent = c->reply.len = 0;
-	c->was_sent = c->was_repeated = false;
-	transfer_set_url(&c->transfer);
-	host_use_address(&c->transfer);
-	start_watched(c);
+	c->was_sent = c->was_repeated = c->is_misdirected = false;
+	outbound_call_begin(c);
+}
+
+/* libcurl has never got the transfer. */
+static void
+end_without_address(struct outbound_call *c)
+{
+	const bool is_late = c->host_state == HOST_RESOLVING;
+	const struct outbound_reply reply = {
+		.outcome = OUTBOUND_UNREACHABLE,
+		.why = is_late ? OUTBOUND_LOOKUP_LATE : OUTBOUND_NO_NAME,
+		.cause = is_late ? CAUSE_LOOKUP_LATE : CAUSE_NO_NAME,
+		.elapsed_us = clock_now_us() - c->started_us};
+
+	outbound_call_finish(c, &reply);
 }
 
 static void
@@ -333,6 +358,14 @@ on_end(struct transfer *t, CURLcode result)
 	struct outbound_reply reply = {.outcome = OUTBOUND_OK};
 	curl_off_t elapsed_us = 0;
 
+	if (c->is_misdirected) {
+		begin_again(c);
+		return;
+	}
+	if (c->host_state != HOST_KNOWN && result == CURLE_OPERATION_TIMEDOUT) {
+		end_without_address(c);
+		return;
+	}
 	curl_easy_getinfo(t->easy, CURLINFO_TOTAL_TIME_T, &elapsed_us);
 	reply.elapsed_us = (uint64_t)elapsed_us;
 	if (result == CURLE_OK) {
@@ -347,11 +380,11 @@ on_end(struct transfer *t, CURLcode result)
 			reply.cause = t->cause;
 	}
 	if (reply.outcome == OUTBOUND_UNREACHABLE) {
-		c->may_have_moved = transfer_has_resolved(t);
+		c->may_have_moved = true;
 		host_forget_tls(t);
 	}
 	if (host_asks_for_tls(t, reply.status, reply.body))
-		resend_encrypted(c);
+		begin_again(c);
 	else
 		outbound_call_finish(c, &reply);
 }
@@ -462,6 +495,20 @@ prepare_method(struct outbound_call *c, const struct outbound_request *request)
 	TRANSFER_SET(t, CURLOPT_CUSTOMREQUEST, custom);
 }
 
+/* When a call ends that has no address. */
+static uint64_t
+lookup_end_ms(const struct outbound_call *c)
+{
+	const uint64_t started_ms = c->started_us / 1000;
+	uint64_t end_ms = started_ms + OUTBOUND_CONNECT_MS;
+
+	if (c->host_state == HOST_NOT_FOUND)
+		return started_ms;
+	if (c->stall_ms != 0 && started_ms + c->stall_ms < end_ms)
+		end_ms = started_ms + c->stall_ms;
+	return c->end_ms != 0 && c->end_ms < end_ms ? c->end_ms : end_ms;
+}
+
 void
 outbound_call_begin(struct outbound_call *c)
 {
@@ -469,11 +516,16 @@ outbound_call_begin(struct outbound_call *c)
 	struct transfer *t = &c->transfer;
 	long left_ms = c->end_ms != 0 ? 1 : 0;
 
+	if (host_look_up(c) != HOST_KNOWN) {
+		transfer_hold(t);
+		transfer_check_at(t, lookup_end_ms(c));
+		return;
+	}
 	transfer_set_url(t);
 	if (c->end_ms > now_ms)
 		left_ms = (long)(c->end_ms - now_ms);
 	TRANSFER_SET(t, CURLOPT_TIMEOUT_MS, left_ms);
-	host_use_address(t);
+	host_use_addresses(t);
 	start_watched(c);
 }
 
@@ -505,6 +557,7 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 
 	if (c == NULL || is_on_link)
 		c = call_new(lane, is_on_link);
+	c->started_us = clock_now_us();
 	c->user = request->user;
 	c->done = request->done;
 	c->data = request->data;

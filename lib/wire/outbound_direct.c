@@ -3,13 +3,12 @@
  *
  * A link begins with its call, and with a socket that accepts nothing until it
  * is connected. It is closed if its call ends without a reply: a member must
- * see that its client has gone. For a name, the call gets a link for the
- * lookup, then one for each address that it tries. */
+ * see that its client has gone. For a name, the call gets a link for each
+ * address that it tries. */
 
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
@@ -42,7 +41,6 @@ struct direct_link {
 	struct outbound_link link;
 	unsigned first_address; /* As in the request that opened it. */
 	uint64_t idle_since_ms;
-	bool is_lookup; /* `fd` only reports the end of a lookup. */
 	bool was_reset; /* send() got the error, so recv() sees a clean end. */
 	struct tls_session *tls; /* NULL: clear text. */
 	bool is_open;            /* The handshake is complete. */
@@ -63,7 +61,7 @@ static bool
 address_of(const char *url, union address *a)
 {
 	const char *colon = strrchr(url, ':');
-	char host[INET6_ADDRSTRLEN];
+	char host[LIMIT_URL_BYTES];
 	uint64_t port;
 
 	memset(a, 0, sizeof *a);
@@ -78,17 +76,13 @@ address_of(const char *url, union address *a)
 	if (colon == NULL ||
 	    !bytes_parse_u64(colon + 1, strlen(colon + 1), UINT16_MAX, &port))
 		return false;
-	if (sscanf(url, "http://%45[0-9.]", host) == 1 &&
-	    url + strlen("http://") + strlen(host) == colon &&
-	    inet_pton(AF_INET, host, &a->v4.sin_addr) == 1) {
+	url_copy_host(url, host);
+	if (colon[-1] != ']' && inet_aton(host, &a->v4.sin_addr) != 0) {
 		a->v4.sin_family = AF_INET;
 		a->v4.sin_port = htons((uint16_t)port);
 		return true;
 	}
-	if (sscanf(url, "http://[%45[0-9a-fA-F:.]", host) == 1 &&
-	    url + strlen("http://[]") + strlen(host) == colon &&
-	    colon[-1] == ']' &&
-	    inet_pton(AF_INET6, host, &a->v6.sin6_addr) == 1) {
+	if (inet_pton(AF_INET6, host, &a->v6.sin6_addr) == 1) {
 		a->v6.sin6_family = AF_INET6;
 		a->v6.sin6_port = htons((uint16_t)port);
 		return true;
@@ -145,38 +139,41 @@ connect_to(const union address *a)
 	return -1;
 }
 
-/* Begin the call's next attempt: a socket that may still be connecting, or -1
- * with errno. With `*is_lookup` it is the end of a lookup to wait for, or -1 if
- * the name has no address. */
-static int
-begin_attempt(struct outbound_call *c, bool *is_lookup)
+/* All attempts of a call have one time limit, with the wait for a lookup. */
+static void
+limit_connecting(struct outbound_call *c)
 {
-	const bool is_first = c->connecting.until_ms == 0;
-	const uint64_t now_ms = clock_now_ms();
-	const union address *all;
-	union address only;
-	size_t count, turn;
-	uint64_t ms;
-	int fd;
-
-	if (is_first)
-		c->connecting.until_ms = now_ms + OUTBOUND_CONNECT_MS;
+	if (c->connecting.until_ms == 0)
+		c->connecting.until_ms = clock_now_ms() + OUTBOUND_CONNECT_MS;
 	if (c->deadline_ms != 0 && c->deadline_ms < c->connecting.until_ms)
 		c->connecting.until_ms = c->deadline_ms;
 	c->until_ms = c->connecting.until_ms;
-	if (address_of((const char *)c->transfer.url.data, &only))
-		return connect_to(&only);
-	count = host_addresses(&c->transfer, is_first, &all, &fd);
-	c->connecting.addresses = count;
-	*is_lookup = count == 0;
-	if (*is_lookup)
-		return fd >= 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
-	c->may_have_moved = true;
+}
+
+/* Begin the call's next attempt: a socket that may still be connecting, or -1
+ * with errno. */
+static int
+begin_attempt(struct outbound_call *c)
+{
+	const uint64_t now_ms = clock_now_ms();
+	size_t count, turn;
+	union address a;
+	uint64_t ms;
+
+	if (address_of((const char *)c->transfer.url.data, &a))
+		return connect_to(&a);
 	turn = c->connecting.attempts++;
+	count = host_address(&c->transfer, c->first_address + turn, &a);
+	c->connecting.addresses = count;
+	if (count == 0) {
+		errno = EINVAL; /* No IPv6 address is within the brackets. */
+		return -1;
+	}
+	c->may_have_moved = true;
 	ms = ATTEMPT_MS << (turn / count < 4 ? turn / count : 4);
 	if (count > 1 && now_ms + ms < c->until_ms)
 		c->until_ms = now_ms + ms;
-	return connect_to(&all[(c->first_address + turn) % count]);
+	return connect_to(&a);
 }
 
 /* errno says why an attempt has failed. The call ends, unless its host has
@@ -285,8 +282,6 @@ send_some(struct outbound_link *l)
 {
 	bool is_sent;
 
-	if (direct(l)->is_lookup)
-		return;
 	is_sent = direct(l)->tls != NULL ? send_encrypted(l) : send_clear(l);
 	if (!is_sent && errno != EAGAIN && !l->transfer.is_connected) {
 		attempt_failed(l->call);
@@ -407,10 +402,6 @@ receive_some(struct outbound_link *l)
 	struct bytes *to = d->tls != NULL ? &d->cipher_in : &l->in;
 	ssize_t n;
 
-	if (d->is_lookup) {
-		link_try_again(l);
-		return;
-	}
 	n = recv(l->fd, bytes_reserve(to, PIECE_BYTES), PIECE_BYTES, 0);
 	if (n < 0 && errno == EAGAIN)
 		return;
@@ -508,29 +499,24 @@ link_new(struct outbound_call *c)
 {
 	const char *url = (const char *)c->transfer.url.data;
 	struct outbound *out = c->transfer.lane->out;
-	bool is_lookup = false;
-	const int fd = begin_attempt(c, &is_lookup);
 	struct outbound_link *l;
+	int fd;
 
+	limit_connecting(c);
+	fd = begin_attempt(c);
 	if (fd < 0) {
-		if (is_lookup) {
-			c->result.cause = CAUSE_NO_NAME;
-			link_call_unconnected(c, OUTBOUND_NO_NAME);
-		} else {
-			attempt_failed(c);
-		}
+		attempt_failed(c);
 		return NULL;
 	}
 	l = link_add(c->transfer.lane, sizeof(struct direct_link), fd);
-	direct(l)->is_lookup = is_lookup;
+	l->transfer.host = c->transfer.host;
 	direct(l)->first_address = c->first_address;
 	l->transfer.end = on_closing;
 	bytes_append(&l->transfer.url, url, c->transfer.url.len);
 	transfer_move(&l->transfer, &out->transfers);
 	if (!link_watch(l))
 		link_call_unconnected(c, OUTBOUND_UNWATCHED);
-	else if (is_lookup || out->tls.trust == NULL || url_is_path(url) ||
-		 begin_tls(l, c))
+	else if (out->tls.trust == NULL || url_is_path(url) || begin_tls(l, c))
 		return l;
 	link_free(l);
 	return NULL;
@@ -544,6 +530,7 @@ is_stale(struct outbound_link *l)
 	char byte;
 
 	return !link_is_current(l) ||
+	       host_has_left_socket(&l->transfer, l->fd) ||
 	       clock_now_ms() - direct(l)->idle_since_ms > IDLE_MS ||
 	       recv(l->fd, &byte, 1, MSG_PEEK) >= 0 || errno != EAGAIN;
 }
@@ -553,6 +540,10 @@ find(struct outbound_call *c)
 {
 	struct outbound_link *l, *next;
 
+	if (!link_call_has_address(c)) {
+		limit_connecting(c);
+		return NULL;
+	}
 	for (l = c->transfer.lane->links; l != NULL; l = next) {
 		next = l->next;
 		if (l->call != NULL || !link_is_for(l, c) ||

@@ -166,7 +166,6 @@ link_call_start(struct outbound_call *c, const struct outbound_request *request)
 	struct slice rest = {.len = 0};
 	const char *const *header;
 
-	c->started_us = clock_now_us();
 	if (request->deadline_ms != 0)
 		c->until_ms = clock_now_ms() + request->deadline_ms;
 	c->deadline_ms = c->until_ms;
@@ -261,6 +260,16 @@ link_call_unconnected(struct outbound_call *c, const char *why)
 		      c->transfer.why);
 }
 
+bool
+link_call_has_address(struct outbound_call *c)
+{
+	if (host_look_up(c) == HOST_NOT_FOUND) {
+		c->result.cause = CAUSE_NO_NAME;
+		link_call_unconnected(c, OUTBOUND_NO_NAME);
+	}
+	return c->host_state == HOST_KNOWN;
+}
+
 /* End a call before its reply has come. */
 static void
 abandon(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
@@ -275,11 +284,9 @@ abandon(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
 static void
 abandon_late(struct outbound_call *c)
 {
-	c->result.cause = c->was_sent ? CAUSE_LATE : CAUSE_CONNECT_LATE;
-	if (c->was_sent)
-		abandon(c, OUTBOUND_TIMEOUT, OUTBOUND_LATE);
-	else
-		abandon(c, OUTBOUND_UNREACHABLE, OUTBOUND_CONNECT_LATE);
+	c->result.cause = outbound_late_cause(c);
+	abandon(c, c->was_sent ? OUTBOUND_TIMEOUT : OUTBOUND_UNREACHABLE,
+		outbound_late_text(c->result.cause));
 }
 
 void
@@ -332,8 +339,8 @@ outbound_link_due_ms(const struct outbound_call *c)
 {
 	uint64_t due_ms = c->until_ms != 0 ? c->until_ms : UINT64_MAX;
 
-	if (c->has_ended ||
-	    (c->transfer.lane->out->is_client && c->link == NULL))
+	if (c->has_ended || (c->transfer.lane->out->is_client &&
+			     c->link == NULL && !outbound_awaits_lookup(c)))
 		return 0;
 	if (c->link != NULL && c->link->call != c)
 		return UINT64_MAX;

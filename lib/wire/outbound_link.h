@@ -75,6 +75,9 @@ void link_call_start(struct outbound_call *c,
 /* The call that `c` follows (enum outbound_order); NULL: none. */
 struct outbound_call *link_call_before(const struct outbound_call *c);
 
+/* False: the call waits for a lookup, or has ended as that has failed. */
+bool link_call_has_address(struct outbound_call *c);
+
 /* Find a link for a call that has none, and send the request. */
 void link_call_assign(struct outbound_call *c);
 

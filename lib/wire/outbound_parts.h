@@ -4,8 +4,6 @@
 #define WIRE_OUTBOUND_PARTS_H
 
 #include <assert.h>
-#include <netinet/in.h>
-#include <sys/un.h>
 
 #include "base/bytes.h"
 #include "base/flow.h"
@@ -13,25 +11,20 @@
 #include "tls/trust.h"
 #include "wire/lazy_curl.h"
 #include "wire/outbound.h"
+#include "wire/outbound_names.h"
 
 /* Set an option that a transfer needs. If libcurl refuses it, the transfer
  * fails without connecting. */
 #define TRANSFER_SET(t, option, value)                                         \
 	transfer_require(t, curl_easy_setopt((t)->easy, option, value), #option)
 
-/* The time limit for resolving a name. The system waits 5 s for a silent name
- * server before it asks the next one. Calls are often shorter, but later ones
- * use the result. */
-#define OUTBOUND_RESOLVE_MS 12000L
-
 /* A host that drops all packets must not use up a long deadline. If the host
  * has several addresses, the first one gets half of this time, which is less
  * than a client waits for an answer. */
 #define OUTBOUND_CONNECT_MS 3000L
 
-/* How long libcurl caches an address. Its own value for this, -1, disables the
- * cache in version 8.14. */
-#define OUTBOUND_FOR_EVER_S 2000000000L
+/* The poller's tag of `lookups`; no lane has this index. */
+#define TAG_LOOKUPS UINT64_MAX
 
 /* Reasons why a call failed. */
 #define OUTBOUND_LOST      "lost connection"
@@ -63,6 +56,8 @@ struct outbound {
 	struct transfer *link_calls; /* Calls that use links. */
 	const struct link_ops *ops;  /* Of all its links. */
 	struct outbound_host *hosts;
+	int lookups; /* An eventfd for names_join(); -1: not needed yet. */
+	bool has_lookup_ended; /* Calls that wait for one have work. */
 	struct outbound_tls tls;
 	const struct budget *budget; /* NULL: a run does all that it can. */
 	uint64_t check_ms; /* Not after that of any transfer; 0: never. */
@@ -83,19 +78,18 @@ struct outbound_lane {
 	uint64_t start_ms;     /* They wait for others to connect until then. */
 	struct transfer *idle; /* Ended calls, for reuse. */
 	struct outbound_link *links;
-	struct curl_slist *unknown; /* Names that were not found. */
 };
 
-/* A libcurl easy handle on a lane. It is the first member of a call, of a link
- * and of a host. */
+/* A libcurl easy handle on a lane. It is the first member of a call and of a
+ * link. */
 struct transfer {
 	struct outbound_lane *lane;
 	struct transfer *next;
 	struct transfer **as_next; /* The pointer to it in its list, or NULL. */
 	CURL *easy;
-	struct bytes url;           /* With a NUL. */
-	struct curl_slist *to;      /* For CURLOPT_CONNECT_TO. */
-	struct curl_slist *unknown; /* For CURLOPT_RESOLVE. */
+	struct bytes url;             /* With a NUL. */
+	struct outbound_host *host;   /* NULL before host_look_up(). */
+	struct curl_slist *addresses; /* For CURLOPT_RESOLVE. */
 	/* libcurl is done, or the transfer is aborted. After a failure this
 	 * must stop the transfer. */
 	void (*end)(struct transfer *t, CURLcode result);
@@ -103,6 +97,7 @@ struct transfer {
 	uint64_t check_ms; /* When outbound_call_check() is due; 0: never. */
 	int fd;            /* The socket that libcurl waits for; -1: none. */
 	bool is_clear;     /* Without TLS. */
+	bool has_socket;   /* libcurl has begun to connect. */
 	bool is_in_handshake;
 	bool is_connected;
 	bool is_added;        /* To the lane's multi handle. */
@@ -126,20 +121,23 @@ void transfer_init(struct transfer *t, struct outbound_lane *lane,
 		   void (*end)(struct transfer *t, CURLcode result));
 /* See TRANSFER_SET(). */
 void transfer_require(struct transfer *t, CURLcode result, const char *option);
+/* Whether `t` has opened a connection, rather than taken a kept one. */
+bool transfer_is_fresh(const struct transfer *t);
 /* Call this when `t` is connected, before anything is sent. False if the
  * server's name was revoked: libcurl checks only the serial number. */
 bool transfer_check_name(struct transfer *t);
 /* Pass t->url to libcurl, with TLS if its host needs it. */
 void transfer_set_url(struct transfer *t);
 void transfer_start(struct transfer *t);
+/* Like transfer_start(), but without libcurl: the transfer waits for a lookup.
+ */
+void transfer_hold(struct transfer *t);
 /* Have a later run give the call to outbound_call_begin(). */
 void transfer_queue(struct transfer *t);
 /* Have outbound_call_check() called at `at_ms`, or earlier. */
 void transfer_check_at(struct transfer *t, uint64_t at_ms);
 void transfer_stop(struct transfer *t);  /* It can be started again. */
 void transfer_close(struct transfer *t); /* Also stops it. */
-
-bool transfer_has_resolved(const struct transfer *t);
 
 /* The transfer has failed: write the reason to t->why. Returns whether the
  * server's certificate was rejected. */
@@ -177,6 +175,12 @@ const char *direct_header(const struct direct_reply *r, const char *name);
 
 /* ---- outbound_call.c: one request and its reply ---- */
 
+enum host_state {
+	HOST_KNOWN, /* It has an address; or the call has not asked yet. */
+	HOST_RESOLVING,
+	HOST_NOT_FOUND,
+};
+
 struct outbound_call {
 	struct transfer transfer; /* A call on a link has no handle. */
 	struct curl_slist *headers;
@@ -198,6 +202,11 @@ struct outbound_call {
 	bool stopped;        /* `data` returned false. */
 	bool too_long;       /* The reply exceeded max_reply_bytes. */
 	bool may_have_moved; /* The host may have a new address. */
+	bool is_misdirected; /* libcurl has chosen a connection to an old one.
+			      */
+	enum host_state host_state;
+	uint64_t lookup_number; /* Of the lookup that it waits for. */
+	uint64_t started_us;
 	void *user;
 	void (*done)(void *user, struct outbound_call *call,
 		     const struct outbound_reply *reply);
@@ -221,8 +230,7 @@ struct outbound_call {
 	struct outbound_call *behind; /* The next call on that link. */
 	enum outbound_order order;
 	uint64_t stalled_ms; /* When to check for that; 0: never. */
-	uint64_t started_us;
-	uint64_t until_ms; /* 0: no deadline. */
+	uint64_t until_ms;   /* 0: no deadline. */
 	bool has_ended;
 	struct outbound_reply result; /* Valid after the end. */
 };
@@ -248,28 +256,30 @@ bool outbound_call_take(struct outbound_call *c, int status,
 void outbound_call_finish(struct outbound_call *c,
 			  const struct outbound_reply *reply);
 
-/* ---- outbound_host.c: a host's address, and whether it requires TLS ---- */
-
-union address {
-	struct sockaddr any;
-	struct sockaddr_in v4;
-	struct sockaddr_in6 v6;
-	struct sockaddr_un path;
-};
+/* ---- outbound_host.c: a host's addresses, and whether it requires TLS ---- */
 
 /* A URL without its scheme. */
 const char *outbound_host(const struct bytes *url);
 
-/* Make the transfer connect to the newest known address of its host. */
-void host_use_address(struct transfer *t);
-bool host_address_is_current(const struct transfer *t);
-void host_not_found(const struct transfer *t);
+/* Set c->transfer.host, with its newest addresses, and c->host_state. If the
+ * name has no address, the first call of this begins a lookup. Call it again
+ * when out->has_lookup_ended. */
+enum host_state host_look_up(struct outbound_call *c);
 
-/* For a direct call: the number of known addresses of the host's name. If there
- * is none, `*lookup` is a descriptor of the host that becomes readable when the
- * lookup ends, or -1. Only with `may_ask` does a lookup begin. */
-size_t host_addresses(const struct transfer *t, bool may_ask,
-		      const union address **addresses, int *lookup);
+/* out->lookups is readable. */
+void hosts_note_lookups(struct outbound *out);
+
+/* Give the addresses of t->host to libcurl. */
+void host_use_addresses(struct transfer *t);
+
+/* For a direct call: write the address for this turn to `a`. Returns how many
+ * the host's name has. */
+size_t host_address(const struct transfer *t, size_t turn, union address *a);
+
+/* Whether the host's name no longer has the address to which `fd` is connected,
+ * or the address `text`. */
+bool host_has_left_socket(const struct transfer *t, int fd);
+bool host_has_left_address(const struct transfer *t, const char *text);
 
 /* The host may have a new address: resolve its name in the background, unless
  * that is in progress or was done a moment ago. */

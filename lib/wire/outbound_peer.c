@@ -26,13 +26,10 @@
  * that must arrive in order are pipelined on one connection (RFC 9112, 9.3.2).
  * If one of these calls fails, all do.
  *
- * Otherwise a link serves one call at a time. If the call ends while
- * the link still resolves the host's name, the link stays, and the next call
- * waits for its result. libcurl uses a thread for each lookup, which cannot be
- * stopped; with a silent name server there would otherwise be hundreds of them.
- * A link also stays during its TLS handshake, which costs both sides much
- * processor time: if each heartbeat began another one, busy members would do
- * nothing else, and never elect a leader.
+ * Otherwise a link serves one call at a time. If the call ends during the TLS
+ * handshake, the link stays, and the next call waits for it. A handshake costs
+ * both sides much processor time: if each heartbeat began another one, busy
+ * members would do nothing else, and never elect a leader.
  *
  * For the same reason a link stays if only the reply is late. Besides, a
  * follower assumes that its leader is dead if the leader closes its connection.
@@ -58,18 +55,20 @@
 /* Enough for the head of most requests. */
 #define REQUEST_HEAD_BYTES 256
 
-/* After this time the next call begins a link of its own, because the DNS query
- * may have been lost, or the host may be down. */
+/* After this time the next call begins a link of its own, because the host may
+ * be down. */
 #define CONNECT_AGAIN_MS 2000
+
+/* The time for a link to connect, with the handshake of a busy member. */
+#define CONNECT_MS 12000L
 
 /* How long a link waits for a late reply, and how many links to one host may
  * wait. Busy members take seconds to answer. */
 #define LATE_MS    10000
 #define LATE_LINKS 16
 
-/* How long a link with old certificates stays open, unused, while a new one
- * takes over. A follower that has no connection from its leader takes it for
- * dead. */
+/* How long a retired link stays open, unused, while a new one takes over. A
+ * follower that has no connection from its leader takes it for dead. */
 #define RETIRE_MS 2000
 
 /* The time to try all addresses of a host; the first one gets half of it. Most
@@ -282,8 +281,7 @@ on_connected(struct transfer *t, CURLcode result)
 		why = t->why;
 	}
 	if (c != NULL) {
-		c->may_have_moved = result != CURLE_OK &&
-				    result != CURLE_COULDNT_RESOLVE_HOST;
+		c->may_have_moved = result != CURLE_OK;
 		c->result.cause = t->cause;
 		link_call_unconnected(c, why);
 	}
@@ -301,22 +299,22 @@ link_new(const struct outbound_call *c, long connect_ms)
 	peer(l)->begun_ms = clock_now_ms();
 	transfer_init(t, c->transfer.lane, on_connected);
 	bytes_append(&t->url, c->transfer.url.data, c->transfer.url.len);
+	t->host = c->transfer.host;
 	transfer_set_url(t);
-	host_use_address(t);
+	host_use_addresses(t);
 	TRANSFER_SET(t, CURLOPT_CONNECT_ONLY, 1L);
 	TRANSFER_SET(t, CURLOPT_CONNECTTIMEOUT_MS, connect_ms);
 	transfer_start(t);
 	return l;
 }
 
-/* Whether a later call can wait for the link: it still resolves its name, or is
- * in its TLS handshake. With old certificates it may trust a revoked member. */
+/* Whether a later call can wait for the link: it has not begun yet, or is in
+ * its TLS handshake. With old certificates it may trust a revoked member. */
 static bool
 is_worth_waiting(struct outbound_link *l)
 {
 	return l->fd < 0 && !peer(l)->tries_all && link_is_current(l) &&
-	       (l->transfer.is_in_handshake ||
-		!transfer_has_resolved(&l->transfer));
+	       (l->transfer.is_in_handshake || !l->transfer.has_socket);
 }
 
 /* The link of the call that `c` follows, if `c` is to be pipelined there. */
@@ -366,28 +364,35 @@ is_better(const struct outbound_link *l, const struct outbound_link *other,
 	       (c->payload != NULL && l->flow.window > other->flow.window);
 }
 
+static bool
+is_idle(struct outbound_link *l)
+{
+	return l->call == NULL && l->fd >= 0 && peer(l)->late_until_ms == 0;
+}
+
 static struct outbound_link *
 find(struct outbound_call *c)
 {
 	struct outbound_link *pending = NULL, *idle = NULL;
 	uint64_t now_ms = clock_now_ms();
-	struct outbound_link *l = pipeline_for(c, now_ms), *next;
+	struct outbound_link *l, *next;
 
+	if (!link_call_has_address(c))
+		return NULL;
+	l = pipeline_for(c, now_ms);
 	if (l != NULL)
 		return l;
 	for (l = c->transfer.lane->links; l != NULL; l = next) {
 		next = l->next;
 		if (!link_is_for(l, c))
 			continue;
-		if (l->call == NULL && l->fd >= 0 &&
-		    peer(l)->late_until_ms == 0 && !link_is_current(l))
+		if (is_idle(l) && (!link_is_current(l) ||
+				   host_has_left_socket(&l->transfer, l->fd)))
 			peer(l)->late_until_ms = now_ms + RETIRE_MS;
 		else if (peer(l)->late_until_ms != 0 &&
 			 peer(l)->late_until_ms <= now_ms)
 			link_free(l);
-		else if (is_better(l, idle, c) && l->call == NULL &&
-			 l->fd >= 0 && peer(l)->late_until_ms == 0 &&
-			 host_address_is_current(&l->transfer))
+		else if (is_idle(l) && is_better(l, idle, c))
 			idle = l;
 		else if (is_worth_waiting(l) &&
 			 now_ms < peer(l)->begun_ms + CONNECT_AGAIN_MS)
@@ -395,7 +400,7 @@ find(struct outbound_call *c)
 	}
 	l = idle != NULL ? idle : pending;
 	if (l == NULL)
-		l = link_new(c, OUTBOUND_RESOLVE_MS);
+		l = link_new(c, CONNECT_MS);
 	return l->call == NULL ? l : NULL;
 }
 
@@ -437,8 +442,7 @@ abandon(struct outbound_link *l, struct outbound_call *c)
 {
 	const enum outbound_outcome outcome = c->result.outcome;
 
-	c->may_have_moved = outcome == OUTBOUND_UNREACHABLE &&
-			    transfer_has_resolved(&l->transfer);
+	c->may_have_moved = outcome == OUTBOUND_UNREACHABLE;
 	if (is_worth_waiting(l) ||
 	    (outcome == OUTBOUND_TIMEOUT && wait_for_late_reply(l, c)))
 		return;

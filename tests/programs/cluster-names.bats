@@ -20,6 +20,12 @@ start() { # ID
 	pid[$1]=$!
 }
 
+# From now on no lookup ends, as nobody writes to the pipe.
+silence_names() {
+	mkfifo "$BATS_TEST_TMPDIR/silence"
+	mount --bind "$BATS_TEST_TMPDIR/silence" /etc/hosts
+}
+
 # Its directory is free then.
 crash() { # ID...
 	local id
@@ -33,7 +39,7 @@ with_names() {
 	cp /etc/hosts "$BATS_TEST_TMPDIR/hosts"
 	# Else the answer for another name is not that there is none.
 	echo 'hosts: files' >"$BATS_TEST_TMPDIR/sources"
-	export -f name start crash wait_for
+	export -f name start silence_names crash wait_for
 	export port
 	port=$(free_port)
 	RAFT_ENDPOINTS=http://n1.test:$port,http://n2.test:$port \
@@ -104,5 +110,52 @@ with_names() {
 		exec 4>&-
 		wait "$append"
 		[ "$(raft-dump --raw)" = $'before\nafter' ]
+	end
+}
+
+@test "names: a leader is elected although the name server has failed with the old one" {
+	with_names <<-'end'
+		name "127.0.1.1 n1.test" "127.0.1.2 n2.test" "127.0.1.3 n3.test"
+		export RAFT_ENDPOINTS=127.0.1.1:$port,127.0.1.2:$port,127.0.1.3:$port
+		for id in 1 2 3; do start "$id"; done
+		raft-status --wait=healthy
+		wait_for raft-member transfer 1
+		# After a restart, they have never called one another.
+		for id in 2 3; do
+			crash "$id"
+			start "$id"
+			raft-status --wait=healthy
+		done
+		silence_names
+		crash 1
+		raft-append x
+	end
+}
+
+@test "names: a renewal waits for no lookup, even at another member" {
+	with_names <<-'end'
+		cd "$BATS_TEST_TMPDIR"
+		name "127.0.1.1 n1.test" "127.0.1.2 n2.test" "127.0.1.3 n3.test"
+		for id in 1 2 3; do start "$id"; done
+		raft-status --wait=healthy
+		wait_for raft-member transfer 1
+		raft-lock --ttl=30s deploy -- sh -c 'touch held; exec sleep 600' 2>said 3>&- &
+		holder=$!
+		wait_for test -e held
+		silence_names
+		crash 1
+		# Only a renewal that arrives can tell the holder of this.
+		key="http://127.0.1.2:$port/v1/keys/@lock/deploy?reserved=1"
+		wait_for sh -c "curl -sS -X DELETE '$key'; curl -sS -w '%{http_code}' '$key' | grep 404$"
+		wait "$holder" || [ $? = 123 ]
+		grep 'its entry was deleted' said
+	end
+}
+
+@test "names: raft-status cannot tell while a lookup has not ended" {
+	with_names <<-'end'
+		silence_names
+		said=$(env -u RAFT_TIMEOUT raft-status --plugin) || [ $? = 3 ]
+		[[ $said == "RAFT UNKNOWN - cannot tell "*"timed out while resolving the host's name" ]]
 	end
 }

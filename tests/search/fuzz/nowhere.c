@@ -153,3 +153,18 @@ outbound_is_narrow(const struct outbound *out, const char *url)
 	(void)url;
 	return false;
 }
+
+void
+outbound_resolve(struct outbound *out, const char *url, bool is_again)
+{
+	(void)out;
+	(void)url;
+	(void)is_again;
+}
+
+bool
+outbound_awaits_lookup(const struct outbound_call *call)
+{
+	(void)call;
+	return false;
+}

@@ -259,6 +259,22 @@ outbound_renew_tls(struct outbound *out, struct tls_files *files)
 	tls_files_free(files);
 }
 
+/* Simulated hosts have no names. */
+void
+outbound_resolve(struct outbound *out, const char *url, bool is_again)
+{
+	(void)out;
+	(void)url;
+	(void)is_again;
+}
+
+bool
+outbound_awaits_lookup(const struct outbound_call *call)
+{
+	(void)call;
+	return false;
+}
+
 int
 outbound_fd(const struct outbound *out)
 {

@@ -1,9 +1,8 @@
 /* test_outbound_name.c - HTTP out to hosts that have names.
  *
- * libcurl and direct calls look names up on threads, by getaddrinfo(): the one
- * below stands before that of the system, and knows a name server that never
- * answers, one that is slow, and hosts that have several addresses, or another
- * one. */
+ * Names are looked up on threads, by getaddrinfo(): the one below stands before
+ * that of the system, and knows a name server that never answers, one that is
+ * slow, and hosts that have several addresses, or another one. */
 
 #include "unit.h"
 
@@ -15,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -34,13 +34,14 @@
 
 /* For the resolver, which gets nothing else from the test. */
 static struct {
-	atomic_uint asked;     /* So often in all, */
-	atomic_uint under_way; /* and now. */
-	atomic_bool is_over;   /* No more waiting for the silent server. */
-	atomic_bool is_dead;   /* The server is silent for any name. */
-	atomic_bool is_moved;  /* moving.test has its second address. */
-	atomic_bool is_known;  /* new.test is. */
-	atomic_bool is_direct; /* The calls are those of a client. */
+	atomic_uint asked;      /* So often in all, */
+	atomic_uint under_way;  /* and now. */
+	atomic_bool is_over;    /* No more waiting for the silent server. */
+	atomic_bool is_dead;    /* The server is silent for any name. */
+	atomic_bool is_moved;   /* moving.test has its second address. */
+	atomic_bool is_known;   /* new.test is. */
+	atomic_bool is_misused; /* libcurl has asked. */
+	atomic_bool is_direct;  /* The calls are those of a client. */
 } names;
 
 typedef int resolver(const char *node, const char *service,
@@ -76,28 +77,39 @@ __attribute__((visibility("default"))) int
 getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
 	    struct addrinfo **result)
 {
-	int rc;
+	if (hints->ai_flags != AI_NUMERICSERV)
+		names.is_misused = true;
+	return look_up(name, service, hints, result);
+}
 
-	/* Since version 8.20 libcurl asks for IPv6 addresses by themselves. */
-	if (hints->ai_flags != AI_NUMERICSERV) { /* Not a direct call. */
-		names.asked += hints->ai_family != AF_INET6 && !names.is_direct;
-		names.under_way++;
-	}
-	rc = look_up(name, service, hints, result);
+static void *(*_Atomic lookup_thread)(void *);
+
+static void *
+run_counted(void *arg)
+{
+	lookup_thread(arg);
 	names.under_way--;
-	return rc;
+	return NULL;
 }
 
 __typeof__(thread_start) __real_thread_start, __wrap_thread_start;
 
-/* Count a direct call's lookup before its thread runs, which may be late. */
+/* Count a lookup before its thread runs, which may be late. */
 enum rk_code
 __wrap_thread_start(pthread_t *thread, void *(*run)(void *), void *arg,
 		    struct rk_error *err)
 {
 	names.asked++;
 	names.under_way++;
-	return __real_thread_start(thread, run, arg, err);
+	lookup_thread = run;
+	return __real_thread_start(thread, run_counted, arg, err);
+}
+
+static void
+await_lookups(void)
+{
+	while (names.under_way > 0)
+		poll(NULL, 0, 1);
 }
 
 /* Of all calls of a test. */
@@ -108,6 +120,7 @@ struct results {
 	unsigned answered;
 	enum outbound_outcome last;
 	char why[64];
+	unsigned lane;
 };
 
 static void
@@ -129,6 +142,7 @@ begin(struct outbound *out, const char *url, bool is_peer, struct results *r)
 	struct outbound_request q = {.method = "POST",
 				     .url = url,
 				     .path = "/x",
+				     .lane = r->lane,
 				     .is_peer = is_peer,
 				     .deadline_ms = r->deadline_ms,
 				     .max_reply_bytes = 1000,
@@ -162,8 +176,8 @@ close_outbound(struct outbound *out)
 {
 	outbound_close(out);
 	names.is_over = true;
-	while (names.under_way > 0)
-		poll(NULL, 0, 1);
+	await_lookups();
+	assert_false(names.is_misused);
 }
 
 /* The server's URL, with a name for its address. */
@@ -195,7 +209,7 @@ silent_name_server_holds_nobody_up(void **state)
 	while (r.ended < 1)
 		outbound_wait(out, 1000);
 	assert_int_equal(r.last, OUTBOUND_UNREACHABLE);
-	assert_string_equal(r.why, "timed out while connecting");
+	assert_string_equal(r.why, "timed out while resolving the host's name");
 	begin(out, "http://silent.test:1", *state != NULL, &r);
 	outbound_wait(out, 0);
 	close_outbound(out);
@@ -454,15 +468,15 @@ known_address_is_used_while_the_name_server_is_dead(void **state)
 	struct outbound *out = open_outbound();
 	struct results r = {.deadline_ms = 500};
 	char url[64];
-	int i;
+	unsigned i;
 
 	name_url(s, "known.test", url);
 	(void)state;
-	for (i = 0; i < 20; i++) {
+	for (i = 0; i < 20 || names.asked < 2; i++) {
 		call_until_answered(out, url, true, &r);
 		names.is_dead = true;
 	}
-	assert_int_equal(r.answered, 20);
+	assert_int_equal(r.answered, i);
 	assert_int_equal(names.asked, 2);
 	close_outbound(out);
 	fake_server_stop(s);
@@ -474,6 +488,117 @@ call_once(struct outbound *out, const char *url, struct results *r)
 	begin(out, url, false, r);
 	while (r->ended < r->begun)
 		outbound_wait(out, 1000);
+}
+
+/* Neither another lane nor another client needs the name server. */
+static void
+name_that_was_resolved_ahead_serves_the_whole_process(void **state)
+{
+	struct fake_server *s = fake_server_start(answer, NULL);
+	struct outbound *out = open_outbound(), *other;
+	struct results r = {.deadline_ms = 60000};
+	struct rk_error err;
+	char url[64];
+
+	(void)state;
+	name_url(s, "known.test", url);
+	outbound_resolve(out, url, false);
+	await_lookups();
+	names.is_dead = true;
+	for (r.lane = 0; r.lane < 2; r.lane++)
+		begin(out, url, r.lane == 0, &r);
+	while (r.ended < r.begun)
+		outbound_wait(out, 1000);
+	assert_int_equal(outbound_open_client(&other, &err), RK_OK);
+	call_once(other, url, &r);
+	assert_int_equal(r.answered, 3);
+	outbound_close(other);
+	close_outbound(out);
+	fake_server_stop(s);
+}
+
+static void
+failed_lookup_leaves_the_last_address(void **state)
+{
+	struct fake_server *s = fake_server_start(answer, NULL);
+	struct outbound *out = open_outbound();
+	struct results r = {.deadline_ms = 60000};
+	char url[64];
+
+	(void)state;
+	name_url(s, "new.test", url);
+	names.is_known = true;
+	outbound_resolve(out, url, true);
+	await_lookups();
+	names.is_known = false;
+	for (; names.asked < 2; poll(NULL, 0, STEP_MS))
+		outbound_resolve(out, url, true);
+	await_lookups();
+	call_once(out, url, &r);
+	assert_int_equal(r.last, OUTBOUND_OK);
+	close_outbound(out);
+	fake_server_stop(s);
+}
+
+/* The server at the old address still answers, but not at the new one. */
+static void
+connection_to_an_abandoned_address_is_not_used(void **state)
+{
+	struct fake_server *s = fake_server_start(answer, NULL);
+	struct outbound *out = open_outbound();
+	struct results r = {.deadline_ms = 60000};
+	char url[64];
+
+	name_url(s, "moving.test", url);
+	names.is_moved = true;
+	call_until_answered(out, url, *state != NULL, &r);
+	names.is_moved = false;
+	for (; names.asked < 2; poll(NULL, 0, STEP_MS))
+		outbound_resolve(out, url, true);
+	await_lookups();
+	begin(out, url, *state != NULL, &r);
+	while (r.ended < r.begun)
+		outbound_wait(out, 1000);
+	assert_string_equal(r.why, "connection refused");
+	assert_int_equal(fake_server_requests(s), 1);
+	close_outbound(out);
+	fake_server_stop(s);
+}
+
+/* The child has the parent's addresses, but not the thread of its lookup. */
+static void
+child_keeps_addresses_and_looks_up_by_itself(void **state)
+{
+	struct fake_server *s = fake_server_start(answer, NULL);
+	struct outbound *out = open_outbound();
+	struct results r = {.deadline_ms = 60000};
+	char known[64], other[64];
+	struct rk_error err;
+	int status;
+	pid_t pid;
+
+	(void)state;
+	if (dlsym(RTLD_DEFAULT, "__tsan_init") != NULL)
+		goto end; /* It allows no threads in such a child. */
+	name_url(s, "known.test", known);
+	name_url(s, "other.test", other);
+	call_once(out, known, &r);
+	names.is_dead = true;
+	outbound_resolve(out, other, false);
+	pid = fork();
+	if (pid == 0) {
+		if (outbound_open_client(&out, &err))
+			_exit(1);
+		call_once(out, known, &r);
+		names.is_dead = false;
+		call_once(out, other, &r);
+		_exit(r.answered != 3);
+	}
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, 0);
+end:
+	close_outbound(out);
+	fake_server_stop(s);
 }
 
 /* The silent address may only be far away. */
@@ -570,6 +695,14 @@ main(void)
 		TO_MEMBER(
 			name_of_a_host_that_is_down_is_looked_up_now_and_then),
 		TO_MEMBER(known_address_is_used_while_the_name_server_is_dead),
+		cmocka_unit_test(
+			name_that_was_resolved_ahead_serves_the_whole_process),
+		cmocka_unit_test(failed_lookup_leaves_the_last_address),
+		cmocka_unit_test(
+			connection_to_an_abandoned_address_is_not_used),
+		TO_MEMBER(connection_to_an_abandoned_address_is_not_used),
+		DIRECT(connection_to_an_abandoned_address_is_not_used),
+		DIRECT(child_keeps_addresses_and_looks_up_by_itself),
 		DIRECT(silent_name_server_holds_nobody_up),
 		DIRECT(name_is_looked_up_once_for_all_who_ask_meanwhile),
 		DIRECT(name_found_after_the_deadline_serves_the_next),
