@@ -23,6 +23,10 @@
 /* The round trips in which TCP recovers from a lost retransmission. */
 #define RECOVERY_TRIPS 4
 
+/* For flow_keep_asking(): the silence before a keepalive, and between two. */
+#define ASK_AFTER_S 2
+#define ASK_AGAIN_S 1
+
 /* A time that is too short to tell from none. */
 #define INSTANT_MS 5
 
@@ -183,6 +187,7 @@ take_sample(int fd, struct flow_sample *s)
 		.trip_ms = info.tcpi_rtt / 1000,
 		.least_trip_ms =
 			clamp(info.tcpi_min_rtt, 0, info.tcpi_rtt) / 1000,
+		.probes = info.tcpi_probes,
 		.is_refused = info.tcpi_notsent_bytes > 0 &&
 			      info.tcpi_snd_wnd < info.tcpi_snd_mss,
 	};
@@ -241,4 +246,32 @@ flow_is_unacknowledged(int fd)
 	return fd >= 0 &&
 	       getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
 	       info.tcpi_unacked != 0;
+}
+
+/* TCP_USER_TIMEOUT would not do: it ignores the round trip, and also ends a
+ * connection whose receiver has had a full buffer for that long (tcp(7)). */
+bool
+flow_is_lost(int fd, uint64_t since_ms, uint64_t patience_ms)
+{
+	struct flow_sample s;
+
+	/* One probe may just be on its way. */
+	if (!take_sample(fd, &s) ||
+	    ((s.queued == 0 || s.is_refused) && s.probes < 2))
+		return false;
+	since_ms = clamp(since_ms, s.acked_ms, UINT64_MAX);
+	since_ms = clamp(since_ms, s.received_ms, UINT64_MAX);
+	return s.now_ms >= since_ms + patience_ms + RECOVERY_TRIPS * s.trip_ms;
+}
+
+void
+flow_keep_asking(int fd)
+{
+	const int on = 1, after_s = ASK_AFTER_S, again_s = ASK_AGAIN_S;
+
+	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &again_s,
+			 sizeof again_s);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &after_s,
+			 sizeof after_s);
 }

@@ -33,6 +33,7 @@ struct flow_sample {
 	uint64_t segment_bytes;
 	uint64_t trip_ms; /* The smoothed round trip. */
 	uint64_t least_trip_ms;
+	unsigned probes; /* Keepalives and window probes without an answer. */
 	bool is_refused; /* The receiver's buffer is full. */
 };
 
@@ -73,6 +74,15 @@ uint64_t flow_moved_ms(struct flow *f, int fd);
 /* Whether a packet that was sent on `fd`, which may be the first one of a
  * connection, has no acknowledgement yet. */
 bool flow_is_unacknowledged(int fd);
+
+/* Whether the other host owes an acknowledgement, and has sent nothing for
+ * `patience_ms` and a few round trips, all after `since_ms`. A host that is
+ * only busy, or does not read, still acknowledges. */
+bool flow_is_lost(int fd, uint64_t since_ms, uint64_t patience_ms);
+
+/* Send keepalives so soon that flow_is_lost() also works while a reply is
+ * awaited. */
+void flow_keep_asking(int fd);
 
 /* Learn from a sample. The functions above take their own. */
 void flow_note(struct flow *f, const struct flow_sample *s);

@@ -23,6 +23,18 @@
 
 #define DOWNLOAD_BUFFER_BYTES (64L << 10)
 
+/* A firewall may forget all connections at once, and then drop their packets.
+ * libcurl would try one kept connection after the other. So it keeps them only
+ * for this time; versions that round down add a second. */
+#define IDLE_S 1L
+
+/* A call fails if its host acknowledges nothing for this long. That is more
+ * than a queue of 2 s in each direction delays it. */
+#define LOST_MS 5000
+
+/* All calls check for that at multiples of this time, in one run. */
+#define WATCH_MS 1000
+
 /* ---- progress ---- */
 
 uint64_t
@@ -48,6 +60,28 @@ apply_pauses(struct outbound_call *c)
 				(c->is_held ? CURLPAUSE_SEND : 0));
 }
 
+static uint64_t
+watch_after(uint64_t ms)
+{
+	return ms - ms % WATCH_MS + WATCH_MS;
+}
+
+static bool
+has_lost_connection(struct outbound_call *c, uint64_t now_ms)
+{
+	const struct transfer *t = &c->transfer;
+
+	if (now_ms < c->watch_ms)
+		return false;
+	c->watch_ms = watch_after(now_ms);
+	if (!t->is_connected || t->fd < 0)
+		return false;
+	if (!c->is_asking)
+		flow_keep_asking(t->fd);
+	c->is_asking = true;
+	return flow_is_lost(t->fd, t->started_ms, LOST_MS);
+}
+
 bool
 outbound_call_check(struct outbound_call *c, uint64_t now_ms)
 {
@@ -55,8 +89,9 @@ outbound_call_check(struct outbound_call *c, uint64_t now_ms)
 	uint64_t stalled_ms;
 
 	t->check_ms = 0;
-	if (c->host_state != HOST_KNOWN)
+	if (c->host_state != HOST_KNOWN || has_lost_connection(c, now_ms))
 		return false;
+	transfer_check_at(t, c->watch_ms);
 	if (c->is_held && flow_room(&c->flow, t->fd, 1) == 0) {
 		transfer_check_at(t, c->flow.due_ms);
 	} else if (c->is_held) {
@@ -80,6 +115,8 @@ start_watched(struct outbound_call *c)
 
 	c->is_held = c->is_paused = false;
 	transfer_start(t);
+	c->watch_ms = watch_after(t->started_ms + WATCH_MS);
+	transfer_check_at(t, c->watch_ms);
 	if (c->stall_ms != 0)
 		transfer_check_at(t, t->started_ms + c->stall_ms);
 }
@@ -184,7 +221,7 @@ on_send(void *user, char *to, char *from, int to_port, int from_port)
 	if (from_port != c->port)
 		c->flow = (struct flow){.moved_ms = 0};
 	c->port = from_port;
-	c->was_held = false;
+	c->was_held = c->is_asking = false;
 	flow_drained(&c->flow);
 	if (!transfer_check_name(&c->transfer))
 		return CURL_PREREQFUNC_ABORT;
@@ -412,6 +449,7 @@ call_new(struct outbound_lane *lane, bool is_on_link)
 	if (is_on_link)
 		return c;
 	transfer_init(&c->transfer, lane, on_end);
+	TRANSFER_SET(t, CURLOPT_MAXAGE_CONN, IDLE_S);
 	TRANSFER_SET(t, CURLOPT_BUFFERSIZE, DOWNLOAD_BUFFER_BYTES);
 	TRANSFER_SET(t, CURLOPT_READFUNCTION, on_read);
 	TRANSFER_SET(t, CURLOPT_READDATA, c);

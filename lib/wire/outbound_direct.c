@@ -556,12 +556,37 @@ find(struct outbound_call *c)
 	return link_new(c);
 }
 
+/* Close the links to `url` (NULL: all) that were idle at `at_ms` and since. */
+static void
+close_idle(struct outbound *out, const char *url, uint64_t at_ms)
+{
+	struct outbound_link *l, *next;
+	size_t i;
+
+	for (i = 0; i < out->lane_count; i++) {
+		for (l = out->lanes[i]->links; l != NULL; l = next) {
+			next = l->next;
+			if (l->call == NULL &&
+			    direct(l)->idle_since_ms <= at_ms &&
+			    (url == NULL ||
+			     strcmp((const char *)l->transfer.url.data, url) ==
+				     0))
+				link_free(l);
+		}
+	}
+}
+
 static void
 abandon(struct outbound_link *l, struct outbound_call *c)
 {
+	const bool is_silent = link_is_silent(l, c);
+
 	/* What accepts connections at an old address may never answer. */
 	c->may_have_moved |= l->transfer.is_connected && !c->direct.has_begun;
 	link_free(l);
+	/* Otherwise each endpoint could cost a timeout of its own. */
+	if (is_silent)
+		close_idle(c->transfer.lane->out, NULL, c->started_us / 1000);
 }
 
 const struct link_ops direct_ops = {.find = find,
@@ -573,18 +598,7 @@ const struct link_ops direct_ops = {.find = find,
 void
 direct_close_idle(struct outbound *out, const char *url)
 {
-	struct outbound_link *l, *next;
-	size_t i;
-
-	for (i = 0; i < out->lane_count; i++) {
-		for (l = out->lanes[i]->links; l != NULL; l = next) {
-			next = l->next;
-			if (l->call == NULL &&
-			    strcmp((const char *)l->transfer.url.data, url) ==
-				    0)
-				link_free(l);
-		}
-	}
+	close_idle(out, url, UINT64_MAX);
 }
 
 /* ---- the request ---- */

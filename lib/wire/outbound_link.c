@@ -13,6 +13,9 @@
  * with one call. */
 #define SMALL_BYTES (16U << 10)
 
+/* Longer than a host usually delays an acknowledgement. */
+#define SILENT_MS 50
+
 static const struct link_ops *
 ops_of(const struct transfer *t)
 {
@@ -64,6 +67,13 @@ bool
 link_is_current(const struct outbound_link *l)
 {
 	return l->generation == l->transfer.lane->out->tls.generation;
+}
+
+bool
+link_is_silent(const struct outbound_link *l, const struct outbound_call *c)
+{
+	return l->transfer.is_connected &&
+	       flow_is_lost(l->fd, c->started_us / 1000, SILENT_MS);
 }
 
 static bool

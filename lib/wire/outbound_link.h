@@ -48,6 +48,11 @@ bool link_is_for(const struct outbound_link *l, const struct outbound_call *c);
 /* Whether the link was opened with the current certificates. */
 bool link_is_current(const struct outbound_link *l);
 
+/* Whether the host has not even acknowledged the request of `c`, which has
+ * ended. A firewall may have forgotten this link, and the idle ones with it. */
+bool link_is_silent(const struct outbound_link *l,
+		    const struct outbound_call *c);
+
 /* Have the poller watch a new link. False: it cannot. */
 bool link_watch(struct outbound_link *l);
 

@@ -193,7 +193,9 @@ struct outbound_call {
 	uint64_t stall_ms; /* As in the request. */
 	struct flow flow;  /* Of libcurl's connection from `port`. */
 	int port;
-	bool is_held; /* The upload waits for the window of `flow`. */
+	uint64_t watch_ms; /* When to check whether that is lost. */
+	bool is_asking;    /* See flow_keep_asking(). */
+	bool is_held;      /* The upload waits for the window of `flow`. */
 	bool was_held;
 	bool is_paused;      /* See outbound_pause(). */
 	bool once;           /* The request must not be sent twice. */
@@ -237,7 +239,8 @@ struct outbound_call {
 
 /* Start the transfer, with what is left of its time. */
 void outbound_call_begin(struct outbound_call *c);
-/* Resume an upload that is held. False: the transfer has stalled. */
+/* Resume an upload that is held. False: the transfer has stalled, has lost its
+ * connection, or has got no address. */
 bool outbound_call_check(struct outbound_call *c, uint64_t now_ms);
 /* outbound_moved_ms(), for a call through libcurl. */
 uint64_t outbound_call_moved_ms(struct outbound_call *c);

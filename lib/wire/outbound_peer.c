@@ -34,7 +34,8 @@
  * For the same reason a link stays if only the reply is late. Besides, a
  * follower assumes that its leader is dead if the leader closes its connection.
  * No call waits for a late link, because the host may be cut off: only the
- * reply shows that the link still works.
+ * reply shows that the link still works. If the host has not even acknowledged
+ * the request, the idle links to it are retired.
  *
  * For a silent host there is also one link without a call, which has enough
  * time to try all addresses of the host. */
@@ -271,8 +272,11 @@ on_connected(struct transfer *t, CURLcode result)
 		l->fd = fd == CURL_SOCKET_BAD ? -1 : fd;
 		t->is_connected = true;
 		if (l->fd >= 0 && link_watch(l)) {
+			/* Until its first use, libcurl may close it. */
 			if (c != NULL)
 				send_some(l);
+			else
+				receive_some(l);
 			return;
 		}
 	} else {
@@ -436,6 +440,18 @@ wait_for_late_reply(struct outbound_link *l, const struct outbound_call *c)
 	return true;
 }
 
+/* Otherwise each of them would cost a timeout of its own. */
+static void
+retire_idle(const struct outbound_call *c)
+{
+	struct outbound_link *l;
+
+	for (l = c->transfer.lane->links; l != NULL; l = l->next) {
+		if (is_idle(l) && link_is_for(l, c))
+			peer(l)->late_until_ms = clock_now_ms() + RETIRE_MS;
+	}
+}
+
 /* The late reply must not be mistaken for that of the next call. */
 static void
 abandon(struct outbound_link *l, struct outbound_call *c)
@@ -443,6 +459,8 @@ abandon(struct outbound_link *l, struct outbound_call *c)
 	const enum outbound_outcome outcome = c->result.outcome;
 
 	c->may_have_moved = outcome == OUTBOUND_UNREACHABLE;
+	if (link_is_silent(l, c))
+		retire_idle(c);
 	if (is_worth_waiting(l) ||
 	    (outcome == OUTBOUND_TIMEOUT && wait_for_late_reply(l, c)))
 		return;
