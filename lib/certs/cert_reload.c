@@ -384,6 +384,7 @@ static void
 hold(struct node *n, struct tls_files *files)
 {
 	trust_hold(n->trust, files);
+	outbound_use_trust(n->out, trust_ref(n->trust));
 	certificates_reloads(n)->count++;
 	n->reply_lines.len = 0; /* They have the size of the list. */
 }

@@ -430,7 +430,7 @@ signs_tokens(gnutls_x509_crt_t authority, const struct bytes *text)
 #define FROM_FUTURE                                                            \
 	(GNUTLS_CERT_INVALID | GNUTLS_CERT_REVOCATION_DATA_ISSUED_IN_FUTURE)
 
-/* The text must be that list alone: libcurl would read whatever follows it. */
+/* The text must be that list alone: whatever follows it is not verified. */
 static bool
 signs_revoked(gnutls_x509_crt_t authority, const struct bytes *text)
 {

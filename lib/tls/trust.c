@@ -746,6 +746,30 @@ trust_accepts(const struct trust *t, struct slice cert, char why[TLS_WHY_BYTES])
 	return ok;
 }
 
+/* Only GnuTLS has the further lists of a file, as those of several authorities.
+ */
+bool
+trust_revokes(const struct trust *t, struct slice chain)
+{
+	const gnutls_datum_t pem = {(uint8_t *)(uintptr_t)chain.data,
+				    (unsigned)chain.len};
+	gnutls_x509_crt_t *crts;
+	unsigned count;
+	bool is_revoked;
+
+	if (chain.len == 0 ||
+	    gnutls_x509_crt_list_import2(&crts, &count, &pem,
+					 GNUTLS_X509_FMT_PEM, 0) < 0)
+		return true;
+	is_revoked =
+		count == 0 || cert_is_revoked(crts[0], &t->revocations) ||
+		(chain_status(t, crts, count, true) & GNUTLS_CERT_REVOKED) != 0;
+	while (count > 0)
+		gnutls_x509_crt_deinit(crts[--count]);
+	gnutls_free(crts);
+	return is_revoked;
+}
+
 bool
 rk_tls_available(void)
 {

@@ -87,7 +87,7 @@ struct trust *trust_with(struct trust *t, const struct lists *more);
  * `old`, the result of trust_with() for those. */
 struct trust *trust_after(struct trust *t, const struct trust *old);
 
-/* Replace the paths of all but the tokens by those of copies of what `t` uses:
+/* Replace the paths of all but the lists by those of copies of what `t` uses:
  * libcurl reads the files at each connection, and they may have changed. */
 void trust_hold(const struct trust *t, struct tls_files *files);
 
@@ -102,6 +102,10 @@ bool trust_is_early(const struct trust *t);
 /* Whether `cert` is valid, and has the same owner as the certificate of `t`. */
 bool trust_accepts(const struct trust *t, struct slice cert,
 		   char why[TLS_WHY_BYTES]);
+
+/* Whether a certificate of a server's chain in PEM is revoked, or the chain
+ * cannot be read. */
+bool trust_revokes(const struct trust *t, struct slice chain);
 
 /* The lists in use: of each kind the longest one, from `dir`, `kept` or memory.
  * Revocations in the others count, too. */

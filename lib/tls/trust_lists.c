@@ -203,27 +203,17 @@ trust_revoked_count(const struct trust *t)
 	return t->revoked_count;
 }
 
-static bool
+static void
 hold_file(struct tls_files *files, char **path, const struct bytes *text)
 {
-	return text->len > 0 && tls_files_put(files, path, text);
+	if (text->len > 0)
+		(void)tls_files_put(files, path, text);
 }
 
 void
 trust_hold(const struct trust *t, struct tls_files *files)
 {
-	const struct bytes *revoked = &t->lists.of[LIST_REVOKED];
-
 	hold_file(files, &files->authority, &t->authority);
 	hold_file(files, &files->cert, &t->cert);
 	hold_file(files, &files->key, &t->key);
-	if (hold_file(files, &files->revoked, revoked))
-		return;
-	/* A list that appears later takes effect at the next reload. */
-	if (revoked->len == 0 || longest(t, LIST_REVOKED) == SOURCE_KEPT) {
-		mem_free(files->revoked);
-		files->revoked = revoked->len > 0
-					 ? file_path(t->kept, TLS_REVOKED)
-					 : NULL;
-	}
 }

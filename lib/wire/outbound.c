@@ -118,7 +118,6 @@ static void
 set_tls(struct transfer *t, const struct outbound_tls *tls)
 {
 	const struct tls_files *f = &tls->files;
-	const char *revoked = tls_files_revoked(f);
 	CURL *e = t->easy;
 
 	/* Plain HTTP remains for the migration to TLS. */
@@ -132,34 +131,34 @@ set_tls(struct transfer *t, const struct outbound_tls *tls)
 		 "CURLOPT_CAPATH");
 	TRANSFER_SET(t, CURLOPT_SSLCERT, f->cert);
 	TRANSFER_SET(t, CURLOPT_SSLKEY, f->key);
-	(revoked != NULL ? transfer_require : turn_off)(
-		t, curl_easy_setopt(e, CURLOPT_CRLFILE, revoked),
-		"CURLOPT_CRLFILE");
-	/* For transfer_check_name(). A resumed session has no certificate. */
-	t->has_revocations = revoked != NULL;
+	/* For transfer_check_revoked(). A resumed session has no certificate.
+	 */
+	t->has_revocations = tls->trust != NULL &&
+			     trust_lists(tls->trust)->of[LIST_REVOKED].len > 0;
 	if (t->has_revocations) {
 		TRANSFER_SET(t, CURLOPT_CERTINFO, 1L);
 		TRANSFER_SET(t, CURLOPT_SSL_SESSIONID_CACHE, 0L);
 	}
 }
 
-/* In PEM; empty if libcurl does not have it. */
-static struct slice
-server_certificate(const struct transfer *t)
+/* Append the server's certificates in PEM, as far as libcurl has them. */
+static void
+get_chain(const struct transfer *t, struct bytes *pem)
 {
 	static const char label[] = "Cert:";
 	struct curl_certinfo *chain = NULL;
-	const struct curl_slist *field = NULL;
+	const struct curl_slist *field;
+	int i;
 
 	curl_easy_getinfo(t->easy, CURLINFO_CERTINFO, &chain);
-	if (chain != NULL && chain->num_of_certs > 0)
-		field = chain->certinfo[0];
-	while (field != NULL && strncmp(field->data, label, strlen(label)) != 0)
-		field = field->next;
-	if (field == NULL)
-		return (struct slice){.len = 0};
-	return (struct slice){(uint8_t *)field->data + strlen(label),
-			      strlen(field->data) - strlen(label)};
+	for (i = 0; chain != NULL && i < chain->num_of_certs; i++) {
+		for (field = chain->certinfo[i]; field != NULL;
+		     field = field->next) {
+			if (strncmp(field->data, label, strlen(label)) == 0)
+				bytes_append_text(pem,
+						  field->data + strlen(label));
+		}
+	}
 }
 
 bool
@@ -172,24 +171,20 @@ transfer_is_fresh(const struct transfer *t)
 }
 
 bool
-transfer_check_name(struct transfer *t)
+transfer_check_revoked(struct transfer *t)
 {
-	struct revocations revoked = {.count = 0};
-	struct bytes list = {.data = NULL};
-	struct rk_error ignored;
+	struct bytes chain = {.data = NULL};
 
 	if (t->is_clear || !t->has_revocations)
 		return true;
-	/* A connection is reused only with the list that it was checked by. */
+	/* A connection is reused only with the same paths, and a new list comes
+	 * with new ones; see trust_hold(). */
 	if (!transfer_is_fresh(t))
 		return true;
-	t->is_revoked =
-		list_read(t->lane->out->tls.files.revoked, &list, &ignored) ||
-		(revocations_read(&revoked, &list) &&
-		 revocations_have_names(&revoked) &&
-		 revocations_refuse(&revoked, server_certificate(t)));
-	revocations_close(&revoked);
-	bytes_close(&list);
+	get_chain(t, &chain);
+	t->is_revoked = trust_revokes(t->lane->out->tls.trust,
+				      (struct slice){chain.data, chain.len});
+	bytes_close(&chain);
 	return !t->is_revoked;
 }
 
@@ -293,7 +288,7 @@ certificate_fault(struct transfer *t)
 	curl_easy_getinfo(t->easy, CURLINFO_SSL_VERIFYRESULT, &code);
 	if (code == 10 || code == 1024 + 2)
 		return "its certificate has expired";
-	if (t->is_revoked || code == 23 || code == 32 + 2)
+	if (t->is_revoked)
 		return "its certificate was revoked";
 	if (code == 9 || code == 512 + 2)
 		return "its certificate is not valid yet";
@@ -586,7 +581,6 @@ outbound_use_tls(struct outbound *out, struct tls_files *files,
 void
 outbound_use_trust(struct outbound *out, struct trust *trust)
 {
-	assert(out->is_client);
 	trust_unref(out->tls.trust);
 	out->tls.trust = trust;
 	out->tls.read_ms = clock_now_ms();

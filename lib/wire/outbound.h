@@ -150,9 +150,6 @@ bool outbound_is_narrow(const struct outbound *out, const char *url);
 RK_CHECKED enum rk_code outbound_open_client(struct outbound **out,
 					     struct rk_error *err);
 
-/* Encrypt all later calls but those to unix sockets. The reference to `trust`
- * is taken over. Connections of an earlier trust are not used again. */
-void outbound_use_trust(struct outbound *out, struct trust *trust);
 /* The trust in use, which follows its files; NULL: none. */
 const struct trust *outbound_trust(const struct outbound *out);
 
@@ -178,6 +175,11 @@ size_t outbound_address_count(struct outbound *out, const char *url);
 bool outbound_has_moved(struct outbound *out, const char *url, int wait_ms);
 
 /* ---- for both ---- */
+
+/* A client encrypts all later calls but those to unix sockets. A member refuses
+ * the servers that `trust` revokes. The reference is taken over. Links of an
+ * earlier trust are not used again. */
+void outbound_use_trust(struct outbound *out, struct trust *trust);
 
 /* Cancels all calls; NULL is fine. */
 void outbound_close(struct outbound *out);

@@ -223,7 +223,7 @@ on_send(void *user, char *to, char *from, int to_port, int from_port)
 	c->port = from_port;
 	c->was_held = c->is_asking = false;
 	flow_drained(&c->flow);
-	if (!transfer_check_name(&c->transfer))
+	if (!transfer_check_revoked(&c->transfer))
 		return CURL_PREREQFUNC_ABORT;
 	c->was_repeated = c->was_sent;
 	c->was_sent = c->transfer.is_connected = true;

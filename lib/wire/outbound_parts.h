@@ -41,8 +41,8 @@ struct outbound_tls {
 	uint64_t generation;           /* Counts the changes of the files. */
 	bool is_on;
 	bool is_clear_allowed;
-	/* A client has these instead of all but `generation`. */
-	struct trust *trust;
+	struct trust *trust; /* Of a member: only for its revocations. */
+	/* A client has these instead of the files and the flags. */
 	uint64_t read_ms; /* When its files were read. */
 	char *token;      /* A header; NULL: none. */
 };
@@ -104,7 +104,7 @@ struct transfer {
 	bool is_unwatched;    /* The poller cannot watch its socket. */
 	const char *refused;  /* An option that libcurl has refused; or NULL. */
 	bool has_revocations; /* It began with a list of them. */
-	bool is_revoked;      /* See transfer_check_name(). */
+	bool is_revoked;      /* See transfer_check_revoked(). */
 	char why[CURL_ERROR_SIZE];
 	enum cause cause; /* Set by transfer_explain(). */
 };
@@ -124,8 +124,9 @@ void transfer_require(struct transfer *t, CURLcode result, const char *option);
 /* Whether `t` has opened a connection, rather than taken a kept one. */
 bool transfer_is_fresh(const struct transfer *t);
 /* Call this when `t` is connected, before anything is sent. False if the
- * server's name was revoked: libcurl checks only the serial number. */
-bool transfer_check_name(struct transfer *t);
+ * server's certificate was revoked. libcurl does not get the list: it would
+ * parse it for each connection, and knows no revocations of names. */
+bool transfer_check_revoked(struct transfer *t);
 /* Pass t->url to libcurl, with TLS if its host needs it. */
 void transfer_set_url(struct transfer *t);
 void transfer_start(struct transfer *t);

@@ -267,7 +267,7 @@ on_connected(struct transfer *t, CURLcode result)
 	curl_socket_t fd = CURL_SOCKET_BAD;
 	const char *why = OUTBOUND_UNWATCHED;
 
-	if (result == CURLE_OK && transfer_check_name(t)) {
+	if (result == CURLE_OK && transfer_check_revoked(t)) {
 		curl_easy_getinfo(t->easy, CURLINFO_ACTIVESOCKET, &fd);
 		l->fd = fd == CURL_SOCKET_BAD ? -1 : fd;
 		t->is_connected = true;

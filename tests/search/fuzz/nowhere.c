@@ -44,6 +44,13 @@ outbound_use_tls(struct outbound *out, struct tls_files *files,
 }
 
 void
+outbound_use_trust(struct outbound *out, struct trust *trust)
+{
+	(void)out;
+	trust_unref(trust);
+}
+
+void
 outbound_renew_tls(struct outbound *out, struct tls_files *files)
 {
 	(void)out;

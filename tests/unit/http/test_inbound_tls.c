@@ -216,6 +216,7 @@ who_may_speaks_clear_text_until_tls_is_wanted(void **state)
 static void
 revoked_server_is_refused(void **state)
 {
+	struct trust *trust;
 	struct tls_files files;
 	struct rk_error err;
 	struct talk t;
@@ -229,6 +230,8 @@ revoked_server_is_refused(void **state)
 	files = certs_files(&t.certs, "member-2");
 	mem_free(files.revoked);
 	files.revoked = file_path(t.certs.dir, "revoked.pem");
+	assert_int_equal(trust_open(&files, &trust, &err), RK_OK);
+	outbound_use_trust(t.out, trust);
 	outbound_use_tls(t.out, &files, false);
 	assert_int_equal(talk_ask(&t, "/read"), 0);
 	assert_int_equal(t.reply.outcome, OUTBOUND_DISTRUSTED);
