@@ -539,7 +539,11 @@ load_authority(struct trust *t, const struct tls_files *f, struct rk_error *err)
 	/* GnuTLS refuses a list that is later than this clock. */
 	if (list->len > 0 && !add_revoked(t, list, GNUTLS_TL_VERIFY_CRL) &&
 	    !(list_has_signer(&t->authority, list) && add_revoked(t, list, 0)))
-		return refuse_revoked(f, err);
+		/* GnuTLS refuses both in the same way. */
+		return error_set(
+			err, RK_USAGE,
+			"%s: no list of this authority, or it has expired",
+			f->revoked);
 	return RK_OK;
 }
 

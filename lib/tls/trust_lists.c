@@ -78,8 +78,9 @@ trust_load_lists(struct trust *t, const struct tls_files *f,
 		if (kept->of[kind].len == 0 ||
 		    trust_has_signed(t, kind, &kept->of[kind]))
 			continue;
-		error_set(err, RK_USAGE, "%s/%s: damaged", f->kept,
-			  list_file(kind));
+		error_set(err, RK_USAGE, "%s/%s: damaged%s", f->kept,
+			  list_file(kind),
+			  kind == LIST_REVOKED ? ", or it has expired" : "");
 		return error_hint(err, "remove it; the other members or "
 				       "`raft-cert send' provide the list");
 	}

@@ -109,3 +109,15 @@ refuses() { # DIR HOST REASON
 		[[ $output == *'lost connection'* ]]
 	done
 }
+
+@test "trust: a revocation list that has expired is called so" {
+	printf '%s\n' '[ca]' default_ca=c '[c]' database=index default_md=sha256 >conf
+	touch index
+	openssl ca -config conf -gencrl -crlsec 1 -cert tls/ca.pem -keyfile tls/ca-key.pem \
+		-out tls/revoked.pem 2>/dev/null
+	cp tls/revoked.pem tls/alice/
+	run -2 skewed 1 raft-node serve -D data --id=1 -l 0 --tls=tls
+	[[ $output == *'tls/revoked.pem: '*'it has expired'* ]]
+	run -2 skewed 1 raft-status --tls=tls/alice -e "$PORT"
+	[[ $output == *'alice/revoked.pem: '*'it has expired'* ]]
+}
