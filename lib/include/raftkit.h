@@ -323,7 +323,8 @@ RK_API void rk_cluster_signer_text(const struct rk_cluster_status *status,
 /* Query each member; this needs no leader. One that does not reply is queried
  * through another member. A silent one gets about a second. The caller releases
  * `*status` with rk_cluster_status_free(). RK_UNREACHABLE: no member replied,
- * or too few to tell whether there is a quorum. */
+ * or too few to tell whether there is a quorum; or a name was still being
+ * resolved. */
 RK_CALL rk_client_status(struct rk_client *c, struct rk_cluster_status **status,
 			 struct rk_error *err);
 /* Like rk_client_status(), repeated until `is_final` accepts the status; if

@@ -94,8 +94,10 @@ exchange_begin(struct node *n, struct exchange *x,
 	if (m.type == MESSAGE_HEARTBEAT ||
 	    (m.type == MESSAGE_APPEND && node_is_witness(n, m.to)))
 		self.everywhere = witness_everywhere(n);
-	if (m.type == MESSAGE_HEARTBEAT && node_is_witness(n, m.to))
-		self.log_end = core_last(n->core).index;
+	if (m.type == MESSAGE_HEARTBEAT && node_has_committed(n) &&
+	    (m.as.heartbeat.commit < core_commit(n->core) ||
+	     node_is_witness(n, m.to)))
+		self.committed = core_commit(n->core);
 	self.contacts = reach_contacts(n, m.type);
 	self.prev_time_ms = rollback_prev_time_ms(n, &m);
 	peer_encode(&head, &self, &m, lines);

@@ -696,6 +696,7 @@ step_message(struct node *n, struct inbound_request *r, struct peer_message *pm)
 		report_far_term(n, m);
 	if (m->type == MESSAGE_HEARTBEAT && m->from == core_leader(n->core)) {
 		n->self.to_forget = pm->to_forget;
+		n->told_commit = pm->committed;
 		keep_compare_heard(n, pm);
 		reach_hear(n, pm);
 	}

@@ -27,6 +27,10 @@ enum {
 /* The time for the kernel's answer doubles with this many failures. */
 #define DOUBLINGS_MAX 2
 
+/* A voter that is missed must pass this many probes in a row. Over a link that
+ * loses many packets, one passes now and then. */
+#define SUCCESSES 3
+
 /* A doubt is ignored for this multiple of a good probe's duration, so probes
  * take little of a narrow link or a busy host. */
 #define DOUBT_FACTOR 8
@@ -42,8 +46,9 @@ struct target {
 	uint64_t sent_ms;    /* When the last probe began. */
 	uint64_t took_ms;    /* The duration of the last good one. */
 	uint64_t next_ms;    /* When the next one is due. */
-	uint64_t failing_ms; /* When the first of `failures` began. */
+	uint64_t failing_ms; /* When the first one that failed began. */
 	unsigned failures;   /* In a row. */
+	unsigned successes;  /* In a row, while it is missed. */
 	char why[128];
 	struct peer_contacts said; /* To this member as its leader. */
 	bool has_said;             /* Older versions say nothing. */
@@ -98,6 +103,13 @@ find_leader(const struct node *n)
 
 /* ---- the result of a probe ---- */
 
+static bool
+is_failing(const struct target *t)
+{
+	return t->failures != 0 ||
+	       id_set_contains(&t->node->reach->own.misses, t->id);
+}
+
 static void
 clear_failures(struct target *t)
 {
@@ -110,6 +122,12 @@ succeed(struct target *t)
 {
 	struct node *n = t->node;
 
+	if (id_set_contains(&n->reach->own.misses, t->id) &&
+	    ++t->successes < SUCCESSES) {
+		t->failures = 0;
+		t->next_ms = 0;
+		return;
+	}
 	if (id_set_contains(&n->reach->own.misses, t->id))
 		contact_trace(n, t->id, TRACE_INFO,
 			      "member %" PRIu64 " can be reached again", t->id);
@@ -149,12 +167,15 @@ fail(struct target *t, const char *why, unsigned patience)
 	struct node *n = t->node;
 	struct peer_contacts *own = &n->reach->own;
 
-	if (t->failures == 0) {
+	if (!is_failing(t)) {
 		t->failing_ms = t->sent_ms;
 		if (t == find_leader(n))
 			renew_results(n->reach);
 	}
 	t->failures++;
+	t->successes = 0;
+	/* Its name may have another address now. */
+	outbound_resolve(n->out, members_url(n, t->id), true);
 	id_set_remove(&own->reaches, t->id);
 	snprintf(t->why, sizeof t->why, "%s", why);
 	bytes_utf8_trim(t->why);
@@ -187,7 +208,8 @@ on_answer(void *user, struct outbound_call *call,
 	struct rk_error err;
 
 	t->call = NULL;
-	if (reply->outcome == OUTBOUND_CANCELLED)
+	if (reply->outcome == OUTBOUND_CANCELLED ||
+	    members_url(t->node, t->id) == NULL)
 		return;
 	if (reply->outcome != OUTBOUND_OK) {
 		fail(t, reply->why,
@@ -263,7 +285,7 @@ advance(struct target *t)
 
 	if (r->list_ms == 0 || !is_listed ||
 	    n->now_ms >= r->list_ms + span_ms(n, LIST_LIFE)) {
-		if (t->failures != 0 || t->call != NULL)
+		if (is_failing(t) || t->call != NULL)
 			t->next_ms = 0;
 		stop(t);
 		return;
@@ -287,7 +309,7 @@ reach_doubt_leader(struct node *n)
 	struct target *t = find_leader(n);
 	uint64_t soon_ms;
 
-	if (t == NULL || t->failures != 0 || t->call != NULL)
+	if (t == NULL || is_failing(t) || t->call != NULL)
 		return;
 	soon_ms = t->sent_ms + span_ms(n, 2) + DOUBT_FACTOR * t->took_ms;
 	if (soon_ms < t->next_ms)

@@ -91,12 +91,6 @@ read_index_is_done(const struct node *n, uint64_t round, rk_index *index)
 	return true;
 }
 
-rk_index
-read_index_newest(const struct node *n)
-{
-	return n->confirms->index;
-}
-
 bool
 read_index_confirms(struct node *n, uint64_t *round)
 {

@@ -24,9 +24,6 @@ void read_index_released(struct node *n, const struct effect_read *read);
 uint64_t read_index_age_ms(struct node *n);
 /* The process did not run for some time: ignore a round that began before. */
 void read_index_distrust(struct node *n);
-/* The leader's commit index in the last successful round; or 0. */
-rk_index read_index_newest(const struct node *n);
-
 void read_index_tick(struct node *n);
 uint64_t read_index_deadline_ms(const struct node *n);
 

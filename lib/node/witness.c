@@ -139,12 +139,12 @@ witness_trouble(const struct node *n, char *text, size_t size)
 }
 
 static void
-hear_log_end(struct node *n, rk_index log_end)
+hear_commit(struct node *n, rk_index committed)
 {
 	struct witness *w = &n->witness;
 	char text[160];
 
-	if (log_end >= w->everywhere) {
+	if (committed >= w->everywhere) {
 		w->short_ms = 0;
 		w->is_leader_short = false;
 	} else if (w->short_ms == 0) {
@@ -175,8 +175,8 @@ witness_hear(struct node *n, const struct peer_message *pm)
 	}
 	/* Requests overtake one another, and a new leader may know less. */
 	raise_to(w, pm->everywhere);
-	if (pm->log_end != 0)
-		hear_log_end(n, pm->log_end);
+	if (pm->committed != 0)
+		hear_commit(n, pm->committed);
 }
 
 bool

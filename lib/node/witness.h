@@ -39,7 +39,7 @@ struct witness {
 	char leader[MEMBER_INCARNATION];
 	rk_index before;
 	rk_index saved; /* As in DIR/everywhere. */
-	/* Since when the leader's log ends before `everywhere`; 0: it does not.
+	/* Since when the leader has committed less than `everywhere`; or 0.
 	 * One heartbeat may only be late. */
 	uint64_t short_ms;
 	bool is_leader_short;

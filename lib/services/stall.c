@@ -6,7 +6,6 @@
 #include <stdio.h>
 
 #include "base/mem.h"
-#include "members/read_index.h"
 #include "snapshots/installs.h"
 
 struct stall {
@@ -28,11 +27,11 @@ stall_close(struct node *n)
 	mem_free(n->stall);
 }
 
-/* A heartbeat tells only of entries that this member has acknowledged. */
+/* The core knows only of committed entries that it has. */
 static rk_index
 known_commit(const struct node *n)
 {
-	const rk_index told = read_index_newest(n);
+	const rk_index told = node_is_leader(n) ? 0 : n->told_commit;
 
 	return told > core_commit(n->core) ? told : core_commit(n->core);
 }

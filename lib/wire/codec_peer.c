@@ -271,8 +271,8 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 		put_keep(out, &self->keep);
 	if (self->contacts != NULL)
 		put_contacts(out, self->contacts);
-	if (self->log_end > 0)
-		put_u64(out, "log_end", self->log_end);
+	if (self->committed > 0)
+		put_u64(out, "committed", self->committed);
 	if (self->prev_time_ms > 0)
 		put_u64(out, "prev_time_ms", self->prev_time_ms);
 	put_fields(out, types[m->type].fields, m, false);
@@ -670,7 +670,7 @@ decode_special(struct header *header, struct peer_message *m,
 		if (get_optional(header, "everywhere", &m->everywhere, err) ||
 		    get_keep(header, &m->keep, err) ||
 		    get_contacts(header, m, err) ||
-		    get_optional(header, "log_end", &m->log_end, err))
+		    get_optional(header, "committed", &m->committed, err))
 			return err->code;
 		return get_optional(header, "to_forget", &m->to_forget, err);
 	case MESSAGE_HEARTBEAT_REPLY:

@@ -22,8 +22,9 @@
  * setting `keep`: see node/keep_compare.h. `torn_term` is the newest term in
  * which a member has given up a torn write: see node/torn.h. In a heartbeat and
  * its reply, `reaches` and `misses` are lists of members: see members/reach.h.
- * `log_end` is the leader's last index, for a witness. `prev_time_ms` is the
- * time of the entry before those of an append: see members/rollback.h.
+ * `committed` is the leader's commit index, if a heartbeat's `commit` is less
+ * or its target is a witness. `prev_time_ms` is the time of the entry before
+ * those of an append: see members/rollback.h.
  *
  * A new field goes into the table `types` of codec_peer.c. Writing, reading and
  * recorded events come from there. */
@@ -67,7 +68,7 @@ struct peer_identity {
 	struct keep_hashes keep;
 	/* These are for one message; NULL or 0: not said. */
 	const struct peer_contacts *contacts;
-	rk_index log_end;
+	rk_index committed;
 	uint64_t prev_time_ms;
 };
 
@@ -104,7 +105,7 @@ struct peer_message {
 	struct keep_hashes keep;
 	bool tells_contacts; /* The message has `reaches`. */
 	struct peer_contacts contacts;
-	rk_index log_end;      /* As in struct peer_identity; or 0. */
+	rk_index committed;    /* As in struct peer_identity; or 0. */
 	uint64_t prev_time_ms; /* The same. */
 	struct slice body; /* Canonical lines or a chunk, within the input. */
 	struct bytes expanded; /* The input, if it came compressed. */

@@ -53,7 +53,7 @@ fault_inward-new() {
 
 fault_outward() {
 	firewall 1 output 'oif eth0 tcp dport 7400 drop'
-	tolerance_is lost "$(of_member 'cannot reach member [23]')"
+	tolerance_is lost "$(of_member 'cannot reach members 2, 3')"
 }
 
 # Member 2 has data, and leads unless member 1 does.

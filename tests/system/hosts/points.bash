@@ -76,6 +76,7 @@ problems_in_metrics() {
 	for id in 1 2 3; do
 		if curl_on 0 -m $((2 * SCALE)) "https://10.9.0.$id:7400/metrics" >metrics; then
 			sed -n "s/^raftkit_problem{kind=\"\([^\"]*\)\".* 1$/member $id: \1/p" metrics
+			sed -n "s/^raftkit_leader_id 0$/member $id: no leader/p" metrics
 		else
 			echo "member $id: unavailable"
 		fi

@@ -27,6 +27,7 @@ struct outbound_call {
 	uint64_t sent_ms;
 	enum host host;
 	unsigned count;
+	unsigned lookups;
 };
 
 /* By id; the wrappers have no other place. */
@@ -79,6 +80,16 @@ bool
 __wrap_outbound_awaits_kernel(const struct outbound_call *call)
 {
 	return call->host == DROPS || call->host == IS_NARROW;
+}
+
+void __wrap_outbound_resolve(struct outbound *out, const char *url,
+			     bool is_again);
+
+void
+__wrap_outbound_resolve(struct outbound *out, const char *url, bool is_again)
+{
+	(void)out;
+	calls[url[strlen("http://h")] - '0'].lookups += is_again;
 }
 
 uint64_t __wrap_outbound_moved_ms(struct outbound_call *call);
@@ -232,6 +243,25 @@ voter_that_the_leader_does_not_hear_is_not_missed(void **state)
 }
 
 static void
+voter_stays_missed_if_only_some_probes_pass(void **state)
+{
+	int i;
+
+	(void)state;
+	calls[3].host = REFUSES;
+	pass_ms(3000);
+	for (i = 0; i < 300; i++) {
+		calls[3].host = calls[3].count % 3 == 0 ? REFUSES : ANSWERS;
+		pass_ms(100);
+		assert_true(misses(3));
+	}
+	calls[3].host = ANSWERS;
+	pass_ms(10000);
+	assert_false(misses(3));
+	assert_true(reaches(3));
+}
+
+static void
 short_outage_is_not_reported(void **state)
 {
 	(void)state;
@@ -253,6 +283,7 @@ doubted_leader_that_drops_packets_is_missed_within_two_seconds(void **state)
 	pass_ms(2000);
 	assert_true(misses(2));
 	assert_false(reaches(2));
+	assert_int_equal(calls[2].lookups, 2);
 	/* The result for a successor is a new one. */
 	assert_int_equal(calls[3].count, 2);
 	assert_true(reaches(3));
@@ -313,6 +344,7 @@ main(void)
 		TEST(sound_voters_are_probed_four_times_a_minute),
 		TEST(nothing_is_probed_under_an_older_leader),
 		TEST(voter_that_the_leader_does_not_hear_is_not_missed),
+		TEST(voter_stays_missed_if_only_some_probes_pass),
 		TEST(short_outage_is_not_reported),
 		TEST(doubted_leader_that_drops_packets_is_missed_within_two_seconds),
 		TEST(leader_that_leaves_itself_out_is_probed_once),

@@ -214,7 +214,7 @@ heartbeat_has_lists_of_members(void **state)
 
 	(void)state;
 	from.contacts = &contacts;
-	from.log_end = 12;
+	from.committed = 12;
 	body = peers_encode(&from, &m, peers_nothing);
 	assert_int_equal(peer_decode_request(peers_slice(&body),
 					     peer_path(m.type), &peers_two,
@@ -222,7 +222,7 @@ heartbeat_has_lists_of_members(void **state)
 			 RK_OK);
 	assert_true(got.tells_contacts);
 	assert_memory_equal(&got.contacts, &contacts, sizeof contacts);
-	assert_int_equal(got.log_end, 12);
+	assert_int_equal(got.committed, 12);
 	peer_message_close(&got);
 	assert_int_equal(peers_decode_with(&body, m.type, "reaches", "[]"),
 			 RK_OK);
