@@ -131,6 +131,12 @@ ask_status(struct client *c, bool awaits_election,
 	struct outcome o = {.status = NULL};
 
 	take_outcome(s, await_round(c, s, true, &deadline), &o);
+	/* The resolver asks a second name server only after 5 s. */
+	while (awaits_election && o.status == NULL && census_lacks_address(s) &&
+	       may_go_on(c, &deadline)) {
+		begin_next_round(c, s, &deadline);
+		take_outcome(s, await_round(c, s, true, &deadline), &o);
+	}
 	if (awaits_election && census_has_silent(s) &&
 	    (o.status == NULL || o.status->verdict == RK_NO_QUORUM) &&
 	    may_go_on(c, &deadline)) {

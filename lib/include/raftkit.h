@@ -321,7 +321,8 @@ RK_API void rk_cluster_signer_text(const struct rk_cluster_status *status,
 				   char *text, size_t size);
 
 /* Query each member; this needs no leader. One that does not reply is queried
- * through another member. A silent one gets about a second. The caller releases
+ * through another member. A silent one gets about a second, and a name server
+ * the whole timeout. The caller releases
  * `*status` with rk_cluster_status_free(). RK_UNREACHABLE: no member replied,
  * or too few to tell whether there is a quorum; or a name was still being
  * resolved. */
