@@ -451,6 +451,18 @@ file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes)
 	return true;
 }
 
+bool
+file_may_compress(const char *path)
+{
+	/* <linux/magic.h> lacks these. */
+	const uint32_t zfs = 0x2fc12fc1, bcachefs = 0xca451a4e;
+	struct statfs s;
+
+	return statfs(path, &s) == 0 &&
+	       ((uint32_t)s.f_type == BTRFS_SUPER_MAGIC ||
+		(uint32_t)s.f_type == zfs || (uint32_t)s.f_type == bcachefs);
+}
+
 uint64_t
 file_disk_usage(const char *dir)
 {

@@ -138,6 +138,10 @@ bool file_is_locked(int fd, int64_t *holder);
  * file_disk_usage(), this blocks on a slow disk. */
 bool file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes);
 
+/* Whether the file system of `path` may compress files, so that they fit in
+ * less space than their size. */
+bool file_may_compress(const char *path);
+
 /* The disk usage of the files in the directory, as du(1) counts it, without
  * subdirectories. */
 uint64_t file_disk_usage(const char *dir);
