@@ -58,6 +58,9 @@
 #define FINISH_BYTES_PER_MS 20000
 #define FINISH_MS           10000
 
+/* A transfer that starts within this time of a failure is a retry. */
+#define RETRY_WITHIN_MS 60000
+
 enum transfer_state {
 	TRANSFER_OPENING,
 	TRANSFER_SENDING,
@@ -92,7 +95,16 @@ struct transfer {
 	unsigned failures; /* In a row. */
 };
 
+/* The last failure of the transfers to a member. They are retried for as long
+ * as it is down or lacks space, and the trace says so only once. */
+struct failure {
+	rk_id peer;
+	enum rk_code code;
+	uint64_t until_ms; /* 0: a chunk has been accepted since. */
+};
+
 struct transfers {
+	struct failure failures[LIMIT_MEMBERS];
 	struct transfer **items;
 	size_t count;
 	size_t cap;
@@ -282,19 +294,39 @@ transfers_close(struct node *n)
 
 /* ---- chunks ---- */
 
-/* A chunk failed: wait before the next attempt. `why` is only traced for the
- * first of several failures in a row. */
-static void
-back_off(struct node *n, struct transfer *t, const char *why)
+/* The record for `peer`. If it has none, it gets the oldest one. */
+static struct failure *
+claim_failure(struct transfers *all, rk_id peer)
 {
+	struct failure *f, *oldest = all->failures;
+
+	for (f = all->failures; f < all->failures + LEN(all->failures); f++) {
+		if (f->peer == peer)
+			return f;
+		if (f->until_ms < oldest->until_ms)
+			oldest = f;
+	}
+	*oldest = (struct failure){.peer = peer};
+	return oldest;
+}
+
+/* A chunk failed: wait before the next attempt. `why` is only traced for the
+ * first of several failures with the same `code`. */
+static void
+back_off(struct node *n, struct transfer *t, enum rk_code code, const char *why)
+{
+	struct failure *f = claim_failure(n->transfers, t->what.peer);
 	uint64_t pause_ms = RETRY_MIN_MS << t->failures;
 
 	cancel_chunks(t);
 	t->pace = (struct pace){.extra_bytes = 0};
-	if (t->failures++ == 0)
+	if (n->now_ms >= f->until_ms || f->code != code)
 		trace_line(n->trace, TRACE_WARNING,
 			   "snapshot to member %" PRIu64 ": %s", t->what.peer,
 			   why);
+	f->code = code;
+	f->until_ms = n->now_ms + RETRY_WITHIN_MS;
+	t->failures++;
 	if (t->failures >=
 	    (t->offset != 0 ? FAILURES_MAX : FAILURES_MAX_AT_ZERO)) {
 		become(t, TRANSFER_FAILED);
@@ -346,6 +378,7 @@ handle_reply(struct node *n, struct transfer *t, const struct sent_chunk *c,
 		return;
 	if (reply->installed) {
 		become(t, TRANSFER_OVER);
+		claim_failure(n->transfers, t->what.peer)->until_ms = 0;
 		trace_line(n->trace, t->what.is_bare ? TRACE_DEBUG : TRACE_INFO,
 			   "member %" PRIu64 " has installed the snapshot; "
 			   "it has all entries up to %" PRIu64,
@@ -355,7 +388,7 @@ handle_reply(struct node *n, struct transfer *t, const struct sent_chunk *c,
 	}
 	if (reply->transfer != t->number ||
 	    reply->offset > snapshot_source_bytes(t->share->source)) {
-		back_off(n, t, "invalid reply");
+		back_off(n, t, RK_USAGE, "invalid reply");
 		return;
 	}
 	/* The peer has discarded all. Lines that were forgotten meanwhile are
@@ -367,7 +400,9 @@ handle_reply(struct node *n, struct transfer *t, const struct sent_chunk *c,
 	}
 	t->offset = reply->offset;
 	t->is_in_step = reply->offset == c->end;
-	if (!t->is_in_step)
+	if (t->is_in_step)
+		claim_failure(n->transfers, t->what.peer)->until_ms = 0;
+	else
 		cancel_chunks(t);
 	/* A peer that has all bytes is verifying them. That may be slow, and is
 	 * not a failure. */
@@ -375,7 +410,8 @@ handle_reply(struct node *n, struct transfer *t, const struct sent_chunk *c,
 	    reply->offset == snapshot_source_bytes(t->share->source))
 		t->failures = 0;
 	else
-		back_off(n, t, "the transfer must resume at an earlier offset");
+		back_off(n, t, RK_CORRUPT,
+			 "the transfer must resume at an earlier offset");
 }
 
 /* Pause before the next chunk, if entries were appended after `last`. */
@@ -424,7 +460,7 @@ on_reply(void *user, struct outbound_call *call,
 	rc = exchange_end(n, &c.sent, reply, &m, &err);
 	throttle(n, t, c.last, reply->elapsed_us);
 	if (rc) {
-		back_off(n, t, err.text);
+		back_off(n, t, err.code, err.text);
 		return;
 	}
 	pace_note(&t->pace, &n->settings.core, c.timing, n->now_ms);
@@ -511,7 +547,7 @@ send_chunk(struct node *n, struct transfer *t)
 	struct message m;
 
 	if (members_url(n, t->what.peer) == NULL) {
-		back_off(n, t, "its address is not known");
+		back_off(n, t, RK_UNREACHABLE, "its address is not known");
 		return;
 	}
 	if (offset < snapshot_source_bytes(t->share->source) &&
@@ -520,7 +556,7 @@ send_chunk(struct node *n, struct transfer *t)
 			       &t->pace, n->settings.snapshot_chunk_bytes),
 		       &chunk, &err)) {
 		bytes_close(&chunk);
-		back_off(n, t, err.text);
+		back_off(n, t, err.code, err.text);
 		return;
 	}
 	m = make_chunk(n, t, chunk.len);
@@ -556,6 +592,7 @@ transfers_start(struct node *n, const struct effect_snapshot_send *send)
 {
 	struct transfers *all = n->transfers;
 	struct transfer *t;
+	bool is_retry;
 	size_t i;
 
 	/* The stream waits until a data member takes over. */
@@ -582,7 +619,9 @@ transfers_start(struct node *n, const struct effect_snapshot_send *send)
 	all->items =
 		mem_grow(all->items, &all->cap, all->count + 1, sizeof(void *));
 	all->items[all->count++] = t;
-	trace_line(n->trace, send->is_bare ? TRACE_DEBUG : TRACE_INFO,
+	is_retry = n->now_ms < claim_failure(all, send->peer)->until_ms;
+	trace_line(n->trace,
+		   send->is_bare || is_retry ? TRACE_DEBUG : TRACE_INFO,
 		   "member %" PRIu64 " needs the snapshot at %" PRIu64,
 		   send->peer, send->meta.last.index);
 }
