@@ -7,7 +7,10 @@
  * (install_switch).
  *
  * A snapshot of another log must never exist here. So it is accepted only if it
- * contains the last entry that is committed here. */
+ * contains the last entry that is committed here.
+ *
+ * The old history stays until the snapshot is complete. A snapshot that does
+ * not fit beside it is refused: it would only fill the host's disk. */
 
 #include <assert.h>
 #include <string.h>
@@ -28,6 +31,7 @@
 #include "snapshots/installs.h"
 #include "snapshots/snapshots.h"
 #include "snapshots/witness_snapshot.h"
+#include "store/file.h"
 #include "store/history_files.h"
 
 /* After reading back a piece, pause for three times as long: reading gigabytes
@@ -61,6 +65,8 @@ struct installs {
 	/* The index of the last snapshot that was refused for lack of disk
 	 * space. */
 	rk_index refused_index;
+	/* How much more free space the sink needs, as of the last chunk. */
+	uint64_t lacking_bytes;
 	/* The pending reply to the last chunk; none if `to` is 0. It is sent
 	 * once `reply_seq` is on disk, which is 0 while unknown. */
 	struct message reply;
@@ -386,7 +392,8 @@ open_sink(struct node *n, const struct message *m, struct rk_error *err)
 	if (rc)
 		return rc;
 	i->what = *s;
-	trace_line(n->trace, TRACE_INFO,
+	/* The leader offers each new snapshot to a member without space. */
+	trace_line(n->trace, n->apply.is_unreceived ? TRACE_DEBUG : TRACE_INFO,
 		   "member %" PRIu64 " sends the snapshot at %" PRIu64
 		   ", %" PRIu64 " bytes; %" PRIu64 " are here",
 		   m->from, s->meta.last.index, s->total_bytes,
@@ -469,6 +476,66 @@ chunk_for_witness(struct node *n, const struct message *m, struct slice data)
 	bytes_close(&i->head);
 }
 
+/* How much more free space the rest of the snapshot needs; 0 if that is not
+ * known. Only the header tells which of the bytes here can be used. */
+static uint64_t
+measure_lack(const struct node *n)
+{
+	const struct installs *i = n->installs;
+	uint64_t rest = i->what.total_bytes - snapshot_sink_offset(i->sink);
+	uint64_t free_bytes, disk_bytes;
+
+	if (snapshot_sink_header(i->sink) == NULL ||
+	    !file_space(n->dir, &free_bytes, &disk_bytes) ||
+	    rest <= free_bytes || file_may_compress(n->dir))
+		return 0;
+	return rest - free_bytes;
+}
+
+/* Write the chunk at `offset`; but only the header if the rest does not fit. */
+static enum rk_code
+write_chunk(struct node *n, uint64_t offset, struct slice data,
+	    struct rk_error *err)
+{
+	struct installs *i = n->installs;
+	/* Chunks with other offsets are late, repeated or too early: ignore
+	 * them, as the reply tells the leader the right offset. */
+	bool is_next = offset == snapshot_sink_offset(i->sink) && data.len != 0;
+	const uint8_t *newline;
+	struct slice head = data;
+
+	i->lacking_bytes = 0;
+	if (is_next && snapshot_sink_header(i->sink) == NULL) {
+		newline = memchr(data.data, '\n', data.len);
+		if (newline != NULL)
+			head.len = (size_t)(newline + 1 - data.data);
+		if (snapshot_sink_write(i->sink, offset, head, err))
+			return err->code;
+	}
+	i->lacking_bytes = measure_lack(n);
+	if (!is_next || i->lacking_bytes != 0)
+		return RK_OK;
+	if (snapshot_sink_write(i->sink, offset, data, err))
+		return err->code;
+	/* A part of the header takes no space. */
+	if (snapshot_sink_header(i->sink) != NULL)
+		space_note(n, &n->apply.is_unreceived, false, NULL);
+	return RK_OK;
+}
+
+static uint64_t
+whole_mib(uint64_t bytes)
+{
+	return (bytes + (1U << 20) - 1) >> 20;
+}
+
+uint64_t
+install_lacking_mib(const struct node *n)
+{
+	return n->apply.is_unreceived ? whole_mib(n->installs->lacking_bytes)
+				      : 0;
+}
+
 void
 install_chunk(struct node *n, const struct message *m,
 	      const struct step_lines *chunk)
@@ -489,14 +556,8 @@ install_chunk(struct node *n, const struct message *m,
 		return;
 	}
 	rc = open_sink(n, m, &err);
-	/* Chunks with other offsets are late, repeated or too early: ignore
-	 * them, as the reply tells the leader the right offset. */
-	if (!rc && s->offset == snapshot_sink_offset(i->sink) &&
-	    data.len != 0) {
-		rc = snapshot_sink_write(i->sink, s->offset, data, &err);
-		if (!rc)
-			space_note(n, &n->apply.is_unreceived, false, NULL);
-	}
+	if (!rc)
+		rc = write_chunk(n, s->offset, data, &err);
 	if (!rc && snapshot_sink_header(i->sink) != NULL &&
 	    erase_from_snapshot(n, snapshot_sink_header(i->sink)) &&
 	    snapshot_sink_is_history(i->sink)) {
@@ -505,6 +566,10 @@ install_chunk(struct node *n, const struct message *m,
 		reply_offset(n, reply, 0);
 		return;
 	}
+	if (!rc && i->lacking_bytes != 0)
+		rc = error_set(&err, RK_REJECTED,
+			       "it needs %" PRIu64 " MiB more than are free",
+			       whole_mib(i->lacking_bytes));
 	if (rc) {
 		/* If the disk is full, the sink keeps its bytes. If the disk
 		 * has failed, fail() stops the member. */

@@ -19,6 +19,9 @@ void install_switch(struct node *n,
 void install_tick(struct node *n);
 /* How much of a snapshot has arrived; false if none is being received. */
 bool install_progress(const struct node *n, uint64_t *offset, uint64_t *bytes);
+/* How many more MiB must be free for the leader's snapshot; 0: none was
+ * refused for its size. */
+uint64_t install_lacking_mib(const struct node *n);
 uint64_t install_deadline_ms(const struct node *n);
 /* Call this before the state machine appends to its history. If a snapshot is
  * being received into the history, the transfer is aborted. */
