@@ -21,6 +21,7 @@
 #include "services/keep_warning.h"
 #include "services/signing.h"
 #include "services/stall.h"
+#include "snapshots/installs.h"
 
 /* For this long a lack of descriptors counts, as it shows only at times. */
 #define STARVED_MS 60000
@@ -123,7 +124,13 @@ find_certificate_refused(struct node *n, char *text)
 static const char *
 find_disk_full(struct node *n, char *text)
 {
-	(void)text;
+	if (install_lacking_mib(n) != 0) {
+		snprintf(text, HEALTH_TEXT_BYTES,
+			 "disk full: free %" PRIu64 " MiB more for a snapshot, "
+			 "or replace this member",
+			 install_lacking_mib(n));
+		return text;
+	}
 	return space_is_out(n) ? "disk full: free space for the data directory"
 			       : NULL;
 }

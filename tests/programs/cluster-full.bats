@@ -379,6 +379,54 @@ members_restart_on_full_disks() { # MEGABYTES
 	wait_for raft-status --leader
 }
 
+@test "full disks: a snapshot that does not fit is refused, and the member says what it needs" {
+	local dir=$RAFT_CLUSTER_DIR/2 free last lacks
+	WITNESSED=1 start_on_small_disks 300 --trailing-entries=0
+	lead_by 1
+	raft-append --print=none old
+	wait_for grep -rq old "$dir/history" "$dir/machine"
+	raft-cluster kill 2
+	last=$(head -n 12000 "$BATS_FILE_TMPDIR/in" | raft-append | tail -n 1)
+	wait_for raft-forget --yes --before=2000
+	wait_for compacts 1 "$last"
+	fill_up 2
+	truncate -s -6M "$dir"/filler*
+	free=$(stat -f -c '%a * %S' "$dir")
+	raft-cluster up
+	wait_for says_lack
+	lacks=${BASH_REMATCH[1]}
+	reports_problem 2 disk-full
+	[ $(($(stat -f -c '%a * %S' "$dir"))) -gt $((free - 2 ** 20)) ]
+	[ "$(raft-dump --raw "$dir")" = old ]
+
+	# The retries are silent, also those with a newer snapshot.
+	wait_for grep 'snapshot to member 2: .* MiB more' "$RAFT_CLUSTER_DIR/1.trace"
+	wait_for compacts 1 "$(raft-append new)"
+	wait_for has_failed_transfers $(($(failed_transfers) + 3))
+	[ "$(grep -c 'snapshot to member 2: .* MiB more' "$RAFT_CLUSTER_DIR/1.trace")" -eq 1 ]
+	[ "$(sed -n '/MiB more/,$p' "$RAFT_CLUSTER_DIR"/1.trace | grep -c 'needs the snapshot')" -eq 0 ]
+	[ "$(grep -c 'sends the snapshot' "$RAFT_CLUSTER_DIR/2.trace")" -eq 1 ]
+
+	truncate -s "-${lacks}M" "$dir"/filler*
+	wait_for applied_by 2 "$last"
+}
+
+compacts() { # ID INDEX
+	curl -sSf -X POST "$(url_of "$1")/v1/snapshots" && compacted_by "$1" "$2"
+}
+
+says_lack() {
+	[[ $(raft-status) =~ 'disk full: free '([0-9]+)' MiB more for a snapshot, or replace' ]]
+}
+
+failed_transfers() {
+	status_at 1 | jq '.streams[] | select(.id == 2) | .errors'
+}
+
+has_failed_transfers() { # COUNT
+	[ "$(failed_transfers)" -ge "$1" ]
+}
+
 says_full() { # ID
 	raft-status | grep -q "^$1 .*disk full"
 }
