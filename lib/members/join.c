@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/crc32c.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/mem.h"
@@ -41,7 +42,13 @@ struct join {
 	bool was_answered;
 	uint64_t next_ms;
 	size_t turn;
-	char traced[128]; /* The last reason for a refusal, as traced. */
+	/* A clone stops asking. Otherwise it would take the member's place at
+	 * its next reboot, without the votes and entries since the copy. */
+	bool is_clone;
+	/* Checksums of the last reasons that were traced. The members are asked
+	 * in turn, and each may fail in its own way. */
+	uint32_t traced[LIMIT_MEMBERS + 1];
+	size_t traced_count;
 };
 
 /* ---- before the directory is opened ---- */
@@ -320,6 +327,21 @@ join_moved(struct node *n, const char *url)
 /* ---- asking to be added ---- */
 
 static void
+trace_once(struct node *n, const char *why)
+{
+	const uint32_t sum = crc32c(0, why, strlen(why));
+	struct join *j = n->join;
+	size_t i;
+
+	for (i = 0; i < j->traced_count && i < LEN(j->traced); i++) {
+		if (j->traced[i] == sum)
+			return;
+	}
+	j->traced[j->traced_count++ % LEN(j->traced)] = sum;
+	trace_line(n->trace, TRACE_WARNING, "asked to be added: %s", why);
+}
+
+static void
 on_answer(void *user, struct outbound_call *call,
 	  const struct outbound_reply *reply)
 {
@@ -344,11 +366,14 @@ on_answer(void *user, struct outbound_call *call,
 	} else {
 		problem_decode(reply->status, reply->body, &err, NULL);
 	}
-	if (strncmp(j->traced, err.text, sizeof j->traced - 1) == 0)
-		return;
-	snprintf(j->traced, sizeof j->traced, "%.*s", (int)sizeof j->traced - 1,
-		 err.text);
-	trace_line(n->trace, TRACE_WARNING, "asked to be added: %s", err.text);
+	j->is_clone = err.code == RK_REJECTED &&
+		      strstr(err.text, JOIN_IS_CLONE) != NULL;
+	if (j->is_clone)
+		trace_line(n->trace, TRACE_ERROR,
+			   "the new address is refused: %s; %s", err.text,
+			   err.hint);
+	else
+		trace_once(n, err.text);
 }
 
 /* The role to ask for, which never changes this member's current role. */
@@ -398,7 +423,7 @@ join_tick(struct node *n)
 {
 	struct join *j = n->join;
 
-	if (j == NULL || j->asking)
+	if (j == NULL || j->asking || j->is_clone)
 		return;
 	members_note_joined(n);
 	if (n->url[0] == '\0' || n->now_ms < j->next_ms)
@@ -415,7 +440,7 @@ join_deadline_ms(const struct node *n)
 {
 	const struct join *j = n->join;
 
-	if (j == NULL || j->asking || !members_is_joining(n))
+	if (j == NULL || j->asking || j->is_clone || !members_is_joining(n))
 		return 0;
 	return j->next_ms != 0 ? j->next_ms : n->now_ms;
 }

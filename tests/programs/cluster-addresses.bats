@@ -14,7 +14,7 @@ teardown() {
 
 # Start member ID; end it with `stop ID`.
 start() { # ID OPTION...
-	raft-node serve -D "$1" --id="$1" "${@:2}" >>"$1.trace" 2>&1 3>&- 4>&- &
+	raft-node serve -D "$1" --id="${1%-clone}" "${@:2}" >>"$1.trace" 2>&1 3>&- 4>&- &
 	echo $! >"$1.pid"
 	# A pid of another namespace would name a stranger in teardown.
 	[ $$ -eq 1 ] || echo $! >>pids
@@ -148,6 +148,45 @@ two() { # [OPTION...]
 	wait_for is_recorded 2 "$two"
 	start 2 -l "$two"
 	wait_for quorum_is "2 of 3, 3 up"
+}
+
+@test "addresses: a clone does not take the place of a member that runs" {
+	two
+	start 3 -l "127.0.0.1:$(free_port)" --join="$one"
+	wait_for quorum_is "2 of 3, 3 up"
+	wait_for voters_are_committed 3
+	three=$(recorded 3)
+	stop 2
+	cp -a 2 2-clone
+	start 2 -l "$two"
+	wait_for quorum_is "2 of 3, 3 up"
+	other=127.0.0.1:$(free_port)
+	start 2-clone -l "$other" --join="$one"
+	said="member 2 still runs at http://$two, so the one at http://$other is a clone"
+	wait_for grep -F "$said" 2-clone.trace
+	is_refused() {
+		[[ $(raft-member set "1=$one" "2=$other" "3=${three#http://}" 2>&1) == *"$said"* ]]
+	}
+	wait_for is_refused
+	# Nor later, when the original is off. Other members ask again each second.
+	stop 2
+	raft-append x
+	sleep 1.5
+	wait_for is_recorded 2 "$two"
+	[ "$(grep -cF "$said" 2-clone.trace)" -eq 1 ]
+}
+
+@test "addresses: a member that answers at both gets the new one" {
+	# shellcheck disable=SC2086 # Options are words.
+	two $STEADY
+	stop 2
+	other=127.0.0.1:$(free_port)
+	# shellcheck disable=SC2086
+	start 2 -l "$two,$other" --advertise="$other" $STEADY
+	wait_for is_recorded 2 "$other"
+	# Also if it goes on to advertise the old one.
+	lead_by 1
+	wait_for raft-member --dry-run set "1=$one" "2=$two"
 }
 
 @test "addresses: who lost its snapshot finds the others where they are by now" {
