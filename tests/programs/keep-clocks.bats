@@ -178,6 +178,16 @@ is_outvoted() { # ID WRONG
 	wait_for is_quiet
 }
 
+@test "keep: the rules of a member that is down do not outlast a restart of the others" {
+	WITNESSED=1 cluster_start 3 --keep=1GiB
+	raft-status --wait=healthy
+	put_brief
+	raft-cluster kill 2
+	restart_with 1 "$RULES"
+	wait_for has_expired
+	grep -F 'Change it only while all members are up.' "$BATS_TEST_DIRNAME/../../man/raft-node.1"
+}
+
 @test "keep: raft-forget frees space while the sizes differ" {
 	cluster_start 3
 	restart_with 3 --keep=1GiB
