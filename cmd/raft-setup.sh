@@ -314,7 +314,7 @@ wait_for_vote() {
 	fi
 	fail 5 "member $id has no vote yet, and goes on trying" \
 		"if the others cannot reach $address, open that port, or repeat this with
-  --address=HOST. If this member was removed: raft-setup reset"
+  --address=HOST. If this member was removed, or is a clone: raft-setup reset"
 }
 
 run_member() {

@@ -110,6 +110,35 @@ load ../system/operations/on_hosts
 	end
 }
 
+@test "operations: a clone is refused, and fencing numbers rise after all machines are restored" {
+	on_hosts host1 host2 host3 host4 <<-'end'
+		allow_setup host1 host2 host3 host4
+		follow_setup DESCRIPTION
+		number='raft-lock db -- sh -c "echo \${RAFT_IF##*=}"'
+		for name in host1 host2 host3; do
+			on "$name" 'systemctl stop raftkit@$ID
+				tar -cf /mnt/$ID.tar /var/lib/raftkit /etc/raftkit
+				systemctl start raftkit@$ID'
+		done
+		on host1 "seq 500 | raft-append --print=none && $number >/mnt/before"
+
+		on host4 'tar -C / -xf /mnt/2.tar && systemctl start raftkit@2'
+		on host1 'raft-setup invite >/mnt/invitation'
+		on host4 'until RAFT_TIMEOUT=1s raft-setup join --address=host4 - </mnt/invitation 2>&1 |
+			grep "is a clone: raft-setup reset"; do sleep 0.1; done'
+		on host4 'until grep "refused: .* is a clone" /var/log/*.log; do sleep 0.1; done'
+		follow 'Snapshots, clones and restored machines' host1 2
+
+		for name in host1 host2 host3; do
+			on "$name" 'systemctl stop raftkit@$ID && rm -r /var/lib/raftkit/$ID &&
+				tar -C / -xf /mnt/$ID.tar'
+		done
+		follow_setup 'Snapshots, clones and restored machines'
+		on host3 "raft-status --wait=healthy && $number >/mnt/after"
+		[ "$(cat mnt/after)" -gt "$(cat mnt/before)" ]
+	end
+}
+
 @test "operations: a full disk gets room again" {
 	on_hosts host1 host2 host3 <<-'end'
 		follow 'Set up by hand'

@@ -105,6 +105,36 @@ follow() { # SECTION [INSTEAD [N]]
 	run_commands "${2:-host1}"
 }
 
+# Let raft-setup run there. These namespaces have only one user, and the stand-in for
+# systemctl knows neither -q nor is-enabled.
+allow_setup() { # NAME...
+	local name
+	cat >mnt/setpriv <<-'end'
+		#!/bin/sh
+		shift 3
+		exec "$@"
+	end
+	cat >mnt/systemctl <<-'end'
+		#!/bin/sh
+		[ "$1" != -q ] || shift
+		[ "$1" != is-enabled ] || set -- is-active "$2"
+		exec systemctl.py "$@" 9<&-
+	end
+	for name; do
+		on "$name" 'mv /usr/local/bin/systemctl{,.py} &&
+			install /mnt/{setpriv,systemctl} /usr/local/bin'
+	done
+}
+
+# Follow the first block of a section. INVITATION is what the command before has printed.
+follow_setup() { # SECTION
+	# shellcheck disable=SC2016 # For the shell there.
+	commands_of "$1" 1 | sed -z 's|INVITATION|"$(tail -n 1 /mnt/said)"|
+		s|\n$| >/srv/said \&\& cp /srv/said /mnt|' >commands
+	[ -s commands ] || return
+	run_commands host1
+}
+
 # Set up by hand, with member 3 as a witness, and these lines in all settings.
 set_up_with_witness() { # [SETTING...]
 	commands_of 'Set up by hand' >setup
