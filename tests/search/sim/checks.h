@@ -22,6 +22,9 @@ enum check {
 	CHECK_NARROW_IS_LED,
 	CHECK_NARROW_IS_USED,
 	CHECK_SENT_ONCE,
+	/* A fault that stays (lasting.c). */
+	CHECK_SOUND_SERVE,
+	CHECK_FEW_ELECTIONS,
 	/* Logs (check_log.c). */
 	CHECK_TERM_RISES,
 	CHECK_COMMIT_RISES,

@@ -467,6 +467,10 @@ clients_arrive(struct parcel *p)
 		keepers_arrive(p);
 		return;
 	}
+	if (p->life == LASTING_CLIENT) {
+		lasting_arrive(p);
+		return;
+	}
 	c = &all->all[p->life];
 	if (c->is_waiting && c->calls == p->call) {
 		c->is_waiting = false;

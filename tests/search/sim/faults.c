@@ -169,6 +169,15 @@ static const struct kind kinds[FAULT_COUNT] = {
 	[FAULT_FORGET] = {"forget", operator_forget, 0, GROUP_PLANNED},
 	[FAULT_ERASE] = {"erase", operator_erase, 0, GROUP_PLANNED},
 	[FAULT_FORGED] = {"forged", NULL, FORGED, GROUP_PLANNED},
+	[FAULT_STAYS_INWARD] = {"stays-closed-inward", NULL, 0, GROUP_PLANNED},
+	[FAULT_STAYS_OUTWARD] = {"stays-closed-outward", NULL, 0,
+				 GROUP_PLANNED},
+	[FAULT_STAYS_APART] = {"stays-closed-to-one", NULL, 0, GROUP_PLANNED},
+	[FAULT_STAYS_SMALL] = {"stays-losing-large", NULL, 0, GROUP_PLANNED},
+	[FAULT_STAYS_FULL] = {"stays-full", NULL, 0, GROUP_PLANNED},
+	[FAULT_STAYS_HUNG] = {"stays-hung", NULL, 0, GROUP_PLANNED},
+	[FAULT_STAYS_FROZEN] = {"stays-frozen", NULL, 0, GROUP_PLANNED},
+	[FAULT_STAYS_CRASHING] = {"stays-crashing", NULL, 0, GROUP_PLANNED},
 };
 
 const char *

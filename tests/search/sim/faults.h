@@ -109,6 +109,15 @@ enum fault {
 	FAULT_ERASE,
 	/* Strangers. */
 	FAULT_FORGED,
+	/* One host's, which stay (lasting.c). These come last. */
+	FAULT_STAYS_INWARD,
+	FAULT_STAYS_OUTWARD,
+	FAULT_STAYS_APART,
+	FAULT_STAYS_SMALL,
+	FAULT_STAYS_FULL,
+	FAULT_STAYS_HUNG,
+	FAULT_STAYS_FROZEN,
+	FAULT_STAYS_CRASHING,
 	FAULT_COUNT,
 };
 _Static_assert(FAULT_COUNT <= FAULTS_MOST, "the plan has room for all");

@@ -11,7 +11,8 @@
  * Then all stop at once, and start from their disks alone. They must serve, and
  * give a new member the whole history. Once nobody appends any more all become
  * equal, and then stay as they are under one leader. At last they start once
- * more, and all that each has is looked at. */
+ * more, and all that each has is looked at. In some seeds one host then gets a
+ * fault that stays. */
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -728,4 +729,9 @@ heal_run(struct world *w)
 		see_them_equal(w);
 	}
 	checks_whole();
+	if (lasting_is_planned(w)) {
+		lasting_end(w);
+		see_them_equal(w);
+		checks_whole();
+	}
 }

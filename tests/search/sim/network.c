@@ -195,7 +195,7 @@ arrive(void *parcel)
 	struct parcel *p = parcel;
 	struct link *l = link_of(p->from, p->to);
 
-	if (l->is_cut) {
+	if (l->is_cut || lasting_loses(p)) {
 		parcel_free(p);
 		return;
 	}

@@ -216,7 +216,8 @@ restore(void *arg)
 		return;
 	for (i = 0; i < w->plan.hosts; i++) {
 		h = &w->hosts[i];
-		if (id_set_contains(&c->voters, h->id) || h->care)
+		if (id_set_contains(&c->voters, h->id) || h->care ||
+		    h->is_retired)
 			continue;
 		/* It gets a vote only beside two data members. */
 		if (h->is_witness && c->voters.count < 2)

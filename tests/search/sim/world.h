@@ -20,7 +20,7 @@
 #include "repair/repair.h"
 
 #define HOSTS_MOST  7
-#define FAULTS_MOST 96
+#define FAULTS_MOST 112
 
 #define SIM_KEPT_TREE "b/"
 
@@ -32,6 +32,8 @@ struct checks;
 struct clients;
 struct listeners;
 struct keepers;
+struct lasting;
+struct parcel;
 struct platter;
 struct sim_machine;
 struct network;
@@ -118,6 +120,7 @@ struct host {
 	bool is_refused;  /* The cluster has another directory by its id. */
 	uint64_t makings; /* Counts its directories. */
 	bool is_out;      /* It stays down until the end. */
+	bool is_retired;  /* It is removed, and is not added again. */
 	char url[64];
 
 	/* What has been seen of it in this life. */
@@ -215,6 +218,7 @@ struct world {
 	struct listeners *listeners;
 	struct keepers *keepers;
 	struct checks *checks;
+	struct lasting *lasting;      /* NULL: no host keeps a fault now. */
 	uint64_t faults[FAULTS_MOST]; /* How often each was injected. */
 	uint64_t deaths;
 	uint64_t replaced; /* Members, after damage. */
@@ -307,6 +311,19 @@ void heal_run(struct world *w);
 void narrow_plan(struct world *w, bool has_witness);
 /* When all are equal: see the narrow member catch up with large entries. */
 void narrow_end(struct world *w);
+
+/* ---- lasting.c ---- */
+
+/* Who of the clients is the one that avoids the host with the fault. */
+#define LASTING_CLIENT 400
+
+bool lasting_is_planned(const struct world *w);
+/* When all are equal: give one host a fault, and see the others serve. */
+void lasting_end(struct world *w);
+/* Whether that fault stops `p`. Who sent it may be told so. */
+bool lasting_loses(const struct parcel *p);
+/* A reply for that client; takes `p`. */
+void lasting_arrive(struct parcel *p);
 
 /* ---- terms.c ---- */
 
