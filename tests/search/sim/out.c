@@ -99,13 +99,22 @@ finish(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
 	mem_free(c);
 }
 
-/* Hand the headers over, each with the line end of HTTP. */
+/* Hand the headers over, each with the line end of HTTP. A witness relays a
+ * reply only if it gets the status line and the blank line, too. Before a fault
+ * stays, that would change the histories of the known seeds. */
 static void
 tell_headers(const struct outbound_call *c)
 {
+	const bool is_whole =
+		c->request.header && world_now()->lasting && !c->reply->part;
 	const char *p = c->reply->headers;
 	struct bytes line = {0};
 
+	if (is_whole) {
+		bytes_printf(&line, "HTTP/1.1 %d\r\n", c->reply->status);
+		c->request.header(c->request.user,
+				  (struct slice){line.data, line.len});
+	}
 	for (; c->request.header && p && *p; p = strchr(p, '\n') + 1) {
 		line.len = 0;
 		bytes_append(&line, p, strcspn(p, "\r\n"));
@@ -113,6 +122,9 @@ tell_headers(const struct outbound_call *c)
 		c->request.header(c->request.user,
 				  (struct slice){line.data, line.len});
 	}
+	if (is_whole)
+		c->request.header(c->request.user,
+				  (struct slice){(const uint8_t *)"\r\n", 2});
 	bytes_close(&line);
 }
 
