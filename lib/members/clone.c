@@ -41,8 +41,12 @@ on_answer(void *user, struct outbound_call *call,
 
 	(void)call;
 	c->is_asking = false;
+	/* The original may have been stopped, and its address given to this
+	 * copy. That nobody answers does not show it. */
+	c->is_found &= !c->has_seen_request;
 	if (reply->outcome != OUTBOUND_OK || reply->status != 200 ||
-	    c->has_seen_request || !has_this_directory(n, reply->body))
+	    c->is_found || c->has_seen_request ||
+	    !has_this_directory(n, reply->body))
 		return;
 	c->is_found = true;
 	trace_line(n->trace, TRACE_ERROR, "%s", clone_trouble(n));
@@ -61,7 +65,7 @@ clone_tick(struct node *n)
 		c->next_ms = n->now_ms + timeout_ms / 2;
 		return;
 	}
-	if (c->is_found || c->is_asking || n->now_ms < c->next_ms)
+	if (c->is_asking || n->now_ms < c->next_ms)
 		return;
 	c->next_ms = n->now_ms + ASK_TIMEOUTS * timeout_ms;
 	url = members_own_url(n);
