@@ -280,10 +280,20 @@ keep_own_address(struct node *n, struct membership *m)
 		addresses_set(&m->addresses, n->self.id, url);
 }
 
+/* After a burst, all voters are far behind the leader's last entry. */
+static bool
+keeps_up(const struct node *n, const struct core_stream_status *t)
+{
+	return t->state == STREAM_LINE_RATE ||
+	       (t->match != 0 &&
+		t->match + n->settings.core.replication_lag_threshold >=
+			core_commit(n->core));
+}
+
 /* The new voters need a majority that works, or nothing could be committed. If
  * too many disks are full already, the change may be the way out. */
 static enum rk_code
-check_quorum(const struct node *n, const struct change *c, struct rk_error *err)
+check_quorum(const struct node *n, struct change *c, struct rk_error *err)
 {
 	const struct core_stream_status *t, *idle = NULL;
 	struct core_status s;
@@ -298,21 +308,24 @@ check_quorum(const struct node *n, const struct change *c, struct rk_error *err)
 	core_status(n->core, &s);
 	for (t = s.streams; t < s.streams + s.stream_count; t++) {
 		if (membership_kind(&c->after, t->peer) != MEMBER_VOTER ||
-		    !id_set_contains(&up, t->peer) || succession_works(n, t))
+		    !id_set_contains(&up, t->peer) ||
+		    (succession_is_available(n, t) && keeps_up(n, t)))
 			continue;
 		id_set_remove(&up, t->peer);
 		idle = t;
 	}
 	if (idle == NULL || member_change_check(&c->after, &up, err) == RK_OK)
 		return RK_OK;
+	c->needs_time = succession_is_available(n, idle);
 	error_set(err, RK_REJECTED,
 		  "the quorum would be lost: member %" PRIu64 " %s", idle->peer,
 		  id_set_contains(&n->down, idle->peer) ? "is down"
 		  : id_set_contains(&n->space.full, idle->peer)
 			  ? "has a full disk"
 			  : "lags behind");
-	return error_hint(err, "repair or remove that member first; see "
-			       "raft-status");
+	return error_hint(err, "%s; see raft-status",
+			  c->needs_time ? "wait until it has caught up"
+					: "repair or remove that member first");
 }
 
 static enum rk_code

@@ -37,8 +37,9 @@ succession_close(struct node *n)
 	mem_free(n->succession);
 }
 
-static bool
-is_available(const struct node *n, const struct core_stream_status *s)
+bool
+succession_is_available(const struct node *n,
+			const struct core_stream_status *s)
 {
 	return changes_is_reachable(n, s) && space_is_available(n, s->peer);
 }
@@ -46,7 +47,7 @@ is_available(const struct node *n, const struct core_stream_status *s)
 bool
 succession_works(const struct node *n, const struct core_stream_status *s)
 {
-	return is_available(n, s) && s->state == STREAM_LINE_RATE;
+	return succession_is_available(n, s) && s->state == STREAM_LINE_RATE;
 }
 
 /* ---- progress toward a majority ---- */
@@ -123,7 +124,7 @@ find_able(const struct node *n, const struct core_status *s)
 	struct id_set able = {.count = 0};
 
 	for (p = s->streams; p < s->streams + s->stream_count; p++) {
-		if (p->voter && is_available(n, p) && !p->is_slow)
+		if (p->voter && succession_is_available(n, p) && !p->is_slow)
 			id_set_add(&able, p->peer);
 	}
 	return able;

@@ -18,8 +18,11 @@ void succession_open(struct node *n);
 void succession_close(struct node *n);
 void succession_tick(struct node *n);
 
-/* For a leader: whether the target of `s` answers, and could store a new entry
- * now. */
+/* For a leader: whether the target of `s` answers, and has space. */
+bool succession_is_available(const struct node *n,
+			     const struct core_stream_status *s);
+
+/* Whether it is available, and would get a new entry at once. */
 bool succession_works(const struct node *n, const struct core_stream_status *s);
 
 /* For how long this leader has had entries that make no progress toward a
