@@ -546,7 +546,9 @@ start_core(struct node *n, struct recovery *r)
 	n->origin.began_empty = is_new_cluster(n);
 	n->passes->deadline_ms = n->now_ms;
 	campaign_seed(n, n->settings.core.seed);
-	campaign_soon(n);
+	/* A former leader may crash again, so it lets the others go first. */
+	if (start.hard_state.vote != n->identity.node)
+		campaign_soon(n);
 	trace_line(n->trace, TRACE_INFO,
 		   "log has entries %" PRIu64 " to %" PRIu64
 		   "; committed up to %" PRIu64 "; term %" PRIu64,
