@@ -101,8 +101,8 @@ first_new(const struct ledger *l, const struct message_append *a)
 	return index;
 }
 
-static void
-truncate_log(struct core *c, rk_index from)
+void
+follower_truncate(struct core *c, rk_index from)
 {
 	assert(from > c->commit);
 	c->uncommitted_bytes -=
@@ -161,7 +161,7 @@ accept_append(struct core *c, const struct message *m, rk_index from)
 
 	if (from <= verified) {
 		if (from <= c->ledger.last)
-			truncate_log(c, from);
+			follower_truncate(c, from);
 		append_entries(c, a, from);
 		role_on_configuration(c);
 	}

@@ -14,6 +14,9 @@ int follower_on_append(struct core *c, const struct message *m);
 int follower_on_heartbeat(struct core *c, const struct message *m);
 int follower_on_timeout_now(struct core *c, const struct message *m);
 
+/* Drop the entries from `from` on. None of them may be committed. */
+void follower_truncate(struct core *c, rk_index from);
+
 /* ---- snapshots (thesis, chapter 5) ---- */
 
 /* The core decides whether a snapshot is needed, and which log entries to keep.

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "core/configuration.h"
 #include "core/election.h"
+#include "core/follower.h"
 #include "core/replication.h"
 #include "core/witness_stream.h"
 
@@ -37,22 +38,38 @@ leader_on_resign(struct core *c)
 	return CORE_OK;
 }
 
+/* The last entry of its term that this reply shows the leader to lack; or 0. */
+static rk_index
+find_forgotten(const struct core *c, const struct message *m)
+{
+	const struct message_heartbeat_reply *reply = &m->as.heartbeat_reply;
+
+	if (m->type == MESSAGE_HEARTBEAT_REPLY && reply->is_of_term &&
+	    reply->last > c->ledger.last && reply->last > m->forgotten)
+		return reply->last;
+	return m->forgotten;
+}
+
 bool
 leader_detect_rollback(struct core *c, const struct message *m)
 {
-	const struct message_heartbeat_reply *reply = &m->as.heartbeat_reply;
 	const struct stream *s = replication_find(c, m->from);
+	const rk_index forgotten = find_forgotten(c, m), last = c->ledger.last;
 
-	if (m->type != MESSAGE_HEARTBEAT_REPLY || !reply->is_of_term ||
-	    reply->last <= c->ledger.last || reply->last > LIMIT_NUMBER)
+	if (forgotten == 0 || forgotten > LIMIT_NUMBER)
 		return false;
 	/* Otherwise it may be the follower that has another log. */
 	if (s == NULL || !s->proven)
 		return true;
 	/* Those entries may be committed, and this server may have been part of
 	 * their majority. */
-	c->owed = (struct log_end){reply->last, m->term};
+	c->owed =
+		(struct log_end){forgotten > last ? forgotten : last, m->term};
 	leader_step_down(c);
+	/* Its uncommitted entries may be others than those with their index and
+	 * term elsewhere. The next leader sends the right ones. */
+	if (c->commit < last)
+		follower_truncate(c, c->commit + 1);
 	return true;
 }
 

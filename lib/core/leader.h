@@ -19,7 +19,8 @@ int leader_on_resign(struct core *c);
 
 /* Whether this reply shows entries of the leader's term that the leader lacks.
  * Such a reply must confirm nothing. If the follower's log was proven to be the
- * leader's, the leader was rolled back: it steps down, and owes the entries. */
+ * leader's, the leader was rolled back: it steps down, drops its uncommitted
+ * entries, and owes both. */
 bool leader_detect_rollback(struct core *c, const struct message *m);
 
 /* A write has completed, or a follower has acknowledged more entries: advance

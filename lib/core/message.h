@@ -119,6 +119,9 @@ struct message {
 		rk_index index;
 		uint64_t time_ms;
 	} held;
+	/* In a reply, set by the leader's own node: the follower knows of this
+	 * entry of the leader's term, and the leader does not. Or 0. */
+	rk_index forgotten;
 	union {
 		struct message_vote vote;
 		struct message_vote_reply vote_reply;

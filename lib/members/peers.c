@@ -369,8 +369,8 @@ receive(struct node *n, const struct peer_call *c, struct peer_message *m)
 		states_heard(n, m);
 		keep_compare_heard(n, m);
 		reach_hear(n, m);
-		rollback_compare(n, &m->message);
 	}
+	rollback_compare(n, m);
 	if (!bootstrap_hold_vote(n, &m->message) &&
 	    members_may_step_reply(n, &m->message) &&
 	    !witness_discards(n, &m->message))
@@ -538,6 +538,7 @@ peers_reply(struct node *n, const struct message *reply)
 	if (m.type == MESSAGE_APPEND_REPLY)
 		m.as.append_reply.is_watched = n->peers->watcher_count > 0;
 	self.contacts = reach_contacts(n, m.type);
+	self.committed = h.committed;
 	rollback_describe(n, &m);
 	peer_encode(&body, &self, &m, (struct slice){0});
 	inbound_reply(h.request, 200, "application/json", &body);
@@ -614,14 +615,16 @@ expire_held(struct node *n, const struct held_request *h)
 }
 
 static void
-hold(struct node *n, struct inbound_request *r, const struct message *m)
+hold(struct node *n, struct inbound_request *r, const struct peer_message *pm)
 {
+	const struct message *m = &pm->message;
 	struct held_list *held = &n->peers->held;
 	struct held_request oldest, h = {.request = r,
 					 .reply = message_reply_to(m->type),
 					 .from = m->from,
 					 .stream = m->stream,
 					 .number = m->request,
+					 .committed = rollback_recall(n, pm),
 					 .until_ms = n->now_ms + HELD_MS};
 
 	if (held_take_crowded(held, m->from, &oldest))
@@ -676,7 +679,7 @@ step_message(struct node *n, struct inbound_request *r, struct peer_message *pm)
 	    overwritten_refuse(n, r, m))
 		return;
 	if (rollback_is_fork(n, pm)) {
-		hold(n, r, m);
+		hold(n, r, pm);
 		return;
 	}
 	if (m->type == MESSAGE_APPEND) {
@@ -686,7 +689,7 @@ step_message(struct node *n, struct inbound_request *r, struct peer_message *pm)
 		if (pm->body.len >= KEEP_LINES_BYTES)
 			keep_body(r, pm, &lines);
 	}
-	hold(n, r, m);
+	hold(n, r, pm);
 	rc = node_step(n, &ev, &(struct step_extra){.lines = &lines});
 	payload_unref(lines.payload);
 	if (rc != 0)

@@ -39,7 +39,8 @@ struct held_request {
 	rk_id from;
 	uint64_t stream;
 	uint64_t number;
-	uint64_t until_ms; /* Answer at this time at the latest. */
+	rk_index committed; /* See rollback_recall(). */
+	uint64_t until_ms;  /* Answer at this time at the latest. */
 };
 
 struct held_list {

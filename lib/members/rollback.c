@@ -4,6 +4,7 @@
 
 #include "entry/line.h"
 #include "members/diverged.h"
+#include "members/members_parts.h"
 
 static bool
 is_of_this_term(const struct node *n, rk_index index)
@@ -46,6 +47,31 @@ rollback_is_fork(struct node *n, const struct peer_message *pm)
 	       diverged_has_other_time(n, at, time_ms);
 }
 
+rk_index
+rollback_recall(struct node *n, const struct peer_message *pm)
+{
+	const struct message *m = &pm->message;
+	const rk_index own = core_commit(n->core);
+	struct log_end *told = &n->members->told;
+	rk_index said = pm->committed;
+
+	if (m->term != core_term(n->core) || m->from != core_leader(n->core) ||
+	    (m->type != MESSAGE_APPEND && m->type != MESSAGE_HEARTBEAT))
+		return 0;
+	if (said == 0)
+		said = m->type == MESSAGE_APPEND ? m->as.append.commit
+						 : m->as.heartbeat.commit;
+	if (told->term != m->term)
+		*told = (struct log_end){0, m->term};
+	/* Only this leader can have committed an entry of this term. */
+	if (own > told->index && is_of_this_term(n, own))
+		told->index = own;
+	if (told->index > said)
+		return told->index;
+	told->index = said;
+	return 0;
+}
+
 void
 rollback_describe(struct node *n, struct message *reply)
 {
@@ -59,12 +85,17 @@ rollback_describe(struct node *n, struct message *reply)
 }
 
 void
-rollback_compare(struct node *n, struct message *reply)
+rollback_compare(struct node *n, struct peer_message *pm)
 {
-	struct message_heartbeat_reply *h = &reply->as.heartbeat_reply;
+	struct message *reply = &pm->message;
+	const struct message_heartbeat_reply *h = &reply->as.heartbeat_reply;
 
+	if (reply->term != core_term(n->core))
+		return;
+	if (pm->committed > core_commit(n->core))
+		reply->forgotten = pm->committed;
 	if (reply->type == MESSAGE_HEARTBEAT_REPLY && h->is_of_term &&
-	    reply->term == core_term(n->core) && is_of_this_term(n, h->last) &&
+	    h->last > reply->forgotten && is_of_this_term(n, h->last) &&
 	    diverged_has_other_time(n, h->last, reply->held.time_ms))
-		h->last = core_last(n->core).index + 1;
+		reply->forgotten = h->last;
 }

@@ -153,6 +153,8 @@ void
 peer_record_fields(struct bytes *out, const struct message *m)
 {
 	put_fields(out, common_fields, m, true);
+	if (m->forgotten != 0)
+		put_u64(out, "forgotten", m->forgotten);
 	if (m->type != MESSAGE_SNAPSHOT)
 		put_fields(out, types[m->type].fields, m, true);
 }
@@ -669,8 +671,7 @@ decode_special(struct header *header, struct peer_message *m,
 	case MESSAGE_HEARTBEAT:
 		if (get_optional(header, "everywhere", &m->everywhere, err) ||
 		    get_keep(header, &m->keep, err) ||
-		    get_contacts(header, m, err) ||
-		    get_optional(header, "committed", &m->committed, err))
+		    get_contacts(header, m, err))
 			return err->code;
 		return get_optional(header, "to_forget", &m->to_forget, err);
 	case MESSAGE_HEARTBEAT_REPLY:
@@ -714,7 +715,8 @@ static enum rk_code
 decode_rest(struct header *header, struct peer_message *m, struct rk_error *err)
 {
 	if (get_fields(header, common_fields, &m->message, err) ||
-	    get_optional(header, "torn_term", &m->torn_term, err))
+	    get_optional(header, "torn_term", &m->torn_term, err) ||
+	    get_optional(header, "committed", &m->committed, err))
 		return err->code;
 	if (header_has(header, "held_time_ms") &&
 	    get_fields(header, held_fields, &m->message, err))

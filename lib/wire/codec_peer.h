@@ -23,8 +23,9 @@
  * which a member has given up a torn write: see node/torn.h. In a heartbeat and
  * its reply, `reaches` and `misses` are lists of members: see members/reach.h.
  * `committed` is the leader's commit index, if a heartbeat's `commit` is less
- * or its target is a witness. `prev_time_ms` is the time of the entry before
- * those of an append: see members/rollback.h.
+ * or its target is a witness; in a reply, a higher one than in the request.
+ * `prev_time_ms` is the time of the entry before those of an append. For both,
+ * see members/rollback.h.
  *
  * A new field goes into the table `types` of codec_peer.c. Writing, reading and
  * recorded events come from there. */

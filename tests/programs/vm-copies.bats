@@ -71,22 +71,40 @@ copy_running() { # ID TO
 	kill -CONT "${PIDS[$1]}"
 }
 
+# Member 1 leads. The others stand only once, at their start.
+start_for_revert() { # [OPTION OF MEMBER 1 [OF MEMBER 2 [OF MEMBER 3]]]
+	up 2 "${NEVER[@]}" --snapshot-logs-since-last=10 ${2:+"$2"}
+	up 3 "${NEVER[@]}" ${3:+"$3"}
+	wait_for is_field 2 role pre-candidate
+	wait_for field_of "$(at 3)" id
+	[ -n "${3-}" ] || wait_for is_field 3 role pre-candidate
+	up 1 --election-timeout-min=20s --election-timeout-max=30s ${1:+"$1"}
+	lead_by 1
+	raft-append --print=none first
+	wait_for has_all_of 2 1
+}
+
+pause_leader() {
+	status_at "$(at 1)" >status
+	kill -STOP "${PIDS[1]}"
+}
+
+# Member ID learns that the paused leader has committed these lines.
+commit_forgotten() { # ID LINE...
+	python3 -BES "$BATS_TEST_DIRNAME/forgotten.py" "$1" "$(at "$1")" "${@:2}" <status
+}
+
 # Member 3 is off. Member 2 has committed the line `second' in member 1's term, and
 # member 1, which is paused, knows nothing of it.
 revert_leader() {
-	# These stand only once, at their start.
-	up 2 "${NEVER[@]}"
-	up 3 "${NEVER[@]}"
-	wait_for is_field 2 role pre-candidate
-	wait_for is_field 3 role pre-candidate
-	up 1 --election-timeout-min=5s --election-timeout-max=6s
-	lead_by 1
+	start_for_revert
 	down 3
-	raft-append --print=none first
-	wait_for has_all_of 2 1
-	status_at "$(at 1)" >status
-	kill -STOP "${PIDS[1]}"
-	python3 -BES "$BATS_TEST_DIRNAME/forgotten.py" 2 "$(at 2)" second <status
+	pause_leader
+	commit_forgotten 2 second
+}
+
+has_compacted() { # ID
+	[ "$(field_of "$(at "$1")" first)" -gt 10 ]
 }
 
 # Send a request to the paused member 1, and let it run. Print the answer.
@@ -101,11 +119,10 @@ resume_with() { # REQUEST-LINE [BODY]
 	} <>"/dev/tcp/${ADDRESS[1]/://}"
 }
 
-# The members stand for election again.
-restart_two_and_three() {
+# Member 2 stands for election again.
+restart_two() {
 	down 2
 	up 2 "${QUICK[@]}"
-	up 3 "${QUICK[@]}"
 }
 
 @test "copies: a clone of the leader says what it is, and the cluster goes on" {
@@ -143,21 +160,62 @@ restart_two_and_three() {
 	[ "$(raft-dump --latest -k k --raw)" = new ]
 }
 
+@test "copies: a clone stands for election once it has the member's address" {
+	start_three
+	lead_by 1
+	down 3
+	raft-append --print=none old
+	wait_for has_all_of 2 1
+	copy_running 2 4
+	start_clone 2
+	wait_for has_said 4 'this is a clone'
+	down 1 2
+	up 3 "${QUICK[@]}"
+	[ "$(python3 -BES "$BATS_TEST_DIRNAME/forward.py" "${ADDRESS[2]#*:}" "${ADDRESS[4]#*:}" \
+		raft-dump --raw)" = old ]
+}
+
 @test "copies: a leader that was reverted with its memory confirms no read" {
 	revert_leader
 	[[ $(resume_with 'GET /v1/log') == 'HTTP/1.1 503'* ]]
 	has_said 1 'put back to an earlier state'
-	restart_two_and_three
+	restart_two
+	up 3 "${QUICK[@]}"
 	[ "$(raft-dump --raw | xargs)" = 'first second' ]
 	raft-status --wait=healthy
 }
 
-@test "copies: a leader that was reverted with its memory acknowledges no entry" {
+@test "copies: a reverted leader acknowledges no entry, and then follows the right log" {
 	revert_leader
 	[[ $(resume_with 'POST /v1/log' third) == 'HTTP/1.1 50'[34]* ]]
 	has_said 1 'put back to an earlier state'
-	restart_two_and_three
-	[ "$(raft-dump --raw -e "${ADDRESS[2]},${ADDRESS[3]}" | xargs)" = 'first second' ]
+	restart_two
+	raft-append --print=none fourth
+	wait_for has_all_of 1 2
+	[ "$(raft-dump --raw 1 | xargs)" = 'first second fourth' ]
+}
+
+# The append must leave before the next heartbeat.
+@test "copies: a reverted leader acknowledges no entry at an index that was compacted" {
+	start_for_revert --heartbeat-interval=5s --trailing-entries=5
+	down 3
+	pause_leader
+	commit_forgotten 2 {1..50}
+	wait_for has_compacted 2
+	[[ $(resume_with 'POST /v1/log' third) == 'HTTP/1.1 50'[34]* ]]
+	has_said 1 'put back to an earlier state'
+}
+
+@test "copies: a witness without the entries ends the leadership of a reverted leader" {
+	start_for_revert '' '' --witness
+	pause_leader
+	commit_forgotten 2 second
+	commit_forgotten 3 second
+	down 2
+	[[ $(resume_with 'GET /v1/log') == 'HTTP/1.1 503'* ]]
+	has_said 1 'put back to an earlier state'
+	up 2 "${QUICK[@]}"
+	[ "$(raft-dump --raw | xargs)" = 'first second' ]
 }
 
 @test "copies: a witness says that both restored servers have lost entries" {

@@ -118,6 +118,8 @@ read_envelope(const json_t *object, rk_id to, struct message *m,
 		rc = json_field_u64(object, "stream", &m->stream, err);
 	if (!rc)
 		rc = json_field_u64(object, "request", &m->request, err);
+	if (!rc)
+		rc = json_field_u64(object, "forgotten", &m->forgotten, err);
 	if (!rc && (m->from == 0 || m->to == 0))
 		rc = error_set(err, RK_USAGE, "ids start at 1");
 	return rc;

@@ -316,7 +316,7 @@ entry_of_another_log_is_told_where_it_is_sent(void **state)
 	struct peer_message pm = {.incarnation = "0000000000000002",
 				  .message = {.type = MESSAGE_APPEND,
 					      .from = 2,
-					      .term = 7,
+					      .term = 8,
 					      .held = {4, 1004},
 					      .as.append = {.prev = {4, 7},
 							    .count = 1,

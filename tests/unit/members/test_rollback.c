@@ -4,6 +4,7 @@
 #include "unit.h"
 
 #include "entry/line.h"
+#include "members/members_parts.h"
 #include "members/rollback.h"
 #include "peers.h"
 
@@ -28,6 +29,7 @@ setup(void **state)
 	static const struct term_run runs[] = {{TERM - 1, 1}, {TERM, 2}};
 	const struct core_start start = {
 		.hard_state.term = TERM,
+		.commit = 1,
 		.runs = runs,
 		.run_count = LEN(runs),
 		.initial.voters = {.count = 3, .ids = {1, 2, 3}}};
@@ -35,6 +37,7 @@ setup(void **state)
 
 	core_settings_init(&n->settings.core);
 	n->settings.core.id = 1;
+	n->members = mem_alloc(1, sizeof *n->members);
 	n->core = core_new(&n->settings.core, &start);
 	*state = n;
 	return 0;
@@ -46,6 +49,7 @@ teardown(void **state)
 	struct node *n = *state;
 
 	core_free(n->core);
+	mem_free(n->members);
 	mem_free(n);
 	return 0;
 }
@@ -95,19 +99,64 @@ append_beyond_the_log_is_no_fork(void **state)
 }
 
 static void
-reply_with_another_entry_shows_a_longer_log(void **state)
+reply_with_another_entry_shows_what_was_forgotten(void **state)
 {
-	struct message reply = {
-		MESSAGE_HEARTBEAT_REPLY, .term = TERM,
-		.as.heartbeat_reply = {.last = 2, .is_of_term = true}};
+	struct peer_message reply = {
+		.message = {
+			MESSAGE_HEARTBEAT_REPLY, .term = TERM,
+			.as.heartbeat_reply = {.last = 2, .is_of_term = true}}};
 
 	time_ms = 1000;
-	rollback_describe(*state, &reply);
+	rollback_describe(*state, &reply.message);
 	rollback_compare(*state, &reply);
-	assert_int_equal(reply.as.heartbeat_reply.last, 2);
+	assert_int_equal(reply.message.forgotten, 0);
 	time_ms++;
 	rollback_compare(*state, &reply);
-	assert_int_equal(reply.as.heartbeat_reply.last, 4);
+	assert_int_equal(reply.message.forgotten, 2);
+}
+
+static rk_index
+forgotten_by(struct node *n, rk_term term, rk_index committed)
+{
+	struct peer_message reply = {
+		.message = {MESSAGE_APPEND_REPLY, .term = term},
+		.committed = committed};
+
+	rollback_compare(n, &reply);
+	return reply.message.forgotten;
+}
+
+static void
+higher_commit_index_of_this_term_shows_what_was_forgotten(void **state)
+{
+	assert_int_equal(forgotten_by(*state, TERM, 1), 0);
+	assert_int_equal(forgotten_by(*state, TERM, 2), 2);
+	assert_int_equal(forgotten_by(*state, TERM - 1, 2), 0);
+}
+
+/* What the follower answers to a heartbeat of member 2. */
+static rk_index
+recalled(struct node *n, rk_term term, rk_index committed)
+{
+	const struct peer_message pm = {.message = {MESSAGE_HEARTBEAT,
+						    .from = 2, .to = 1,
+						    .term = term},
+					.committed = committed};
+	const struct event ev = {.type = EVENT_RECEIVE,
+				 .as.receive = &pm.message};
+	struct effects effects;
+
+	assert_int_equal(core_step(n->core, &ev, &effects), CORE_OK);
+	return rollback_recall(n, &pm);
+}
+
+static void
+follower_recalls_a_higher_commit_index_only_within_a_term(void **state)
+{
+	assert_int_equal(recalled(*state, TERM, 50), 0);
+	assert_int_equal(recalled(*state, TERM, 50), 0);
+	assert_int_equal(recalled(*state, TERM, 49), 50);
+	assert_int_equal(recalled(*state, TERM + 1, 40), 0);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -119,7 +168,9 @@ main(void)
 		TEST(append_that_repeats_another_entry_is_a_fork),
 		TEST(append_that_continues_another_entry_is_a_fork),
 		TEST(append_beyond_the_log_is_no_fork),
-		TEST(reply_with_another_entry_shows_a_longer_log),
+		TEST(reply_with_another_entry_shows_what_was_forgotten),
+		TEST(higher_commit_index_of_this_term_shows_what_was_forgotten),
+		TEST(follower_recalls_a_higher_commit_index_only_within_a_term),
 	};
 
 	return unit_run("rollback", tests, LEN(tests));
