@@ -304,6 +304,23 @@ is_reached() {
 	return 1
 }
 
+# The voters try one another within seconds. Older versions do not.
+warn_if_apart() {
+	for _ in $(seq 40); do
+		list=$(ask raft-status -J 2>/dev/null | grep '^{"id":.*"voter":true.*"reaches":') || true
+		apart=$(echo "$list" |
+			sed -n 's/^{"id":\([0-9]*\),.*"error":"\(cannot reach [^"]*\)".*/member \1 \2/p')
+		if [ "$apart" ]; then
+			echo "$apart" | sed 's/^/raft-setup: /' >&2
+			echo '  the loss of one host can stop the cluster; open the port between all hosts' >&2
+			return
+		fi
+		echo "$list" | sed -n 's/.*"reaches":\[\([^]]*\).*/\1/p' |
+			awk -F , 'NR == 1 || NF < least { least = NF } END { exit least >= NR - 1 }' || return 0
+		sleep 0.2
+	done
+}
+
 # A witness gets its vote only when two other members have one.
 wait_for_vote() {
 	if [ "$(setting "$conf" witness)" ] && ask raft-status --wait=leader -t "$patience" &&
@@ -409,6 +426,7 @@ do_join() { # INVITATION
 		refuse_member "this host is member $id, and $inviter is not known to be of its cluster"
 	[ "$witness" = "$(setting "$conf" witness)" ] || refuse_member "member $id has the other role"
 	run_member
+	warn_if_apart
 	invite_next_host
 }
 

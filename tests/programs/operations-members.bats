@@ -6,6 +6,23 @@
 load helpers
 load ../system/operations/on_hosts
 
+@test "operations: raft-setup join names two hosts that cannot reach each other" {
+	on_hosts host1 host2 host3 <<-'end'
+		allow_setup host1 host2 host3
+		ip link set host2 type bridge_slave isolated on
+		ip link set host3 type bridge_slave isolated on
+		join='raft-setup -q join - </mnt/invitation 2>/mnt/warning'
+		on host1 'raft-setup -q new --address=host1 && raft-setup invite >/mnt/invitation'
+		on host2 "$join --address=host2"
+		[ ! -s mnt/warning ]
+		on host1 'raft-setup invite >/mnt/invitation'
+		# It looks for some seconds only, which a busy machine may exceed.
+		on host3 "until $join --address=host3 && [ -s /mnt/warning ]; do :; done"
+		grep -E 'member (2 cannot reach member 3|3 cannot reach member 2)' mnt/warning
+		on host1 '[[ $(raft-status) == *"degraded: member "[23]": cannot reach"* ]]'
+	end
+}
+
 @test "operations: a new host takes the place of a lost one" {
 	on_hosts host1 host2 host3 host4 <<-'end'
 		follow 'Set up by hand'
