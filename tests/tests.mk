@@ -13,7 +13,7 @@ SCENARIOS := $(wildcard tests/scenario/*.txt)
 BATS := $(wildcard tests/programs/*.bats tests/programs/library/*.bats)
 # These take longest, and mostly wait for timers or the disk. So they begin first, and
 # what computes runs beside them.
-LONGEST = $(foreach name,raft-each cluster-full cluster-transfer cluster-stress \
+LONGEST = $(foreach name,raft-each cluster-full cluster-transfer cluster-stress half-alive \
 	operations-recover machine-faults raft-bench raft-each-queue raft-lock interface \
 	cluster-membership raft-node-check session log-repair progress torn-write \
 	raft-once time-limits lock-waiters,$(filter %/$(name).bats,$(TESTS))) \

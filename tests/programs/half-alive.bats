@@ -18,9 +18,10 @@ teardown() {
 
 # Only in a network of its own, which has nothing but the loopback device.
 needs_firewall() {
-	[ -z "${KEEP_NETWORK-}${TEST_PORTS-}" ] && [ "$(ip -o link | wc -l)" -eq 1 ] &&
-		nft add table inet faults 2>/dev/null ||
+	if [ -n "${KEEP_NETWORK-}${TEST_PORTS-}" ] || [ "$(ip -o link | wc -l)" -ne 1 ] ||
+		! nft add table inet faults 2>/dev/null; then
 		skip 'this needs nft, and a network of its own'
+	fi
 	HAS_TABLE=1
 	nft 'add chain inet faults in { type filter hook input priority 0; }'
 }
@@ -189,6 +190,19 @@ followers_have() { # VALUE
 	break_disk 2 delay_enter=600s
 	raft-append --print=none line
 	reports_problem 2 disk-hangs
+}
+
+@test "half alive: a member that has run out of descriptors says so" {
+	local pid limit
+	cluster_start 3 "$STEADY"
+	lead_by 1
+	pid=$(<"$RAFT_CLUSTER_DIR/2.pid")
+	limit=$(prlimit --pid "$pid" --nofile --noheadings --raw --output=SOFT)
+	prlimit --pid "$pid" --nofile=8:
+	# It may close another connection for this one.
+	curl -sS -m 5 "$(url_of 2)/v1/status" || true
+	prlimit --pid "$pid" --nofile="$limit:"
+	reports_problem 2 descriptors
 }
 
 @test "half alive: a rolling restart under load raises no alarm" {

@@ -131,11 +131,12 @@ restart_two() {
 	copy_running 1 4
 	start_clone 1
 	wait_for has_said 4 'this is a clone'
-	[[ $(curl -sS "$(at 4)/metrics") == *'raftkit_problem{kind="clone",level="error"} 1'* ]]
 	raft-append --print=none line
 	raft-status --wait=healthy
 	fails has_said 4 'leader in term'
 	fails has_said 1 'this is a clone'
+	export RAFT_ENDPOINTS=only=${ADDRESS[4]}
+	reports_problem "http://${ADDRESS[4]}" clone
 }
 
 @test "copies: a clone does not stand for election beside a member that lacks entries" {
@@ -232,6 +233,6 @@ restart_two() {
 	mv old-2 2
 	up 1 "${QUICK[@]}"
 	up 2 "${QUICK[@]}"
-	reports_problem "$(at 3)" witness-ahead
+	reports_problem "http://${ADDRESS[3]}" witness-ahead
 	has_said 3 'the others lost entries up to 5[0-9][0-9]; replace this witness'
 }

@@ -12,7 +12,7 @@ suites: postgresql-deps
 	@$(MAKE) --no-print-directory suites-now
 
 suites-now: links all tools net released work damage $B/tests/sim-run $(CRASH_MEM) \
-	$B/tests/crash-drive $B/tests/crash-kill.so
+	$B/tests/crash-drive $B/tests/crash-kill.so $B/tests/skewed.so
 
 soak: suites
 	@$(MAKE) --no-print-directory fuzz sanitize

@@ -103,6 +103,7 @@ harms_nothing() { # HOST COMMAND [ARG...]
 	rm held
 	wait "$holder"
 	[ "$(number_of 1 term)" -eq "$term" ]
+	raises_no_alarm ./*.trace
 }
 
 bulk_load() { # HOST COUNT
