@@ -70,6 +70,22 @@ measure_progress(const struct node *n, const struct core_status *s)
 	return sum;
 }
 
+/* Whether a voter that lacks that entry says that a message is arriving. A
+ * proxy hides a narrow link from the sender. */
+static bool
+is_any_receiving(const struct node *n, const struct core_status *s)
+{
+	const struct core_stream_status *p;
+
+	for (p = s->streams; p < s->streams + s->stream_count; p++) {
+		if (p->voter && p->match <= s->commit &&
+		    changes_is_reachable(n, p) &&
+		    reach_of(n, p->peer)->is_receiving)
+			return true;
+	}
+	return false;
+}
+
 uint64_t
 succession_stalled_ms(const struct node *n)
 {
@@ -90,7 +106,7 @@ follow_progress(struct node *n, const struct core_status *s)
 	if (s->commit == s->last.index)
 		u->moved_ms = 0;
 	else if (u->moved_ms == 0 || progress != u->progress ||
-		 node_awaits_link(n, s->last.index))
+		 node_awaits_link(n, s->last.index) || is_any_receiving(n, s))
 		u->moved_ms = n->now_ms;
 	u->progress = progress;
 }

@@ -386,6 +386,7 @@ reach_tick(struct node *n)
 		return;
 	r->due_ms = n->now_ms + n->settings.core.heartbeat_interval_ms / 2;
 	follow_voters(n);
+	r->own.is_receiving = node_awaits_link(n, LIMIT_NUMBER);
 	if (node_is_leader(n))
 		make_list(n);
 	for (i = 0; i < LIMIT_MEMBERS; i++) {

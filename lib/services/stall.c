@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "base/damper.h"
 #include "base/mem.h"
 #include "snapshots/installs.h"
 
@@ -13,6 +14,8 @@ struct stall {
 	uint64_t progress; /* A sum of all that should grow. */
 	uint64_t moved_ms; /* When that last changed, or nothing was lacking. */
 	bool is_found;
+	bool is_traced; /* The last stall. */
+	struct damper damper;
 };
 
 void
@@ -44,6 +47,11 @@ note(struct node *n, bool is_found)
 	if (is_found == n->stall->is_found)
 		return;
 	n->stall->is_found = is_found;
+	if (is_found)
+		n->stall->is_traced =
+			damper_allows(&n->stall->damper, n->now_ms);
+	if (!n->stall->is_traced)
+		return;
 	if (is_found)
 		trace_line(n->trace, TRACE_WARNING, "%s",
 			   stall_trouble(n, text));

@@ -54,6 +54,9 @@
  * sooner is kept busy by one at a time, which needs less memory. */
 #define PIPELINE_MS 20
 
+/* The least value of the setting. */
+#define CHUNK_LEAST_BYTES 4096
+
 /* After the last chunk, the peer has to check and sync the snapshot. */
 #define FINISH_BYTES_PER_MS 20000
 #define FINISH_MS           10000
@@ -531,6 +534,19 @@ chunk_due_ms(const struct node *n, const struct transfer *t)
 	return due_ms > t->next_ms ? due_ms : t->next_ms;
 }
 
+/* At a limited rate, a chunk lasts about a second. A longer pause would look
+ * like a stall. */
+static size_t
+next_chunk_bytes(const struct node *n, const struct transfer *t)
+{
+	const uint64_t rate = n->settings.snapshot_bytes_per_second;
+	uint64_t most = n->settings.snapshot_chunk_bytes;
+
+	if (rate != 0 && rate < most)
+		most = rate > CHUNK_LEAST_BYTES ? rate : CHUNK_LEAST_BYTES;
+	return (size_t)pace_request_bytes(&t->pace, most);
+}
+
 static void
 send_chunk(struct node *n, struct transfer *t)
 {
@@ -551,9 +567,7 @@ send_chunk(struct node *n, struct transfer *t)
 		return;
 	}
 	if (offset < snapshot_source_bytes(t->share->source) &&
-	    share_read(n, t->share->source, offset,
-		       (size_t)pace_request_bytes(
-			       &t->pace, n->settings.snapshot_chunk_bytes),
+	    share_read(n, t->share->source, offset, next_chunk_bytes(n, t),
 		       &chunk, &err)) {
 		bytes_close(&chunk);
 		back_off(n, t, err.code, err.text);

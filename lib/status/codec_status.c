@@ -463,8 +463,7 @@ status_judge(struct rk_cluster_status *s)
 	else
 		add_problem(s, m, find_problem(m, leader));
 	add_down(s, m);
-	if (m->reachable)
-		add_apart(s, m, leader);
+	add_apart(s, m, leader);
 }
 
 /* ---- the state of a cluster in one sentence ---- */

@@ -224,6 +224,8 @@ put_contacts(struct bytes *out, const struct peer_contacts *c)
 	put_ids(out, "reaches", &c->reaches);
 	if (c->misses.count != 0)
 		put_ids(out, "misses", &c->misses);
+	if (c->is_receiving)
+		json_put_bool(out, "receiving", true);
 }
 
 static bool
@@ -326,6 +328,9 @@ get_contacts(struct header *header, struct peer_message *m,
 	m->tells_contacts = header_has(header, "reaches");
 	if (m->tells_contacts &&
 	    header_ids(header, "reaches", &m->contacts.reaches, err))
+		return err->code;
+	if (header_has(header, "receiving") &&
+	    header_bool(header, "receiving", &m->contacts.is_receiving, err))
 		return err->code;
 	return header_has(header, "misses")
 		       ? header_ids(header, "misses", &m->contacts.misses, err)

@@ -22,6 +22,7 @@
  * setting `keep`: see node/keep_compare.h. `torn_term` is the newest term in
  * which a member has given up a torn write: see node/torn.h. In a heartbeat and
  * its reply, `reaches` and `misses` are lists of members: see members/reach.h.
+ * In that reply, `receiving` is true while a long message arrives.
  * `committed` is the leader's commit index, if a heartbeat's `commit` is less
  * or its target is a witness; in a reply, a higher one than in the request.
  * `prev_time_ms` is the time of the entry before those of an append. For both,
@@ -47,6 +48,7 @@ struct keep_hashes {
 struct peer_contacts {
 	struct id_set reaches;
 	struct id_set misses;
+	bool is_receiving; /* A long message from a member is arriving. */
 };
 
 /* This member. Its data are written into each message that it sends, and

@@ -208,6 +208,17 @@ link_that_moves_is_progress(void **state)
 }
 
 static void
+message_that_arrives_through_a_proxy_is_progress(void **state)
+{
+	(void)state;
+	status.last.index++;
+	contacts[2].is_receiving = true;
+	pass_ms(60000);
+	assert_int_equal(succession_stalled_ms(node), 0);
+	assert_int_equal(step_count, 0);
+}
+
+static void
 follower_that_catches_up_is_progress(void **state)
 {
 	(void)state;
@@ -279,6 +290,7 @@ main(void)
 		TEST(leader_stays_if_only_it_can_open_connections),
 		TEST(leader_resigns_when_its_entries_have_not_moved_for_five_seconds),
 		TEST(link_that_moves_is_progress),
+		TEST(message_that_arrives_through_a_proxy_is_progress),
 		TEST(follower_that_catches_up_is_progress),
 		TEST(stalled_leader_stays_if_the_disks_of_the_others_are_the_cause),
 		TEST(stalled_leader_stays_if_the_others_have_not_probed_each_other),

@@ -34,6 +34,7 @@ struct outbound_call {
 static struct outbound_call calls[4];
 static struct node *node;
 static struct peer_message heartbeat;
+static uint64_t slow_body_ms;
 
 struct outbound_call *
 __wrap_outbound_start(struct outbound *out,
@@ -90,6 +91,15 @@ __wrap_outbound_resolve(struct outbound *out, const char *url, bool is_again)
 {
 	(void)out;
 	calls[url[strlen("http://h")] - '0'].lookups += is_again;
+}
+
+struct inbound_counts __wrap_inbound_counts(const struct inbound *in);
+
+struct inbound_counts
+__wrap_inbound_counts(const struct inbound *in)
+{
+	(void)in;
+	return (struct inbound_counts){.slow_body_ms = slow_body_ms};
 }
 
 uint64_t __wrap_outbound_moved_ms(struct outbound_call *call);
@@ -335,6 +345,20 @@ leader_is_missed_if_its_address_does_not_lead(void **state)
 	assert_true(misses(2));
 }
 
+static void
+follower_tells_its_leader_while_a_long_message_arrives(void **state)
+{
+	(void)state;
+	slow_body_ms = node->now_ms;
+	pass_ms(500);
+	assert_true(
+		reach_contacts(node, MESSAGE_HEARTBEAT_REPLY)->is_receiving);
+	pass_ms(1000);
+	assert_false(
+		reach_contacts(node, MESSAGE_HEARTBEAT_REPLY)->is_receiving);
+	slow_body_ms = 0;
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -351,6 +375,7 @@ main(void)
 		TEST(busy_leader_is_missed_only_after_eight_seconds),
 		TEST(leader_behind_a_narrow_link_is_reached_and_seldom_probed),
 		TEST(leader_is_missed_if_its_address_does_not_lead),
+		TEST(follower_tells_its_leader_while_a_long_message_arrives),
 	};
 
 	return unit_run("reach", tests, LEN(tests));

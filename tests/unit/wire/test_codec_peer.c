@@ -194,7 +194,9 @@ static void
 heartbeat_has_lists_of_members(void **state)
 {
 	static const struct peer_contacts contacts = {
-		.reaches = {2, {1, LIMIT_NUMBER}}, .misses = {1, {3}}};
+		.reaches = {2, {1, LIMIT_NUMBER}},
+		.misses = {1, {3}},
+		.is_receiving = true};
 	static const char *const bad[] = {
 		"[2,1]",
 		"[1,1]",
