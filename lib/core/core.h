@@ -364,6 +364,7 @@ struct core_stream_status {
 	uint64_t contact_ms;       /* When the peer last replied; 0: never. */
 	bool voter;
 	bool is_spared;  /* A witness that is sent no entries at present. */
+	bool is_failing; /* The last request with entries has failed. */
 	bool is_slow;    /* Entries arrive in time, but wait for its disk. */
 	uint64_t errors; /* Requests that failed. */
 	uint64_t retries;

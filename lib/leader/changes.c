@@ -285,7 +285,7 @@ static bool
 keeps_up(const struct node *n, const struct core_stream_status *t)
 {
 	return t->state == STREAM_LINE_RATE ||
-	       (t->match != 0 &&
+	       (t->match != 0 && !t->is_failing &&
 		t->match + n->settings.core.replication_lag_threshold >=
 			core_commit(n->core));
 }
@@ -316,7 +316,7 @@ check_quorum(const struct node *n, struct change *c, struct rk_error *err)
 	}
 	if (idle == NULL || member_change_check(&c->after, &up, err) == RK_OK)
 		return RK_OK;
-	c->needs_time = succession_is_available(n, idle);
+	c->needs_time = succession_is_available(n, idle) && !idle->is_failing;
 	error_set(err, RK_REJECTED,
 		  "the quorum would be lost: member %" PRIu64 " %s", idle->peer,
 		  id_set_contains(&n->down, idle->peer) ? "is down"

@@ -141,7 +141,7 @@ followers_have() { # VALUE
 	wait_for check_is 1 '*degraded: member 2: *'
 }
 
-@test "half alive: a member that gets no entries is not ready, and its followers go elsewhere" {
+@test "half alive: a member that gets no entries is not ready, loses its followers, and does not count" {
 	needs_firewall
 	cluster_start 3 "$QUICK"
 	lead_by 1
@@ -154,6 +154,8 @@ followers_have() { # VALUE
 	wait_for followers_have new
 	reports_problem 1 stalled
 	is_not_ready 1 'does not arrive'
+	run -7 raft-member remove 3
+	[[ $output == *'the quorum would be lost: member 1 lags behind'* ]]
 	mend_network
 	wait_for is_ready 1
 }
