@@ -174,6 +174,14 @@ two() { # [OPTION...]
 	sleep 1.5
 	wait_for is_recorded 2 "$two"
 	[ "$(grep -cF "$said" 2-clone.trace)" -eq 1 ]
+
+	# Nor one that advertises the address of the original.
+	stop 2-clone
+	start 2 -l "$two"
+	wait_for quorum_is "2 of 3, 3 up"
+	start 2-clone -l "$other" --advertise="$two"
+	wait_for reply_holds "http://$other/v1/status" '.error // "" | contains("is a clone")'
+	wait_for is_refused
 }
 
 @test "addresses: a member that answers at both gets the new one" {
