@@ -55,7 +55,8 @@ rollback_recall(struct node *n, const struct peer_message *pm)
 	struct log_end *told = &n->members->told;
 	rk_index said = pm->committed;
 
-	if (m->term != core_term(n->core) || m->from != core_leader(n->core) ||
+	if (m->term != core_term(n->core) ||
+	    (m->from != core_leader(n->core) && core_leader(n->core) != 0) ||
 	    (m->type != MESSAGE_APPEND && m->type != MESSAGE_HEARTBEAT))
 		return 0;
 	if (said == 0)

@@ -159,6 +159,24 @@ follower_recalls_a_higher_commit_index_only_within_a_term(void **state)
 	assert_int_equal(recalled(*state, TERM + 1, 40), 0);
 }
 
+/* Otherwise a leader that reuses the term would take the log for its own. */
+static void
+restarted_follower_recalls_its_commit_index_in_its_first_reply(void **state)
+{
+	struct node *n = *state;
+	const struct peer_message pm = {
+		.message = {MESSAGE_APPEND, .from = 2, .term = TERM}};
+	const struct term_run run = {TERM, 3};
+	const struct core_start start = {.hard_state.term = TERM,
+					 .commit = 3,
+					 .runs = &run,
+					 .run_count = 1};
+
+	core_free(n->core);
+	n->core = core_new(&n->settings.core, &start);
+	assert_int_equal(rollback_recall(n, &pm), 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -171,6 +189,7 @@ main(void)
 		TEST(reply_with_another_entry_shows_what_was_forgotten),
 		TEST(higher_commit_index_of_this_term_shows_what_was_forgotten),
 		TEST(follower_recalls_a_higher_commit_index_only_within_a_term),
+		TEST(restarted_follower_recalls_its_commit_index_in_its_first_reply),
 	};
 
 	return unit_run("rollback", tests, LEN(tests));
