@@ -1,6 +1,7 @@
 /* damper.h - how often a condition that stays or recurs may be traced.
  *
- * A few lines may come in quick succession, and then two a minute. */
+ * At first a few lines may come in quick succession, and then two a minute.
+ * After a minute without a line, that begins again. */
 
 #ifndef BASE_DAMPER_H
 #define BASE_DAMPER_H
@@ -13,17 +14,22 @@
 
 /* A zeroed structure allows a whole burst. */
 struct damper {
-	uint64_t rested_ms; /* From then on, it allows a whole burst again. */
+	unsigned burst; /* Lines that are left of it. */
+	uint64_t first_ms;
+	uint64_t last_ms; /* 0: there was no line yet. */
 };
 
 /* Whether a line may be written now; if so, it is counted. */
 static inline bool
 damper_allows(struct damper *d, uint64_t now_ms)
 {
-	if (d->rested_ms > now_ms + (DAMPER_BURST - 1) * DAMPER_STEP_MS)
+	if (d->last_ms == 0 || now_ms >= d->last_ms + 2 * DAMPER_STEP_MS)
+		*d = (struct damper){.burst = DAMPER_BURST, .first_ms = now_ms};
+	if (d->burst != 0 && now_ms < d->first_ms + DAMPER_STEP_MS)
+		d->burst--;
+	else if (now_ms < d->last_ms + DAMPER_STEP_MS)
 		return false;
-	d->rested_ms = (d->rested_ms > now_ms ? d->rested_ms : now_ms) +
-		       DAMPER_STEP_MS;
+	d->last_ms = now_ms;
 	return true;
 }
 

@@ -72,6 +72,8 @@ witness_report(struct node *n)
 				   "the data members have caught up");
 		break;
 	case RISK_COLLECTING:
+		if (!damper_allows(&n->roles.collecting, n->now_ms))
+			break;
 		trace_line(n->trace, TRACE_WARNING,
 			   "new entries are only on this member and witness "
 			   "%" PRIu64,

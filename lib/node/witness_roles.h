@@ -7,6 +7,7 @@
 #ifndef NODE_WITNESS_ROLES_H
 #define NODE_WITNESS_ROLES_H
 
+#include "base/damper.h"
 #include "wire/codec_members.h"
 
 struct node;
@@ -22,6 +23,7 @@ enum witness_risk {
 
 struct roles {
 	enum witness_risk risk;
+	struct damper collecting; /* For the line of RISK_COLLECTING. */
 	/* The members that have said that they are witnesses. */
 	size_t count;
 	struct said_witness {
