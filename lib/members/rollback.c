@@ -73,6 +73,14 @@ rollback_recall(struct node *n, const struct peer_message *pm)
 	return 0;
 }
 
+rk_index
+rollback_told(const struct node *n)
+{
+	const struct log_end *told = &n->members->told;
+
+	return told->term == core_term(n->core) ? told->index : 0;
+}
+
 void
 rollback_describe(struct node *n, struct message *reply)
 {

@@ -39,8 +39,8 @@ struct witness {
 	char leader[MEMBER_INCARNATION];
 	rk_index before;
 	rk_index saved; /* As in DIR/everywhere. */
-	/* Since when the leader has committed less than `everywhere`; or 0.
-	 * One heartbeat may only be late. */
+	/* On a witness: since when the leader has committed less than
+	 * `everywhere`; or 0. One heartbeat may only be late. */
 	uint64_t short_ms;
 	bool is_leader_short;
 	/* The last entry of the newest snapshot, and its time. */

@@ -301,7 +301,7 @@ takes_over() { # ID
 
 # Fail if one of these traces takes a member for half alive.
 raises_no_alarm() { # TRACE...
-	prints_nothing sed -nE '/a majority fail|do not arrive|reached from here|is a clone/p' "$@"
+	prints_nothing sed -nE '/a majority fail|do not arrive|reached from here|is a clone|votes for nobody/p' "$@"
 }
 
 # Whether every member has applied exactly the lines of FILE, in its order.

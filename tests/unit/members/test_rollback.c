@@ -159,6 +159,38 @@ follower_recalls_a_higher_commit_index_only_within_a_term(void **state)
 	assert_int_equal(recalled(*state, TERM + 1, 40), 0);
 }
 
+/* Whether late heartbeats make this member say that the others lost entries. */
+static bool
+reports_loss(struct node *n, rk_index everywhere)
+{
+	struct peer_message pm = {
+		.message = {MESSAGE_HEARTBEAT, .from = 2, .term = TERM},
+		.everywhere = everywhere,
+		.committed = 50};
+	char text[160];
+
+	recalled(n, TERM, 50);
+	witness_hear(n, &pm);
+	pm.everywhere = pm.committed = 40;
+	for (n->now_ms = 1000; n->now_ms < 10000; n->now_ms += 1000)
+		witness_hear(n, &pm);
+	return witness_trouble(n, text, sizeof text) != NULL;
+}
+
+static void
+only_a_witness_that_knows_more_than_was_told_reports_a_loss(void **state)
+{
+	struct node *n = *state;
+
+	assert_false(reports_loss(n, 50));
+	n->settings.witness = 1;
+	assert_false(reports_loss(n, 50));
+	n->settings.witness = 0;
+	assert_false(reports_loss(n, 60));
+	n->settings.witness = 1;
+	assert_true(reports_loss(n, 60));
+}
+
 /* Otherwise a leader that reuses the term would take the log for its own. */
 static void
 restarted_follower_recalls_its_commit_index_in_its_first_reply(void **state)
@@ -189,6 +221,7 @@ main(void)
 		TEST(reply_with_another_entry_shows_what_was_forgotten),
 		TEST(higher_commit_index_of_this_term_shows_what_was_forgotten),
 		TEST(follower_recalls_a_higher_commit_index_only_within_a_term),
+		TEST(only_a_witness_that_knows_more_than_was_told_reports_a_loss),
 		TEST(restarted_follower_recalls_its_commit_index_in_its_first_reply),
 	};
 
