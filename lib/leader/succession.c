@@ -22,6 +22,7 @@ struct succession {
 	 * each time doubles the wait before the next. */
 	unsigned strikes;
 	uint64_t struck_ms;
+	rk_term struck_term;
 	uint64_t trouble_ms; /* Since when it has cause to; 0: it has none. */
 };
 
@@ -229,6 +230,7 @@ give_way(struct node *n, struct event *ev)
 
 	u->strikes += u->strikes < STRIKES_MAX;
 	u->struck_ms = n->now_ms;
+	u->struck_term = core_term(n->core);
 	u->trouble_ms = 0;
 	node_step(n, ev, NULL);
 }
@@ -249,7 +251,14 @@ consider(struct node *n, const struct core_status *s)
 			n->trace, TRACE_WARNING,
 			"entries do not arrive at a majority: stepping down");
 		give_way(n, &(struct event){.type = EVENT_RESIGN});
-	} else if (succession_works(n, heir) && !s->transferring) {
+	} else if (!succession_works(n, heir) ||
+		   n->succession->struck_term == s->hard_state.term) {
+		/* A handover would fail, or has failed. */
+		trace_line(n->trace, TRACE_WARNING,
+			   "new connections to or from a majority fail: "
+			   "stepping down");
+		give_way(n, &(struct event){.type = EVENT_RESIGN});
+	} else if (!s->transferring) {
 		trace_line(n->trace, TRACE_WARNING,
 			   "new connections to or from a majority fail: "
 			   "handing leadership over to member %" PRIu64,

@@ -3,7 +3,8 @@
  * A member works if it can be reached and stores entries. That it answers
  * heartbeats is not enough. A leader gives way in two cases:
  *
- *   - A majority cannot reach it, or it cannot reach them: it hands over.
+ *   - A majority cannot reach it, or it cannot reach them: it hands over,
+ *     or resigns if that fails.
  *   - Its entries do not arrive: it resigns, as no other member has them all.
  *
  * It does so only if the probes (members/reach.h) show that another member

@@ -27,13 +27,17 @@ enum {
 /* The time for the kernel's answer doubles with this many failures. */
 #define DOUBLINGS_MAX 2
 
-/* A voter that is missed must pass this many probes in a row. Over a link that
- * loses many packets, one passes now and then. */
+/* After a failure, this many probes follow without a long pause, and a voter
+ * that is missed must pass them all. Over a link that loses many packets, one
+ * passes now and then. */
 #define SUCCESSES 3
 
 /* A doubt is ignored for this multiple of a good probe's duration, so probes
  * take little of a narrow link or a busy host. */
 #define DOUBT_FACTOR 8
+
+/* A gap of this many heartbeats raises a doubt about the leader. */
+#define GAP_HEARTBEATS 3
 
 /* More than an Ethernet frame carries. */
 #define PADDING_BYTES 1600
@@ -44,11 +48,11 @@ struct target {
 	rk_id id; /* 0: the slot is free. */
 	struct outbound_call *call;
 	uint64_t sent_ms;    /* When the last probe began. */
-	uint64_t took_ms;    /* The duration of the last good one. */
+	uint64_t took_ms;    /* The usual duration of a good one. */
 	uint64_t next_ms;    /* When the next one is due. */
 	uint64_t failing_ms; /* When the first one that failed began. */
 	unsigned failures;   /* In a row. */
-	unsigned successes;  /* In a row, while it is missed. */
+	unsigned unproven;   /* Probes that it has yet to pass in a row. */
 	char why[128];
 	struct peer_contacts said; /* To this member as its leader. */
 	bool has_said;             /* Older versions say nothing. */
@@ -122,8 +126,8 @@ succeed(struct target *t)
 {
 	struct node *n = t->node;
 
-	if (id_set_contains(&n->reach->own.misses, t->id) &&
-	    ++t->successes < SUCCESSES) {
+	t->unproven -= t->unproven != 0;
+	if (id_set_contains(&n->reach->own.misses, t->id) && t->unproven != 0) {
 		t->failures = 0;
 		t->next_ms = 0;
 		return;
@@ -133,8 +137,11 @@ succeed(struct target *t)
 			      "member %" PRIu64 " can be reached again", t->id);
 	clear_failures(t);
 	id_set_add(&n->reach->own.reaches, t->id);
-	t->took_ms = n->now_ms - t->sent_ms;
-	t->next_ms = n->now_ms + span_ms(n, PERIOD);
+	/* One slow probe may only have lost packets. */
+	t->took_ms += t->took_ms + span_ms(n, 1) / 4;
+	if (t->took_ms > n->now_ms - t->sent_ms)
+		t->took_ms = n->now_ms - t->sent_ms;
+	t->next_ms = n->now_ms + span_ms(n, t->unproven != 0 ? 1 : PERIOD);
 }
 
 /* The leader may have to choose a successor, and needs new results for that. */
@@ -173,7 +180,7 @@ fail(struct target *t, const char *why, unsigned patience)
 			renew_results(n->reach);
 	}
 	t->failures++;
-	t->successes = 0;
+	t->unproven = SUCCESSES;
 	/* Its name may have another address now. */
 	outbound_resolve(n->out, members_url(n, t->id), true);
 	id_set_remove(&own->reaches, t->id);
@@ -303,17 +310,21 @@ advance(struct target *t)
 		probe(t);
 }
 
+static void
+doubt(struct target *t)
+{
+	const uint64_t soon_ms =
+		t->sent_ms + span_ms(t->node, 2) + DOUBT_FACTOR * t->took_ms;
+
+	if (!is_failing(t) && t->call == NULL && soon_ms < t->next_ms)
+		t->next_ms = soon_ms;
+}
+
 void
 reach_doubt_leader(struct node *n)
 {
-	struct target *t = find_leader(n);
-	uint64_t soon_ms;
-
-	if (t == NULL || is_failing(t) || t->call != NULL)
-		return;
-	soon_ms = t->sent_ms + span_ms(n, 2) + DOUBT_FACTOR * t->took_ms;
-	if (soon_ms < t->next_ms)
-		t->next_ms = soon_ms;
+	if (find_leader(n) != NULL)
+		doubt(find_leader(n));
 }
 
 /* ---- the lists ---- */
@@ -390,8 +401,13 @@ reach_tick(struct node *n)
 	if (node_is_leader(n))
 		make_list(n);
 	for (i = 0; i < LIMIT_MEMBERS; i++) {
-		if (r->targets[i].id != 0)
-			advance(&r->targets[i]);
+		if (r->targets[i].id == 0)
+			continue;
+		/* To the others, a lack of descriptors looks like a busy host.
+		 */
+		if (inbound_counts(n->in).starved_ms > r->targets[i].sent_ms)
+			doubt(&r->targets[i]);
+		advance(&r->targets[i]);
 	}
 }
 
@@ -423,8 +439,11 @@ reach_hear(struct node *n, const struct peer_message *pm)
 	}
 	if (!pm->tells_contacts || t != find_leader(n))
 		return;
-	if (id_set_contains(&r->list.reaches, m->from) &&
-	    !id_set_contains(&pm->contacts.reaches, m->from))
+	if ((id_set_contains(&r->list.reaches, m->from) &&
+	     !id_set_contains(&pm->contacts.reaches, m->from)) ||
+	    n->now_ms >
+		    r->list_ms + GAP_HEARTBEATS *
+					 n->settings.core.heartbeat_interval_ms)
 		reach_doubt_leader(n);
 	r->list = pm->contacts;
 	r->list_term = m->term;

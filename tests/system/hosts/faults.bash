@@ -70,6 +70,8 @@ fault_mtu() {
 
 fault_loss() {
 	narrow 1 100000 100 0 30
+	# Chance decides when such a leader is replaced: see raftkit-limits(7).
+	[ "$LEADER" -ne 1 ] || RESUMED=$((45 * SCALE)) NOTICED=$((60 * SCALE))
 	tolerance_is unsure "$UNREACHED|$(of_member 'stalled|behind|cannot reach')"
 }
 
@@ -205,11 +207,9 @@ fault_restarts() {
 	tolerance_is lost "$UNREACHED|$(of_member restart)"
 }
 
-# It keeps the descriptors that it has.
+# It keeps the descriptors that it has, but gets no new one even if it closes some.
 fault_descriptors() {
-	local free=0
-	while [ -L "/proc/${members[1]}/fd/$free" ]; do free=$((free + 1)); done
-	prlimit --pid "${members[1]}" --nofile="$free:$free"
+	prlimit --pid "${members[1]}" --nofile=3:3
 	tolerance_is lost "$UNREACHED|$(of_member 'descriptors|open files')"
 }
 

@@ -15,8 +15,8 @@ SCALE = 1
 AT_ONCE = 20
 HOSTS_RESULTS = $(abspath $B)/hosts
 
-# A witness has no state machine.
-HOSTS_CELLS = $(call some,$(filter-out machine:witness, \
+# A witness has no state machine. No seed repeats a loss of packets, so a sample has none.
+HOSTS_CELLS = $(call some,$(filter-out machine:witness $(if $(SOME),loss:%), \
 	$(foreach fault,$(FAULTS),$(addprefix $(fault):,$(ROLES)))))
 
 check-hosts:

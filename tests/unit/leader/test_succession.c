@@ -80,6 +80,7 @@ static int
 setup(void **state)
 {
 	const struct core_start start = {
+		.hard_state.term = 1,
 		.initial.voters = {.count = 3, .ids = {1, 2, 3}}};
 	rk_id id;
 
@@ -91,7 +92,8 @@ setup(void **state)
 	node->members = members_new();
 	node->now_ms = 1000000;
 	succession_open(node);
-	status = (struct core_status){.commit = 9,
+	status = (struct core_status){.hard_state.term = 1,
+				      .commit = 9,
 				      .last = {9, 1},
 				      .configuration.configuration =
 					      start.initial,
@@ -170,6 +172,31 @@ leader_that_cannot_open_connections_hands_over(void **state)
 	pass_ms(100);
 	assert_int_equal(step_count, 1);
 	assert_int_equal(stepped.type, EVENT_TRANSFER);
+}
+
+static void
+leader_resigns_if_its_handover_has_failed(void **state)
+{
+	(void)state;
+	cut(2, 1);
+	cut(3, 1);
+	pass_ms(100);
+	assert_int_equal(stepped.type, EVENT_TRANSFER);
+	pass_ms(2200);
+	assert_int_equal(step_count, 2);
+	assert_int_equal(stepped.type, EVENT_RESIGN);
+}
+
+static void
+leader_that_is_missed_resigns_if_no_heir_has_caught_up(void **state)
+{
+	(void)state;
+	cut(2, 1);
+	cut(3, 1);
+	status.streams[0].state = status.streams[1].state = STREAM_LAGGING;
+	pass_ms(100);
+	assert_int_equal(step_count, 1);
+	assert_int_equal(stepped.type, EVENT_RESIGN);
 }
 
 static void
@@ -287,6 +314,8 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(leader_that_a_majority_misses_hands_over_to_a_data_member),
 		TEST(leader_that_cannot_open_connections_hands_over),
+		TEST(leader_resigns_if_its_handover_has_failed),
+		TEST(leader_that_is_missed_resigns_if_no_heir_has_caught_up),
 		TEST(leader_stays_if_only_it_can_open_connections),
 		TEST(leader_resigns_when_its_entries_have_not_moved_for_five_seconds),
 		TEST(link_that_moves_is_progress),

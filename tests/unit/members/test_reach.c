@@ -34,7 +34,7 @@ struct outbound_call {
 static struct outbound_call calls[4];
 static struct node *node;
 static struct peer_message heartbeat;
-static uint64_t slow_body_ms;
+static struct inbound_counts counts;
 
 struct outbound_call *
 __wrap_outbound_start(struct outbound *out,
@@ -99,7 +99,7 @@ struct inbound_counts
 __wrap_inbound_counts(const struct inbound *in)
 {
 	(void)in;
-	return (struct inbound_counts){.slow_body_ms = slow_body_ms};
+	return counts;
 }
 
 uint64_t __wrap_outbound_moved_ms(struct outbound_call *call);
@@ -327,13 +327,16 @@ leader_behind_a_narrow_link_is_reached_and_seldom_probed(void **state)
 
 	(void)state;
 	calls[2].host = IS_NARROW;
-	for (i = 0; i < 120; i++) {
+	for (i = 0; i < 240; i++) {
+		/* By now it has learned how long a probe takes. */
+		if (i == 120)
+			calls[2].count = 0;
 		reach_doubt_leader(node);
 		pass_ms(500);
 		assert_false(misses(2));
 	}
 	assert_true(reaches(2));
-	assert_int_equal(calls[2].count, 4);
+	assert_int_equal(calls[2].count, 3);
 }
 
 static void
@@ -349,14 +352,38 @@ static void
 follower_tells_its_leader_while_a_long_message_arrives(void **state)
 {
 	(void)state;
-	slow_body_ms = node->now_ms;
+	counts.slow_body_ms = node->now_ms;
 	pass_ms(500);
 	assert_true(
 		reach_contacts(node, MESSAGE_HEARTBEAT_REPLY)->is_receiving);
 	pass_ms(1000);
 	assert_false(
 		reach_contacts(node, MESSAGE_HEARTBEAT_REPLY)->is_receiving);
-	slow_body_ms = 0;
+	counts.slow_body_ms = 0;
+}
+
+static void
+gap_in_the_heartbeats_makes_a_follower_probe_its_leader(void **state)
+{
+	(void)state;
+	pass_ms(3000);
+	assert_int_equal(calls[2].count, 1);
+	node->now_ms += 400;
+	pass_ms(500);
+	assert_int_equal(calls[2].count, 2);
+	assert_int_equal(calls[3].count, 1);
+}
+
+static void
+member_without_descriptors_probes_at_once(void **state)
+{
+	(void)state;
+	pass_ms(3000);
+	assert_int_equal(calls[3].count, 1);
+	counts.starved_ms = node->now_ms;
+	pass_ms(3000);
+	assert_int_equal(calls[3].count, 2);
+	counts.starved_ms = 0;
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -376,6 +403,8 @@ main(void)
 		TEST(leader_behind_a_narrow_link_is_reached_and_seldom_probed),
 		TEST(leader_is_missed_if_its_address_does_not_lead),
 		TEST(follower_tells_its_leader_while_a_long_message_arrives),
+		TEST(gap_in_the_heartbeats_makes_a_follower_probe_its_leader),
+		TEST(member_without_descriptors_probes_at_once),
 	};
 
 	return unit_run("reach", tests, LEN(tests));
