@@ -175,11 +175,10 @@ followers_have() { # VALUE
 	seq -f %010000.0f 1200 | raft-append -w 50 --print=none
 	raft-append --print=none -k app.conf new
 	wait_for followers_have new
-	lead_by 2
 	wait_for is_not_ready 1 stalled
 
-	only_at 2
-	run -7 raft-member remove 3
+	only_at 2 3
+	run -7 raft-member remove $((5 - $(leader_id)))
 	[[ $output == *'the quorum would be lost: member 1 has a full disk'* ]]
 	raft-append --print=none line
 	raft-member remove 1
