@@ -290,7 +290,7 @@ members_reject_leader(struct node *n, const char *leader)
 	memcpy(m->foreign_leader, leader, MEMBER_INCARNATION);
 	m->foreign_ms = n->now_ms;
 	m->misled = true;
-	m->told.index = 0;
+	n->most_told.index = 0;
 	witness_forget_leader(n, leader);
 }
 

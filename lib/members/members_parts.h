@@ -113,8 +113,6 @@ struct members {
 	rk_id refused; /* The last refused member, as traced. */
 	struct unsure unsure;
 	struct clone clone;
-	/* The highest commit index that the leader of this term has told. */
-	struct log_end told;
 	struct founding founding;
 	uint64_t campaign_ms; /* When to become a candidate; or 0. */
 	struct prng prng;     /* For `campaign_ms`. */

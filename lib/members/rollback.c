@@ -4,7 +4,6 @@
 
 #include "entry/line.h"
 #include "members/diverged.h"
-#include "members/members_parts.h"
 
 static bool
 is_of_this_term(const struct node *n, rk_index index)
@@ -52,7 +51,7 @@ rollback_recall(struct node *n, const struct peer_message *pm)
 {
 	const struct message *m = &pm->message;
 	const rk_index own = core_commit(n->core);
-	struct log_end *told = &n->members->told;
+	struct log_end *told = &n->most_told;
 	rk_index said = pm->committed;
 
 	if (m->term != core_term(n->core) ||
@@ -71,14 +70,6 @@ rollback_recall(struct node *n, const struct peer_message *pm)
 		return told->index;
 	told->index = said;
 	return 0;
-}
-
-rk_index
-rollback_told(const struct node *n)
-{
-	const struct log_end *told = &n->members->told;
-
-	return told->term == core_term(n->core) ? told->index : 0;
 }
 
 void

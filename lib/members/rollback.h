@@ -29,9 +29,6 @@ bool rollback_is_fork(struct node *n, const struct peer_message *pm);
  * told before, for the reply's `committed`; or 0. */
 rk_index rollback_recall(struct node *n, const struct peer_message *pm);
 
-/* The highest commit index that the leader of this term has told; or 0. */
-rk_index rollback_told(const struct node *n);
-
 /* Complete a follower's reply before it is sent. */
 void rollback_describe(struct node *n, struct message *reply);
 

@@ -7,7 +7,6 @@
 
 #include "core/configuration.h"
 #include "core/quorum.h"
-#include "members/rollback.h"
 #include "node/disk.h"
 #include "node/node.h"
 
@@ -177,7 +176,8 @@ witness_hear(struct node *n, const struct peer_message *pm)
 	/* Requests overtake one another, and a new leader may know less. */
 	raise_to(w, pm->everywhere);
 	if (pm->committed != 0 && n->settings.witness != 0)
-		hear_commit(n, rollback_told(n));
+		hear_commit(n, n->most_told.term == m->term ? n->most_told.index
+							    : 0);
 }
 
 bool

@@ -4,7 +4,6 @@
 #include "unit.h"
 
 #include "entry/line.h"
-#include "members/members_parts.h"
 #include "members/rollback.h"
 #include "peers.h"
 
@@ -37,7 +36,6 @@ setup(void **state)
 
 	core_settings_init(&n->settings.core);
 	n->settings.core.id = 1;
-	n->members = mem_alloc(1, sizeof *n->members);
 	n->core = core_new(&n->settings.core, &start);
 	*state = n;
 	return 0;
@@ -49,7 +47,6 @@ teardown(void **state)
 	struct node *n = *state;
 
 	core_free(n->core);
-	mem_free(n->members);
 	mem_free(n);
 	return 0;
 }
