@@ -219,8 +219,8 @@ def route(message):
 # The node adds these from the entries themselves, and knows who waits for the
 # next one. The core does not know the size of an entry that it makes itself, nor
 # the configurations before that of its snapshot. grow() in rules.py checks these.
-# A recording has "owes" and "of_term" only if they are true.
-OF_THE_NODE = {"sizes", "configurations", "watched", "owes", "of_term"}
+# A recording has "owes" only if it is true.
+OF_THE_NODE = {"sizes", "configurations", "watched", "owes"}
 
 
 def content(message):

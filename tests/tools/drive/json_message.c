@@ -259,6 +259,9 @@ json_message_write(const struct message *m)
 				json_field_write(fields[i].kind,
 						 (const char *)m +
 							 fields[i].offset));
+	/* As in a recording, which the checker of older versions compares. */
+	if (json_is_false(json_object_get(object, "of_term")))
+		json_object_del(object, "of_term");
 	if (m->type == MESSAGE_APPEND)
 		write_entries(object, &m->as.append);
 	return object;
