@@ -602,8 +602,10 @@ void
 host_start(struct host *h)
 {
 	struct opening o = {.host = h};
-	/* A start may outlast the faults of its disk. */
+	/* A start may outlast the faults of its disk, also those that begin
+	 * meanwhile. */
 	const bool was_ill = platter_is_ill(h->disk);
+	const uint64_t illnesses = h->illnesses;
 	bool runs;
 
 	h->life++;
@@ -616,7 +618,7 @@ host_start(struct host *h)
 	if (!runs)
 		return;
 	if (o.rc) {
-		start_failed(h, was_ill, &o.err);
+		start_failed(h, was_ill || h->illnesses != illnesses, &o.err);
 		return;
 	}
 	if (o.node->repair) {

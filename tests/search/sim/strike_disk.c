@@ -38,6 +38,7 @@ strike_note_sync(const struct host *h)
 void
 strike_heal_disk(struct host *h)
 {
+	h->illnesses += platter_is_ill(h->disk);
 	memset(platter_faults(h->disk), 0, sizeof(struct platter_faults));
 	h->sync_us = strike_usual_sync_us(h);
 }

@@ -115,12 +115,13 @@ struct host {
 	bool is_blank;         /* It has come with an empty directory. */
 	bool joins;            /* It is started with --join. */
 	bool wants_other_join; /* A start has failed with that advice. */
-	bool is_astray;   /* What is in its directory is another cluster's. */
-	bool is_opening;  /* And waits for an answer. */
-	bool is_refused;  /* The cluster has another directory by its id. */
-	uint64_t makings; /* Counts its directories. */
-	bool is_out;      /* It stays down until the end. */
-	bool is_retired;  /* It is removed, and is not added again. */
+	bool is_astray;     /* What is in its directory is another cluster's. */
+	bool is_opening;    /* And waits for an answer. */
+	bool is_refused;    /* The cluster has another directory by its id. */
+	uint64_t makings;   /* Counts its directories. */
+	uint64_t illnesses; /* Counts the times that its disk was healed. */
+	bool is_out;        /* It stays down until the end. */
+	bool is_retired;    /* It is removed, and is not added again. */
 	char url[64];
 
 	/* What has been seen of it in this life. */
