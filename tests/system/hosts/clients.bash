@@ -12,9 +12,10 @@ scaled() { # OPTION DEFAULT-MS
 	[ "$SCALE" -eq 1 ] || echo "$1=$(($2 * SCALE))ms"
 }
 
-# Append lines that the readers must get. The file `acked' has all acknowledged ids.
+# Append lines that the readers must get. They have a key of their own, as --latest skips a
+# line that a writer outdates. The file `acked' has all acknowledged ids.
 append_news() { # LINE...
-	on 2 raft-append -k news --print=none "$@" || return
+	on 2 raft-append -k news/awaited --print=none "$@" || return
 	printf '%s\n' "$@" >>acked
 }
 
@@ -25,10 +26,10 @@ clients_start() {
 		spawn "$host" raft-lock $(scaled --ttl 10000) "lock$host" -- \
 			sh -c "touch $host.held; exec sleep 3600" 2>"$host-lock.trace"
 		holders[host]=$!
-		spawn "$host" raft-dump -f -k news --raw >"$host.dump" 2>"$host-dump.trace"
-		spawn "$host" raft-each --latest -k news --newline -- cat \
+		spawn "$host" raft-dump -f -k 'news/*' --raw >"$host.dump" 2>"$host-dump.trace"
+		spawn "$host" raft-each --latest -k 'news/*' --newline -- cat \
 			>"$host.latest" 2>"$host-latest.trace"
-		spawn "$host" raft-each $(scaled --ttl 10000) -g "group$host" -k news --newline -- cat \
+		spawn "$host" raft-each $(scaled --ttl 10000) -g "group$host" -k 'news/*' --newline -- cat \
 			>"$host.worker" 2>"$host-worker.trace"
 	done
 	append_news first
@@ -49,7 +50,7 @@ readers_without() { # LINE
 writers_start() {
 	local host
 	for host in "${SOUND[@]}"; do
-		writer_start "$host" small 8 raft-append -k news
+		writer_start "$host" small 8 raft-append -k news/small
 		writer_start "$host" large 4000 raft-append
 	done
 }
