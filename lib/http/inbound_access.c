@@ -323,6 +323,9 @@ access_check(struct inbound_request *r)
 	}
 	if (!has_token(r) && l->refusal != NULL) {
 		fault.why = l->refusal;
+		/* The certificate is the forwarder's, and not its client's. */
+		if (inbound_header(r, "Raft-Forwarded") != NULL)
+			fault.kind = PROBLEM_NO_LEADER;
 	} else if (l->is_user && !has_token(r) && wanted != SCOPE_MEMBER) {
 		users_explain(l, wanted, in->refusal, sizeof in->refusal);
 	} else if (who->name[0] != '\0') {

@@ -108,6 +108,18 @@ followers_have() { # VALUE
 	grep 'new connections to or from a majority fail' "$RAFT_CLUSTER_DIR/1.trace"
 }
 
+@test "half alive: a follower does not blame its client if the leader's clock rejects all certificates" {
+	ln -s 0 "$BATS_TEST_TMPDIR/days"
+	# shellcheck disable=SC2086
+	SAFE=1 cluster_start 3 --require-tls $QUICK
+	skewed "$BATS_TEST_TMPDIR/days" raft-cluster restart 1
+	lead_by 1
+	# Member 2 has forwarded nothing yet, so it needs a new connection.
+	ln -sfn 366 "$BATS_TEST_TMPDIR/days"
+	raft-append -t 60s -e "only=$(url_of 2)" x
+	grep 'a majority fail' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
 @test "half alive: a leader stays if no other voter can be reached either" {
 	local id
 	needs_firewall
