@@ -8,6 +8,9 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
+
+#include "base/hash.h"
 
 #define DAMPER_BURST   8
 #define DAMPER_STEP_MS UINT64_C(30000)
@@ -17,6 +20,7 @@ struct damper {
 	unsigned burst; /* Lines that are left of it. */
 	uint64_t first_ms;
 	uint64_t last_ms; /* 0: there was no line yet. */
+	uint64_t hash;    /* Of the last text. */
 };
 
 /* Whether a line may be written now; if so, it is counted. */
@@ -30,6 +34,19 @@ damper_allows(struct damper *d, uint64_t now_ms)
 	else if (now_ms < d->last_ms + DAMPER_STEP_MS)
 		return false;
 	d->last_ms = now_ms;
+	return true;
+}
+
+/* The same, but a text that repeats the last one gets nothing of the burst. */
+static inline bool
+damper_allows_text(struct damper *d, const char *text, uint64_t now_ms)
+{
+	const uint64_t hash = hash_bytes(text, strlen(text));
+
+	if ((hash == d->hash && now_ms < d->last_ms + DAMPER_STEP_MS) ||
+	    !damper_allows(d, now_ms))
+		return false;
+	d->hash = hash;
 	return true;
 }
 

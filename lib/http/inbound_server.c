@@ -81,7 +81,7 @@ inbound_warn(struct inbound *in, const char *what, const char *why)
 	uint64_t now_ms = clock_now_ms();
 
 	if ((in->warned_ms != 0 && now_ms < in->warned_ms + WARNING_STEP_MS) ||
-	    !damper_allows(&in->warnings, now_ms)) {
+	    !damper_allows_text(&in->warnings, why, now_ms)) {
 		in->suppressed++;
 		return;
 	}

@@ -51,7 +51,8 @@ contact_close(struct node *n)
 static void
 write_line(const struct node *n, struct contact *c)
 {
-	if (c->changes == 0 || !damper_allows(&c->damper, n->now_ms))
+	if (c->changes == 0 ||
+	    !damper_allows_text(&c->damper, c->line, n->now_ms))
 		return;
 	if (c->changes == 1)
 		trace_line(n->trace, c->level, "%s", c->line);

@@ -46,6 +46,19 @@ quiet_minute_allows_another_burst(void **state)
 	assert_int_equal(count_lines(&d, 62000, 63000, 10), DAMPER_BURST);
 }
 
+static void
+repeated_text_gets_nothing_of_the_burst(void **state)
+{
+	struct damper d = {0};
+
+	(void)state;
+	assert_true(damper_allows_text(&d, "refused", 1000));
+	assert_false(damper_allows_text(&d, "refused", 2000));
+	assert_true(damper_allows_text(&d, "too slow", 3000));
+	assert_false(damper_allows_text(&d, "too slow", 32999));
+	assert_true(damper_allows_text(&d, "too slow", 33000));
+}
+
 int
 main(void)
 {
@@ -55,6 +68,7 @@ main(void)
 		cmocka_unit_test(
 			rare_condition_does_not_save_its_burst_for_later),
 		cmocka_unit_test(quiet_minute_allows_another_burst),
+		cmocka_unit_test(repeated_text_gets_nothing_of_the_burst),
 	};
 
 	return unit_run("damper", tests, LEN(tests));
