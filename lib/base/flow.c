@@ -237,15 +237,16 @@ flow_moved_ms(struct flow *f, int fd)
 	return clamp(f->moved_ms + RECOVERY_TRIPS * s.trip_ms, 0, s.now_ms);
 }
 
-bool
-flow_is_unacknowledged(int fd)
+struct flow_packets
+flow_packets(int fd)
 {
 	struct tcp_info info = {.tcpi_unacked = 0};
 	socklen_t len = sizeof info;
 
-	return fd >= 0 &&
-	       getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
-	       info.tcpi_unacked != 0;
+	if (fd >= 0)
+		(void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len);
+	return (struct flow_packets){.unacknowledged = info.tcpi_unacked,
+				     .resent = info.tcpi_total_retrans};
 }
 
 /* TCP_USER_TIMEOUT would not do: it ignores the round trip, and also ends a

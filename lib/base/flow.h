@@ -71,9 +71,12 @@ void flow_drained(struct flow *f);
  * their way count as moving for a few round trips. */
 uint64_t flow_moved_ms(struct flow *f, int fd);
 
-/* Whether a packet that was sent on `fd`, which may be the first one of a
- * connection, has no acknowledgement yet. */
-bool flow_is_unacknowledged(int fd);
+/* The packets that were sent on `fd`, from the first one of the connection. */
+struct flow_packets {
+	unsigned unacknowledged;
+	unsigned resent;
+};
+struct flow_packets flow_packets(int fd);
 
 /* Whether the other host owes an acknowledgement, and has sent nothing for
  * `patience_ms` and a few round trips, all after `since_ms`. A host that is

@@ -39,6 +39,10 @@ enum {
 /* A gap of this many heartbeats raises a doubt about the leader. */
 #define GAP_HEARTBEATS 3
 
+/* A probe sends about six packets. If it must repeat this many, the link loses
+ * far more than the 1 % that raftkit supports. */
+#define RESENT_MAX 2
+
 /* More than an Ethernet frame carries. */
 #define PADDING_BYTES 1600
 
@@ -261,17 +265,23 @@ probe(struct target *t)
 				      .done = on_answer});
 }
 
-/* Whether the host's kernel should have answered by now, however busy the
- * member is. */
-static bool
-is_overdue(const struct target *t)
+/* What the network does to the probe in flight; NULL: no harm so far. A host's
+ * kernel answers at once, however busy the member is. */
+static const char *
+find_harm(const struct target *t)
 {
 	const unsigned doublings =
 		t->failures < DOUBLINGS_MAX ? t->failures : DOUBLINGS_MAX;
 
-	return outbound_awaits_kernel(t->call) &&
-	       t->node->now_ms >= outbound_moved_ms(t->call) + t->took_ms +
-					  span_ms(t->node, 1U << doublings);
+	if (!outbound_awaits_kernel(t->call))
+		return outbound_resent(t->call) >= RESENT_MAX
+			       ? "many packets are lost"
+			       : NULL;
+	if (t->node->now_ms < outbound_moved_ms(t->call) + t->took_ms +
+				      span_ms(t->node, 1U << doublings))
+		return NULL;
+	return outbound_was_sent(t->call) ? "large packets do not arrive"
+					  : OUTBOUND_CONNECT_LATE;
 }
 
 static void
@@ -289,6 +299,7 @@ advance(struct target *t)
 	const struct reach *r = n->reach;
 	const bool is_listed =
 		t == find_leader(n) || id_set_contains(&r->list.reaches, t->id);
+	const char *harm;
 
 	if (r->list_ms == 0 || !is_listed ||
 	    n->now_ms >= r->list_ms + span_ms(n, LIST_LIFE)) {
@@ -297,13 +308,10 @@ advance(struct target *t)
 		stop(t);
 		return;
 	}
-	if (t->call != NULL && is_overdue(t)) {
-		const char *why = outbound_was_sent(t->call)
-					  ? "large packets do not arrive"
-					  : OUTBOUND_CONNECT_LATE;
-
+	harm = t->call != NULL ? find_harm(t) : NULL;
+	if (harm != NULL) {
 		outbound_cancel(t->call);
-		fail(t, why, PATIENCE);
+		fail(t, harm, PATIENCE);
 	}
 	if (t->call == NULL && n->now_ms >= t->next_ms &&
 	    n->now_ms < r->list_ms + span_ms(n, 1))

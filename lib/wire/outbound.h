@@ -141,6 +141,8 @@ void outbound_pause(struct outbound_call *call, bool is_paused);
 /* Whether the host's kernel has yet to accept the call's connection, or to
  * acknowledge some of its bytes. Not for `is_peer`. */
 bool outbound_awaits_kernel(const struct outbound_call *call);
+/* How many packets of its connection were sent again. Not for `is_peer`. */
+unsigned outbound_resent(const struct outbound_call *call);
 
 /* Whether the network has lately held back messages to this peer. */
 bool outbound_is_narrow(const struct outbound *out, const char *url);

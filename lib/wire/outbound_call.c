@@ -621,7 +621,13 @@ outbound_pause(struct outbound_call *call, bool is_paused)
 bool
 outbound_awaits_kernel(const struct outbound_call *call)
 {
-	return flow_is_unacknowledged(call->transfer.fd);
+	return flow_packets(call->transfer.fd).unacknowledged != 0;
+}
+
+unsigned
+outbound_resent(const struct outbound_call *call)
+{
+	return flow_packets(call->transfer.fd).resent;
 }
 
 bool

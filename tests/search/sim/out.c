@@ -449,6 +449,13 @@ outbound_awaits_kernel(const struct outbound_call *call)
 	return !call->reply && call->moved_us == call->start_us;
 }
 
+unsigned
+outbound_resent(const struct outbound_call *call)
+{
+	(void)call;
+	return 0;
+}
+
 uint64_t
 outbound_moved_ms(struct outbound_call *call)
 {

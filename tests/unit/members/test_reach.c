@@ -28,6 +28,7 @@ struct outbound_call {
 	enum host host;
 	unsigned count;
 	unsigned lookups;
+	unsigned resent; /* Packets, of each probe. */
 };
 
 /* By id; the wrappers have no other place. */
@@ -81,6 +82,14 @@ bool
 __wrap_outbound_awaits_kernel(const struct outbound_call *call)
 {
 	return call->host == DROPS || call->host == IS_NARROW;
+}
+
+unsigned __wrap_outbound_resent(const struct outbound_call *call);
+
+unsigned
+__wrap_outbound_resent(const struct outbound_call *call)
+{
+	return call->resent;
 }
 
 void __wrap_outbound_resolve(struct outbound *out, const char *url,
@@ -386,6 +395,21 @@ member_without_descriptors_probes_at_once(void **state)
 	counts.starved_ms = 0;
 }
 
+static void
+voter_is_missed_if_each_probe_loses_two_packets(void **state)
+{
+	char text[200];
+
+	(void)state;
+	calls[2].host = calls[3].host = IS_BUSY;
+	calls[2].resent = 1;
+	calls[3].resent = 2;
+	pass_ms(2500);
+	assert_string_equal(reach_trouble(node, text, sizeof text),
+			    "cannot reach member 3: many packets are lost");
+	assert_int_equal(calls[2].count, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -396,6 +420,7 @@ main(void)
 		TEST(nothing_is_probed_under_an_older_leader),
 		TEST(voter_that_the_leader_does_not_hear_is_not_missed),
 		TEST(voter_stays_missed_if_only_some_probes_pass),
+		TEST(voter_is_missed_if_each_probe_loses_two_packets),
 		TEST(short_outage_is_not_reported),
 		TEST(doubted_leader_that_drops_packets_is_missed_within_two_seconds),
 		TEST(leader_that_leaves_itself_out_is_probed_once),

@@ -10,4 +10,4 @@ WRAP_test_rollback = -Wl,--wrap=node_entry_time_ms
 WRAP_test_reach = -Wl,--wrap=outbound_start,--wrap=outbound_cancel \
 	-Wl,--wrap=outbound_awaits_kernel,--wrap=outbound_reply_header \
 	-Wl,--wrap=outbound_moved_ms,--wrap=outbound_was_sent \
-	-Wl,--wrap=outbound_resolve,--wrap=inbound_counts
+	-Wl,--wrap=outbound_resolve,--wrap=inbound_counts,--wrap=outbound_resent
