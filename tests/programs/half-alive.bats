@@ -196,6 +196,25 @@ followers_have() { # VALUE
 	raft-member remove 1
 }
 
+@test "half alive: followers that lag only by uncommitted entries count in a removal" {
+	needs_strace
+	# Neither a request nor a write times out during the test.
+	cluster_start 3 --election-timeout-min=40s --election-timeout-max=60s --disk-timeout=600s \
+		--replication-lag-threshold=10
+	lead_by 1
+	only_at 1
+	raft-append --print=none line
+	raft-status --wait=healthy
+	# With their syncs held, they stay as they are just after a burst of writes.
+	break_disk '2 3' delay_enter=600s
+	seq 100 | raft-append --print=none 3>&- &
+	CLIENTS=("$!")
+	wait_for reply_holds "$(url_of 1)/v1/status" '[.streams[].state] == ["lagging", "lagging"]'
+	raft-member remove --dry-run 3
+	mend_disk
+	raft-member remove 3
+}
+
 @test "half alive: a follower whose disk hangs says so" {
 	needs_strace
 	cluster_start 3 "$STEADY" --disk-timeout=1s
