@@ -1,16 +1,20 @@
-/* test_transfers.c - which snapshot a leader sends after a peer's reply.
+/* test_transfers.c - what a leader sends of which snapshot, and when.
  *
  * A real core and real snapshots. The linker puts the functions below in place
  * of the janitor and the network (-Wl,--wrap; see tests.mk). */
 
+#include <string.h>
+
 #include "lone.h"
 #include "member.h"
 #include "members/exchange.h"
+#include "sample.h"
 #include "snapshots/transfers.h"
 
 #define OLDER       4
 #define NEWER       5
 #define CHUNK_BYTES 100
+#define ENTRY_BYTES 20000
 
 /* The wrappers have no other place for it. */
 static struct leader {
@@ -18,6 +22,7 @@ static struct leader {
 	struct member files;
 	struct node node;
 	struct message chunk;            /* The last one that was sent. */
+	size_t chunk_bytes;              /* Its size. */
 	struct exchange_request request; /* `done` is NULL once answered. */
 	uint64_t wanted;                 /* The offset in the peer's reply. */
 	unsigned cancelled;
@@ -84,6 +89,7 @@ __wrap_exchange_begin(struct node *n, struct exchange *x,
 	(void)n;
 	(void)x;
 	leader->chunk = *request->message;
+	leader->chunk_bytes = payload_slice(request->payload).len;
 	leader->request = *request;
 	on_reply = request->done;
 	return request->user;
@@ -159,6 +165,20 @@ answer(uint64_t offset)
 }
 
 static void
+write_entries(void)
+{
+	char data[ENTRY_BYTES + 1] = "";
+	struct bytes lines = {.data = NULL};
+	rk_index index;
+
+	memset(data, 'x', ENTRY_BYTES);
+	for (index = 1; index <= NEWER; index++)
+		sample_line(&lines, index, NULL, 0, data);
+	member_append(&leader->files, &lines, NEWER, NEWER);
+	bytes_close(&lines);
+}
+
+static void
 write_snapshot(rk_index last)
 {
 	member_apply(&leader->files, last);
@@ -205,7 +225,7 @@ setup(void **state)
 	(void)state;
 	leader = mem_alloc(1, sizeof *leader);
 	member_init(&leader->files);
-	member_append_some(&leader->files, NEWER, NEWER);
+	write_entries();
 	write_snapshot(OLDER);
 	lead(&leader->lone);
 	n = &leader->node;
@@ -284,6 +304,29 @@ pipelined_chunks_are_cancelled_if_the_peer_wants_another_offset(void **state)
 	assert_int_equal(transfers_deadline_ms(&leader->node), 0);
 }
 
+/* After a longer pause, the peer would report that it has stalled. */
+static void
+chunks_come_each_second_at_a_limited_rate(void **state)
+{
+	const uint64_t rate = 5000;
+	struct node *n = &leader->node;
+	uint64_t offset = 3 * CHUNK_BYTES, sent_ms;
+	int i;
+
+	(void)state;
+	n->settings.snapshot_chunk_bytes = 1 << 20;
+	n->settings.snapshot_bytes_per_second = rate;
+	answer(offset);
+	expect_chunk(OLDER, offset);
+	for (i = 0; i < 3; i++) {
+		sent_ms = n->now_ms;
+		offset += leader->chunk_bytes;
+		answer(offset);
+		expect_chunk(OLDER, offset);
+		assert_in_range(n->now_ms - sent_ms, 1, 1000);
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -294,6 +337,7 @@ main(void)
 		TEST(peer_that_discards_the_newest_snapshot_gets_it_again),
 		TEST(peer_that_keeps_a_part_resumes_an_outdated_snapshot),
 		TEST(pipelined_chunks_are_cancelled_if_the_peer_wants_another_offset),
+		TEST(chunks_come_each_second_at_a_limited_rate),
 	};
 
 	return unit_run("transfers", tests, LEN(tests));
