@@ -1,4 +1,4 @@
-/* test_outbound_lost.c - connections that a firewall has forgotten.
+/* test_outbound_lost.c - connections that a firewall or libcurl may drop.
  *
  * The test is the server. A filter on its sockets drops all packets. */
 
@@ -20,6 +20,9 @@
 /* Of a call that is meant to time out, and of all others. */
 #define SHORT_MS 500
 #define LONG_MS  100000
+
+/* libcurl keeps no connection that was idle for this long. */
+#define OLD_MS 2100
 
 /* More than the sockets of both sides take. */
 #define LARGE_BYTES (32U << 20)
@@ -82,20 +85,20 @@ on_done(void *user, struct outbound_call *call,
 	*(struct result *)user = (struct result){true, reply->outcome};
 }
 
-static void
+static struct outbound_call *
 start(size_t number, uint64_t deadline_ms, struct payload *body)
 {
 	t.results[number].has_ended = false;
-	outbound_start(t.out, &(struct outbound_request){
-				      .method = "POST",
-				      .url = t.url,
-				      .path = "/",
-				      .payload = body,
-				      .once = true,
-				      .is_peer = t.kind == KIND_PEER,
-				      .deadline_ms = deadline_ms,
-				      .user = &t.results[number],
-				      .done = on_done});
+	return outbound_start(t.out, &(struct outbound_request){
+					     .method = "POST",
+					     .url = t.url,
+					     .path = "/",
+					     .payload = body,
+					     .once = true,
+					     .is_peer = t.kind == KIND_PEER,
+					     .deadline_ms = deadline_ms,
+					     .user = &t.results[number],
+					     .done = on_done});
 }
 
 static enum outbound_outcome
@@ -214,8 +217,37 @@ transfer_takes_no_connection_that_was_idle_for_long(void **state)
 	begin(KIND_TRANSFER);
 	burst();
 	forget_all();
-	poll(NULL, 0, 2100);
+	poll(NULL, 0, OLD_MS);
 	expect_success();
+}
+
+/* A transfer makes libcurl close the old connections that it takes for unused.
+ * The link would then have the descriptor of another connection. */
+static void
+link_that_never_had_a_call_stays_open_beside_a_transfer(void **state)
+{
+	uint64_t until_ms;
+	int fd;
+
+	(void)state;
+	begin(KIND_PEER);
+	outbound_cancel(start(0, LONG_MS, NULL));
+	while ((fd = accept(t.listener, NULL, NULL)) < 0)
+		outbound_wait(t.out, 1);
+	t.fds[t.count++] = fd;
+	/* Let libcurl finish connecting, so that the age counts from now. */
+	outbound_wait(t.out, 1);
+	until_ms = clock_now_ms() + OLD_MS;
+	while (clock_now_ms() < until_ms)
+		outbound_wait(t.out, 10);
+
+	t.kind = KIND_TRANSFER;
+	expect_success();
+	assert_int_equal(poll(&(struct pollfd){fd, POLLIN, 0}, 1, 0), 0);
+
+	t.kind = KIND_PEER;
+	start(0, LONG_MS, NULL);
+	assert_int_equal(await_request(), fd);
 }
 
 /* The first two calls have a server that hangs: before its reply, and before it
@@ -276,6 +308,7 @@ main(void)
 		TEST(busy_server_keeps_its_idle_links),
 		TO_MEMBER(busy_server_keeps_its_idle_links),
 		TEST(transfer_takes_no_connection_that_was_idle_for_long),
+		TEST(link_that_never_had_a_call_stays_open_beside_a_transfer),
 		TEST(transfer_ends_soon_only_if_its_host_acknowledges_nothing),
 	};
 
