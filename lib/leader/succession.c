@@ -242,7 +242,12 @@ consider(struct node *n, const struct core_status *s)
 	const struct core_stream_status *heir =
 		is_stalled || is_apart(n, s) ? find_heir(n, s) : NULL;
 
-	if (heir == NULL) {
+	/* An heir that is far behind may need entries that only this member
+	 * has. It catches up here at least as fast as from a witness. */
+	if (heir == NULL ||
+	    (!is_stalled &&
+	     heir->match + n->settings.core.replication_lag_threshold <
+		     s->commit)) {
 		n->succession->trouble_ms = 0;
 	} else if (!has_waited(n)) {
 		return;

@@ -200,6 +200,22 @@ leader_that_is_missed_resigns_if_no_heir_has_caught_up(void **state)
 }
 
 static void
+leader_that_is_missed_stays_until_an_heir_is_close(void **state)
+{
+	(void)state;
+	cut(2, 1);
+	cut(3, 1);
+	status.streams[0].state = status.streams[1].state = STREAM_LAGGING;
+	status.last.index = status.commit =
+		10 + node->settings.core.replication_lag_threshold;
+	pass_ms(60000);
+	assert_int_equal(step_count, 0);
+	status.streams[0].match++;
+	pass_ms(100);
+	assert_int_equal(step_count, 1);
+}
+
+static void
 leader_stays_if_only_it_can_open_connections(void **state)
 {
 	(void)state;
@@ -316,6 +332,7 @@ main(void)
 		TEST(leader_that_cannot_open_connections_hands_over),
 		TEST(leader_resigns_if_its_handover_has_failed),
 		TEST(leader_that_is_missed_resigns_if_no_heir_has_caught_up),
+		TEST(leader_that_is_missed_stays_until_an_heir_is_close),
 		TEST(leader_stays_if_only_it_can_open_connections),
 		TEST(leader_resigns_when_its_entries_have_not_moved_for_five_seconds),
 		TEST(link_that_moves_is_progress),
