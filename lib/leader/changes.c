@@ -316,7 +316,10 @@ check_quorum(const struct node *n, struct change *c, struct rk_error *err)
 	}
 	if (idle == NULL || member_change_check(&c->after, &up, err) == RK_OK)
 		return RK_OK;
-	c->needs_time = succession_is_available(n, idle) && !idle->is_failing;
+	/* A failure from before a snapshot is cleared only after that. */
+	c->needs_time =
+		succession_is_available(n, idle) &&
+		(!idle->is_failing || idle->state == STREAM_SNAPSHOTTING);
 	error_set(err, RK_REJECTED,
 		  "the quorum would be lost: member %" PRIu64 " %s", idle->peer,
 		  id_set_contains(&n->down, idle->peer) ? "is down"

@@ -215,6 +215,21 @@ followers_have() { # VALUE
 	raft-member remove 3
 }
 
+@test "half alive: a removal waits for a member that was down, and now gets a snapshot" {
+	cluster_start 3 "$STEADY" --trailing-entries=0 --snapshot-rate=5K
+	lead_by 1
+	only_at 1
+	raft-cluster kill 3
+	head -c 1500000 /dev/urandom | base64 -w 500 | raft-append --print=none
+	raft-snapshot take
+	wait_for compacted_by 1 2000
+	raft-cluster restart 3
+	wait_for reply_holds "$(url_of 1)/v1/status" '.streams[1].state == "snapshotting"'
+	raft-status --wait=members=3
+	run -7 raft-member remove -t 2s 2
+	[[ $output == *'member 3 lags behind'*'wait until it has caught up'* ]]
+}
+
 @test "half alive: a follower whose disk hangs says so" {
 	needs_strace
 	cluster_start 3 "$STEADY" --disk-timeout=1s
