@@ -61,7 +61,8 @@ witness_report(struct node *n)
 	enum witness_risk risk = find_risk(n), was = n->roles.risk;
 	struct witness_state w;
 
-	if (risk == was)
+	if (risk == was || (risk == RISK_COLLECTING &&
+			    !damper_allows(&n->roles.collecting, n->now_ms)))
 		return;
 	n->roles.risk = risk;
 	witness_state(n, &w);
@@ -72,8 +73,6 @@ witness_report(struct node *n)
 				   "the data members have caught up");
 		break;
 	case RISK_COLLECTING:
-		if (!damper_allows(&n->roles.collecting, n->now_ms))
-			break;
 		trace_line(n->trace, TRACE_WARNING,
 			   "new entries are only on this member and witness "
 			   "%" PRIu64,

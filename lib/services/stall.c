@@ -14,7 +14,7 @@ struct stall {
 	uint64_t progress; /* A sum of all that should grow. */
 	uint64_t moved_ms; /* When that last changed, or nothing was lacking. */
 	bool is_found;
-	bool is_traced; /* The last stall. */
+	bool is_traced; /* The last line has reported a stall. */
 	struct damper damper;
 };
 
@@ -44,14 +44,11 @@ note(struct node *n, bool is_found)
 {
 	char text[STALL_TEXT_BYTES];
 
-	if (is_found == n->stall->is_found)
-		return;
 	n->stall->is_found = is_found;
-	if (is_found)
-		n->stall->is_traced =
-			damper_allows(&n->stall->damper, n->now_ms);
-	if (!n->stall->is_traced)
+	if (is_found == n->stall->is_traced ||
+	    (is_found && !damper_allows(&n->stall->damper, n->now_ms)))
 		return;
+	n->stall->is_traced = is_found;
 	if (is_found)
 		trace_line(n->trace, TRACE_WARNING, "%s",
 			   stall_trouble(n, text));

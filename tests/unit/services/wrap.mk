@@ -5,3 +5,5 @@ WRAP_test_leases = $(WRAP_ALONE)
 WRAP_test_keep_keys = $(WRAP_ALONE)
 WRAP_test_keep_older = $(WRAP_ALONE),--wrap=clock_wall_ms,--wrap=space_refuses \
 	-Wl,--wrap=portion_is_over
+WRAP_test_stall = -Wl,--wrap=machine_applied,--wrap=install_progress \
+	-Wl,--wrap=node_awaits_link,--wrap=node_has_live_leader,--wrap=trace_line
