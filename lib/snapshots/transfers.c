@@ -534,16 +534,18 @@ chunk_due_ms(const struct node *n, const struct transfer *t)
 	return due_ms > t->next_ms ? due_ms : t->next_ms;
 }
 
-/* At a limited rate, a chunk lasts about a second. A longer pause would look
- * like a stall. */
+/* At a limited rate, a chunk lasts at most a second, and less with short
+ * timeouts. A longer pause would look like a stall. */
 static size_t
 next_chunk_bytes(const struct node *n, const struct transfer *t)
 {
 	const uint64_t rate = n->settings.snapshot_bytes_per_second;
+	const uint64_t ms = n->settings.core.election_timeout_max_ms;
+	const uint64_t paced = ms < 1000 ? rate * ms / 1000 : rate;
 	uint64_t most = n->settings.snapshot_chunk_bytes;
 
-	if (rate != 0 && rate < most)
-		most = rate > CHUNK_LEAST_BYTES ? rate : CHUNK_LEAST_BYTES;
+	if (rate != 0 && paced < most)
+		most = paced > CHUNK_LEAST_BYTES ? paced : CHUNK_LEAST_BYTES;
 	return (size_t)pace_request_bytes(&t->pace, most);
 }
 

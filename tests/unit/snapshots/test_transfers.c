@@ -306,14 +306,12 @@ pipelined_chunks_are_cancelled_if_the_peer_wants_another_offset(void **state)
 
 /* After a longer pause, the peer would report that it has stalled. */
 static void
-chunks_come_each_second_at_a_limited_rate(void **state)
+expect_pauses_within(uint64_t most_ms, uint64_t rate)
 {
-	const uint64_t rate = 5000;
 	struct node *n = &leader->node;
 	uint64_t offset = 3 * CHUNK_BYTES, sent_ms;
 	int i;
 
-	(void)state;
 	n->settings.snapshot_chunk_bytes = 1 << 20;
 	n->settings.snapshot_bytes_per_second = rate;
 	answer(offset);
@@ -323,8 +321,24 @@ chunks_come_each_second_at_a_limited_rate(void **state)
 		offset += leader->chunk_bytes;
 		answer(offset);
 		expect_chunk(OLDER, offset);
-		assert_in_range(n->now_ms - sent_ms, 1, 1000);
+		assert_in_range(n->now_ms - sent_ms, 1, most_ms);
 	}
+}
+
+static void
+chunks_come_each_second_at_a_limited_rate(void **state)
+{
+	(void)state;
+	leader->node.settings.core.election_timeout_max_ms = 10000;
+	expect_pauses_within(1000, 5000);
+}
+
+static void
+chunks_come_more_often_with_short_election_timeouts(void **state)
+{
+	(void)state;
+	leader->node.settings.core.election_timeout_max_ms = 250;
+	expect_pauses_within(250, 20000);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -338,6 +352,7 @@ main(void)
 		TEST(peer_that_keeps_a_part_resumes_an_outdated_snapshot),
 		TEST(pipelined_chunks_are_cancelled_if_the_peer_wants_another_offset),
 		TEST(chunks_come_each_second_at_a_limited_rate),
+		TEST(chunks_come_more_often_with_short_election_timeouts),
 	};
 
 	return unit_run("transfers", tests, LEN(tests));
