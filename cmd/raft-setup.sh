@@ -315,8 +315,10 @@ warn_if_apart() {
 			echo '  the loss of one host can stop the cluster; open the port between all hosts' >&2
 			return
 		fi
-		echo "$list" | sed -n 's/.*"reaches":\[\([^]]*\).*/\1/p' |
-			awk -F , 'NR == 1 || NF < least { least = NF } END { exit least >= NR - 1 }' || return 0
+		# Each line has a voter, and those that it reaches.
+		echo "$list" | sed -n 's/^{"id":\([0-9]*\),.*"reaches":\[\([^]]*\).*/\1,\2/p' |
+			awk -F , '{ for (i = 1; i <= NF && $i; i++) { up[$i]; has[$1, $i] } }
+			END { for (a in up) for (b in up) if (!((a, b) in has)) exit 0; exit 1 }' || return 0
 		sleep 0.2
 	done
 }

@@ -30,12 +30,15 @@ struct wait {
 #define STATE_BYTES 320
 #define PAUSE_MS    50
 
-/* The leader must reach it, too. */
+/* The leader must reach it, too. It may lack a way to another voter. */
 static bool
 is_voting(const struct rk_member_status *m)
 {
-	return m->voter && m->reachable && m->error[0] == '\0' &&
-	       m->leader != 0;
+	static const char apart[] = "cannot reach member";
+
+	return m->voter && m->reachable && m->leader != 0 &&
+	       (m->error[0] == '\0' ||
+		strncmp(m->error, apart, strlen(apart)) == 0);
 }
 
 static bool

@@ -306,6 +306,9 @@ advance(struct target *t)
 		if (is_failing(t) || t->call != NULL)
 			t->next_ms = 0;
 		stop(t);
+		/* The last result for a member that is down has expired. */
+		if (!is_listed && n->now_ms >= t->next_ms)
+			id_set_remove(&n->reach->own.reaches, t->id);
 		return;
 	}
 	harm = t->call != NULL ? find_harm(t) : NULL;

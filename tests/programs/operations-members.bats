@@ -17,9 +17,26 @@ load ../system/operations/on_hosts
 		[ ! -s mnt/warning ]
 		on host1 'raft-setup invite >/mnt/invitation'
 		# It looks for some seconds only, which a busy machine may exceed.
-		on host3 "until $join --address=host3 && [ -s /mnt/warning ]; do :; done"
+		on host3 "while $join --address=host3 && [ ! -s /mnt/warning ]; do :; done"
+		on host3 "$join --address=host3"
 		grep -E 'member (2 cannot reach member 3|3 cannot reach member 2)' mnt/warning
 		on host1 '[[ $(raft-status) == *"degraded: member "[23]": cannot reach"* ]]'
+	end
+}
+
+@test "operations: raft-setup join names a host that cannot reach it while another is down" {
+	on_hosts host1 host2 host3 host4 <<-'end'
+		allow_setup host1 host2 host3 host4
+		on host2 'ip rule add to 10.9.0.5 dport 7400 prohibit'
+		on host1 'raft-setup -q new --address=host1'
+		for host in host2 host3; do
+			on host1 'raft-setup invite >/mnt/invitation'
+			on $host "raft-setup -q join --address=$host - </mnt/invitation"
+		done
+		lose host3
+		on host1 'raft-setup invite >/mnt/invitation'
+		on host4 'raft-setup -q join --address=host4 - </mnt/invitation 2>/mnt/warning'
+		grep 'member 2 cannot reach member 4' mnt/warning
 	end
 }
 

@@ -262,6 +262,19 @@ voter_that_the_leader_does_not_hear_is_not_missed(void **state)
 }
 
 static void
+voter_that_has_gone_down_is_reached_only_until_its_next_probe(void **state)
+{
+	(void)state;
+	pass_ms(1000);
+	id_set_remove(&heartbeat.contacts.reaches, 3);
+	pass_ms(10000);
+	assert_true(reaches(3));
+	pass_ms(5000);
+	assert_false(reaches(3));
+	assert_false(misses(3));
+}
+
+static void
 voter_stays_missed_if_only_some_probes_pass(void **state)
 {
 	int i;
@@ -419,6 +432,7 @@ main(void)
 		TEST(sound_voters_are_probed_four_times_a_minute),
 		TEST(nothing_is_probed_under_an_older_leader),
 		TEST(voter_that_the_leader_does_not_hear_is_not_missed),
+		TEST(voter_that_has_gone_down_is_reached_only_until_its_next_probe),
 		TEST(voter_stays_missed_if_only_some_probes_pass),
 		TEST(voter_is_missed_if_each_probe_loses_two_packets),
 		TEST(short_outage_is_not_reported),
