@@ -82,6 +82,7 @@ struct attempt {
 	uint64_t probe_ms;   /* Timeout for the probe after `silence_ms`. */
 	bool is_probed;      /* The silent endpoint was probed. */
 	bool is_alive;       /* The silent endpoint has replied to a probe. */
+	bool is_overdue;     /* So any endpoint that replies is better. */
 	size_t in_flight;    /* Probes in flight to other endpoints. */
 	size_t found;        /* Another endpoint that replied, or PROBE_NONE. */
 	struct probe probes[CLIENT_ENDPOINTS];
@@ -193,7 +194,15 @@ step_probes(struct attempt *a, const struct outbound_call *call)
 	uint64_t now_ms = clock_now_ms();
 	size_t i;
 
-	if (a->is_alive) {
+	/* Over a link that loses packets, bytes move and probes pass until the
+	 * lease has ended. */
+	if (a->request->is_urgent && !a->is_overdue &&
+	    a->due_ms != CLIENT_NEVER &&
+	    now_ms >= a->began_ms + CLIENT_ATTEMPT_MS) {
+		a->is_overdue = a->is_probed = true;
+		a->due_ms = now_ms;
+	}
+	if (a->is_alive && !a->is_overdue) {
 		if (a->silence_ms < SILENCE_MAX_MS)
 			a->silence_ms *= 2;
 		cancel_probes(a);

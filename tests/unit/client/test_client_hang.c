@@ -350,6 +350,21 @@ renewal_that_moves_keeps_its_deadline(void **state)
 }
 
 static void
+renewal_that_moves_for_long_goes_to_a_member_that_answers(void **state)
+{
+	struct rk_error err;
+	struct pair p;
+
+	(void)state;
+	start(&p, 20000);
+	p.first.progress_ms = 30000;
+	assert_int_equal(rk_client_key_renew(p.client, "k", 1, NULL, &err),
+			 RK_OK);
+	assert_int_equal(p.second.appends, 1);
+	stop(&p);
+}
+
+static void
 renewal_does_not_wait_for_a_status_that_trickles(void **state)
 {
 	struct rk_error err;
@@ -404,6 +419,8 @@ main(void)
 		cmocka_unit_test(
 			renewal_does_not_wait_for_a_status_that_trickles),
 		cmocka_unit_test(renewal_that_moves_keeps_its_deadline),
+		cmocka_unit_test(
+			renewal_that_moves_for_long_goes_to_a_member_that_answers),
 		cmocka_unit_test(
 			append_that_moves_and_always_fails_is_given_up),
 		cmocka_unit_test(
