@@ -332,6 +332,10 @@ main(int argc, char **argv)
 	    (command->run != welcome || argv[optind] == NULL))
 		cmd_usage(&m.cmd,
 			  "--scope and --keys are for `welcome CLIENT'");
+	if (m.dry_run && (command->run == invite || command->run == welcome))
+		cmd_usage(&m.cmd,
+			  "--dry-run is not for `%s': any invitation works",
+			  command->name);
 	cmd_configure(&m.cmd);
 	if (cmd_is_encrypted(&m.cmd.tls))
 		drop_https(argv + optind);
