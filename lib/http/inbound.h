@@ -178,6 +178,7 @@ void inbound_query_all(const struct inbound_request *r, const char *name,
 		       struct bytes *values);
 const char *inbound_header(const struct inbound_request *r, const char *name);
 struct slice inbound_body(const struct inbound_request *r);
+bool inbound_is_encrypted(const struct inbound_request *r);
 /* The member that has sent the request, by its certificate; 0 if it is unknown,
  * or has forwarded a client's request. */
 rk_id inbound_member(const struct inbound_request *r);

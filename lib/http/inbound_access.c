@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "http/inbound_parts.h"
+#include "tls/names.h"
 
 #define BEARER "Bearer "
 #define BASIC  "Basic "
@@ -88,6 +89,12 @@ access_verify_again(struct link *l)
 	access_verify(l);
 	if (l->refusal != NULL)
 		link_close(l);
+}
+
+bool
+inbound_is_encrypted(const struct inbound_request *r)
+{
+	return !inbound_is_gone(r) && r->link->conn.tls != NULL;
 }
 
 const char *
@@ -435,10 +442,13 @@ measure_host(const char *text, size_t *len)
 	return *rest == '\0';
 }
 
+/* With TLS, the names in the certificate are known, too. */
 static bool
-is_allowed(const struct inbound_hosts *h, struct slice text)
+is_allowed(const struct link *l, struct slice text)
 {
 	char copy[LIMIT_URL_BYTES + sizeof "[]:65535"], *host = copy;
+	const struct inbound_hosts *h = &l->in->hosts;
+	char ignored[NAMES_BYTES];
 	const char *name;
 	size_t len, at;
 
@@ -460,7 +470,9 @@ is_allowed(const struct inbound_hosts *h, struct slice text)
 		if (strcasecmp(name, host) == 0)
 			return true;
 	}
-	return number_is_allowed(h, host);
+	return number_is_allowed(h, host) ||
+	       (l->conn.tls != NULL &&
+		trust_covers(l->in->trust, host, ignored));
 }
 
 /* Only a usual name is quoted, as the text may become a page or a setting. */
@@ -522,13 +534,13 @@ hosts_check(const struct inbound_request *r, const struct head *h,
 		return (struct head_fault){
 			PROBLEM_BAD_REQUEST,
 			"exactly one Host header is required"};
-	if (host_count > 0 && !is_allowed(&in->hosts, host)) {
+	if (host_count > 0 && !is_allowed(r->link, host)) {
 		if (measure_host(inbound_header(r, "Host"), &len))
 			return refuse_host(in, host);
 		return (struct head_fault){PROBLEM_BAD_REQUEST,
 					   "the Host is not HOST or HOST:PORT"};
 	}
-	if (target_host.data != NULL && !is_allowed(&in->hosts, target_host))
+	if (target_host.data != NULL && !is_allowed(r->link, target_host))
 		return refuse_host(in, target_host);
 	if (origin_count > 1 ||
 	    (origin_count == 1 && !is_own_origin(r->link, origin, host)) ||
