@@ -220,8 +220,12 @@ pasted_invitation(struct slice text, char invitation[RK_INVITATION],
 	char pin[PIN_DIGITS + 1], secret[SECRET_BYTES];
 	const char *p, *rest;
 	bool is_found = false;
+	char *comma;
 
 	find_words(text, &words);
+	/* raft-setup prints commas in place of the blanks. */
+	for (comma = (char *)words.data; (comma = strchr(comma, ',')) != NULL;)
+		*comma = ' ';
 	for (p = (char *)words.data; *p != '\0' && !is_found; p++) {
 		rest = take_digits(skip_text(p, PIN_PREFIX), BASE64, PIN_DIGITS,
 				   pin);
