@@ -19,14 +19,22 @@ enum {
 	OPTION_FOR,
 	OPTION_KEYS,
 	OPTION_OFFLINE,
-	OPTION_ADDRESS
+	OPTION_ADDRESS,
+	OPTION_NAME,
+	OPTION_SIGNER,
+	OPTION_RENEW
 };
+
+#define NAMES_MOST 32
 
 struct cert_cmd {
 	struct cmd cmd;
 	struct rights rights;
 	uint64_t valid_ms;   /* 0: not given. */
 	const char *address; /* NULL: not given. */
+	const char *names[NAMES_MOST + 1];
+	size_t name_count;
+	unsigned join_flags;
 	bool is_offline;
 	const char *revoked;             /* The name; NULL in other commands. */
 	struct rk_client_config *config; /* NULL: contact no cluster. */
@@ -134,7 +142,9 @@ join(void *program, char **args, struct rk_error *err)
 	if (rk_invitation_read(STDIN_FILENO, invitation, err))
 		return err->code;
 	cmd_progress(&o->cmd, "waiting for the member that has the authority");
-	if (rk_cert_join_at(args[0], invitation, o->address, err))
+	if (rk_cert_join_member(args[0], invitation, o->address,
+				o->name_count > 0 ? o->names : NULL,
+				o->join_flags, err))
 		return err->code;
 	cmd_progress_end();
 	if (rk_cert_owner(args[0], find_member, &is_member, err))
@@ -379,17 +389,30 @@ owner(void *program, char **args, struct rk_error *err)
 	return rk_cert_owner(args[0], print_cert, program, err);
 }
 
+static bool
+has_authority(const char *dir)
+{
+	char path[4200];
+
+	snprintf(path, sizeof path, "%s/ca-key.pem", dir);
+	return access(path, R_OK) == 0;
+}
+
 static enum rk_code
 revoke_name(void *program, char **args, struct rk_error *err)
 {
 	struct cert_cmd *o = program;
 	char by_hand[4200];
 	const char *missing = args[1];
-	struct rk_error ignored;
-	enum rk_code rc;
+	struct rk_error ignored, first;
 	size_t count;
+	const enum rk_code found =
+		rk_cert_revoke(args[0], args[1], &count, &first);
+	enum rk_code rc;
 
-	if (rk_cert_revoke(args[0], args[1], &count, err)) {
+	/* A name that is unknown here was revoked, too. */
+	if (found && (found != RK_ABSENT || !has_authority(args[0]))) {
+		*err = first;
 		if (err->code != RK_ABSENT)
 			snprintf(err->hint, sizeof err->hint,
 				 "%.64s still has access", args[1]);
@@ -402,12 +425,15 @@ revoke_name(void *program, char **args, struct rk_error *err)
 	rc = send_change(o, args[0], by_hand, err);
 	/* The members may have had a token of that name from another copy of
 	 * the directory. */
-	if (rk_cert_list_tokens(args[0], find_token, &missing, &ignored) ||
-	    missing != NULL)
-		return rc;
-	if (rk_cert_revoke(args[0], args[1], &count, err))
-		return err->code;
-	return send_change(o, args[0], by_hand, err);
+	if (rk_cert_list_tokens(args[0], find_token, &missing, &ignored) ==
+		    RK_OK &&
+	    missing == NULL)
+		return rk_cert_revoke(args[0], args[1], &count, err)
+			       ? err->code
+			       : send_change(o, args[0], by_hand, err);
+	if (!rc && found)
+		*err = first;
+	return rc ? rc : found;
 }
 
 static const struct cmd_command commands[] = {
@@ -441,6 +467,11 @@ static const struct cmd_option options[] = {
 	{OPTION_FOR, "for", "DUR", "new, member, client: the lifetime (365d)"},
 	{OPTION_ADDRESS, "address", "HOST:PORT",
 	 "join: where others reach this member"},
+	{OPTION_NAME, "name", "HOST", "join: a further name of this member"},
+	{OPTION_SIGNER, "signer", NULL,
+	 "join: take the authority's key, if it is shared"},
+	{OPTION_RENEW, "renew", NULL,
+	 "join: replace the expired certificate in DIR"},
 	{'e', "endpoints", "LIST",
 	 "token, revoke, send: members of the cluster (RAFT_ENDPOINTS, "
 	 "client.conf, 127.0.0.1:7400); fail unless all get the change"},
@@ -489,6 +520,29 @@ configure(struct cert_cmd *o, const struct cmd_command *c, struct rk_error *err)
 	return RK_OK;
 }
 
+static void
+take_option(struct cert_cmd *o, int option)
+{
+	if (option == OPTION_OFFLINE)
+		o->is_offline = true;
+	else if (option == OPTION_FOR)
+		o->valid_ms = cmd_duration_ms(&o->cmd, "--for", optarg);
+	else if (option == OPTION_ADDRESS)
+		o->address = optarg;
+	else if (option == OPTION_NAME && o->name_count == NAMES_MOST)
+		cmd_usage(&o->cmd, "--name: at most %d names", NAMES_MOST);
+	else if (option == OPTION_NAME)
+		o->names[o->name_count++] = optarg;
+	else if (option == OPTION_SIGNER)
+		o->join_flags |= RK_CERT_SIGNER;
+	else if (option == OPTION_RENEW)
+		o->join_flags |= RK_CERT_RENEW;
+	else if (option == OPTION_KEYS)
+		rights_add_keys(&o->rights, &o->cmd, optarg);
+	else
+		rights_set_scope(&o->rights, &o->cmd, optarg);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -499,18 +553,8 @@ main(int argc, char **argv)
 	int option, status;
 
 	cmd_begin(&o.cmd, &spec);
-	while ((option = cmd_option(&o.cmd, argc, argv)) >= 0) {
-		if (option == OPTION_OFFLINE)
-			o.is_offline = true;
-		else if (option == OPTION_FOR)
-			o.valid_ms = cmd_duration_ms(&o.cmd, "--for", optarg);
-		else if (option == OPTION_ADDRESS)
-			o.address = optarg;
-		else if (option == OPTION_KEYS)
-			rights_add_keys(&o.rights, &o.cmd, optarg);
-		else
-			rights_set_scope(&o.rights, &o.cmd, optarg);
-	}
+	while ((option = cmd_option(&o.cmd, argc, argv)) >= 0)
+		take_option(&o, option);
 	/* The usual message would repeat the secret. */
 	if (argc - optind > 2 && strcmp(argv[optind], "join") == 0)
 		cmd_usage(&o.cmd, "join: give only DIR; the invitation is read "
@@ -518,6 +562,10 @@ main(int argc, char **argv)
 	c = cmd_command(&o.cmd, argc, argv);
 	if (o.address != NULL && c->run != join)
 		cmd_usage(&o.cmd, "--address is for join");
+	if ((o.name_count > 0 || o.join_flags != 0) && c->run != join)
+		cmd_usage(&o.cmd, "--name, --signer and --renew are for join");
+	if (o.join_flags == (RK_CERT_SIGNER | RK_CERT_RENEW))
+		cmd_usage(&o.cmd, "--signer cannot be used with --renew");
 	if (o.rights.scope != 0 && c->run != new_client && c->run != new_token)
 		cmd_usage(&o.cmd, "--scope is for client and token");
 	if (o.rights.key_count > 0 && c->run != new_client &&

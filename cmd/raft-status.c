@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "records/problem_field.h"
 #include "shared/cmd.h"
 #include "shared/progress.h"
 #include "status/table.h"
@@ -34,11 +35,10 @@ struct wait {
 static bool
 is_voting(const struct rk_member_status *m)
 {
-	static const char apart[] = "cannot reach member";
-
 	return m->voter && m->reachable && m->leader != 0 &&
 	       (m->error[0] == '\0' ||
-		strncmp(m->error, apart, strlen(apart)) == 0);
+		strncmp(m->error, PROBLEM_CANNOT_REACH,
+			strlen(PROBLEM_CANNOT_REACH)) == 0);
 }
 
 static bool

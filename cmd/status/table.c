@@ -211,6 +211,9 @@ status_for_plugin(const struct rk_cluster_status *s)
 	char text[CELL_BYTES];
 	size_t i;
 
+	rk_cluster_signer_text(s, text, sizeof text);
+	if (s->verdict == RK_HEALTHY && strcmp(text, PROBLEM_SIGNER_LOST) == 0)
+		return RK_DEGRADED;
 	for (i = 0; i < s->count && s->verdict == RK_HEALTHY; i++) {
 		if (warning_of(&s->members[i], false, text) != NULL)
 			return RK_DEGRADED;

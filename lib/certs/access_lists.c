@@ -14,6 +14,7 @@
 #include "certs/cert_warnings.h"
 #include "node/parser.h"
 #include "node/reply.h"
+#include "tls/cert_dir.h"
 #include "tls/lists.h"
 #include "tls/trust.h"
 
@@ -58,6 +59,7 @@ struct lists_job {
 		bool has_tried;        /* To store lists. */
 		struct rk_error error; /* Of decoding or storing; or RK_OK. */
 		bool is_incomplete;    /* The other member has further facts. */
+		bool was_locked;       /* So they could not be merged. */
 		struct bytes reply;
 	} result;
 };
@@ -95,6 +97,12 @@ access_lists_close(struct node *n)
 
 /* Of the node, this part uses only what never changes, such as the settings. */
 
+static bool
+uses_own_lists(const struct node_settings *s)
+{
+	return s->tls[0] != '\0' && s->tls_authority[0] == '\0';
+}
+
 /* The directory of certificates is preferred: its lists also hold for a
  * restored cluster, an older version, and the programs that use it. */
 static enum rk_code
@@ -105,8 +113,7 @@ store(const struct lists_job *j, enum list_kind kind, const struct bytes *text,
 	const char *kept = trust_kept_dir(j->result.load.old);
 	bool made;
 
-	if (s->tls[0] != '\0' && s->tls_authority[0] == '\0' &&
-	    list_keep(s->tls, kind, text, err) == RK_OK)
+	if (uses_own_lists(s) && list_keep(s->tls, kind, text, err) == RK_OK)
 		return RK_OK;
 	if (file_make_dir(kept, &made, err))
 		return err->code;
@@ -186,6 +193,7 @@ static void
 run_job(struct job *job)
 {
 	struct lists_job *j = (struct lists_job *)job;
+	const struct node_settings *s = &j->node->settings;
 	struct lists l = {0};
 	struct rk_error err;
 
@@ -195,6 +203,11 @@ run_job(struct job *job)
 		j->result.is_malformed = true;
 		j->result.error = err;
 	} else {
+		/* Two signers may have changed their lists at once. */
+		j->result.was_locked =
+			uses_own_lists(s) &&
+			!cert_dir_unite(s->tls, trust_lists(j->result.load.old),
+					&l);
 		accept_lists(j, &l);
 	}
 	lists_close(&l);
@@ -240,6 +253,8 @@ static void
 end_exchange(struct exchange *x, const struct lists_result *r)
 {
 	x->is_busy = false;
+	if (r->was_locked)
+		return; /* So it is repeated. */
 	if (r->error.code)
 		x->retry_ms = x->node->now_ms + REFUSED_MS;
 	else
@@ -247,7 +262,8 @@ end_exchange(struct exchange *x, const struct lists_result *r)
 	if (r->is_incomplete)
 		trace_line(x->node->trace, TRACE_WARNING,
 			   "member %" PRIu64 " has other revocations "
-			   "or tokens; `raft-cert send' merges them",
+			   "or tokens; a member that can sign, or `raft-cert "
+			   "send', merges them",
 			   x->id);
 }
 

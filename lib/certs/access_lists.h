@@ -2,6 +2,8 @@
  *
  * A member exchanges its lists with each other member once: after its start,
  * after they have changed, and when that member is new. This needs no leader.
+ * A member with the authority's key merges two lists of which neither has all
+ * facts.
  * A list that cannot be stored is used from memory, and stored when that works.
  * For the lists themselves, see tls/lists.h.
  *

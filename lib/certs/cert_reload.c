@@ -27,8 +27,7 @@
 /* The key stays: then there is one file to replace, and no moment in which key
  * and certificate do not match. */
 
-#define PEM_BYTES (64U << 10)
-#define STALL_MS  5000
+#define STALL_MS 5000
 
 /* Try again after this part of the time that is left. */
 #define RETRY_PART 20
@@ -60,28 +59,6 @@ void
 renew_check_soon(struct node *n)
 {
 	n->renewal->renew_ms = 0;
-}
-
-/* The certificate, and a request with the same key. */
-static enum rk_code
-read_own(const struct node *n, struct bytes *cert, struct bytes *request,
-	 struct rk_error *err)
-{
-	char *cert_path = file_path(n->settings.tls, TLS_CERT);
-	char *key_path = file_path(n->settings.tls, TLS_KEY);
-	struct bytes key = {0};
-	enum rk_code rc;
-
-	/* Not through a symbolic link, which a renewal would replace. */
-	rc = file_read_whole(cert_path, PEM_BYTES, cert, err);
-	if (!rc)
-		rc = tls_file_read(key_path, PEM_BYTES, &key, err);
-	if (!rc)
-		rc = request_make(&key, request, err);
-	bytes_wipe(&key);
-	mem_free(cert_path);
-	mem_free(key_path);
-	return rc;
 }
 
 /* Write the new certificate, if others will accept it. */
@@ -197,7 +174,7 @@ renew_alone(const struct node *n, struct rk_error *err)
 
 	if (!is_ours(n))
 		return error_set(err, RK_ABSENT, "not ours to renew");
-	rc = read_own(n, &old, &request, err);
+	rc = cert_dir_read_own(n->settings.tls, &old, &request, err);
 	spec.like = (struct slice){old.data, old.len};
 	if (!rc)
 		rc = cert_dir_sign(n->settings.tls,
@@ -219,7 +196,7 @@ ask_all(struct node *n)
 	struct rk_error err;
 	size_t i;
 
-	if (read_own(n, &cert, &request, &err))
+	if (cert_dir_read_own(n->settings.tls, &cert, &request, &err))
 		warn(n, &err);
 	else
 		for (i = 0; i < n->addresses.count; i++)
@@ -398,8 +375,13 @@ refuse_own(const struct node *n, const struct tls_files *files,
 	error_set(err, RK_USAGE, "%s: %s", files->cert,
 		  trust_own_fault(n->trust));
 	if (!trust_is_early(n->trust))
-		return error_hint(err, "where the authority is, `raft-cert "
-				       "member' makes another one");
+		return error_hint(
+			err, "%s",
+			cert_dir_has_file(n->settings.tls, TLS_SETUP)
+				? "if it has expired, run `raft-setup join' "
+				  "with a new invitation"
+				: "where the authority is, `raft-cert member' "
+				  "makes another one");
 	err->code = RK_FAILED;
 	line_format_time(trust_from_ms(n->trust), from);
 	return error_hint(err, "it is valid from %s", from);

@@ -32,6 +32,7 @@ struct look {
 	uint64_t issued_ns; /* Of the last list; 0: make one in any case. */
 	struct issued_summary issued; /* Without `certs`: as before. */
 	bool can_sign;
+	bool is_by_setup;
 };
 
 struct certificates {
@@ -96,6 +97,13 @@ check_address(struct node *n)
 		return;
 	snprintf(c->name_fault, sizeof c->name_fault,
 		 "certificate is for %s, not for %.100s", names, host);
+	if (cert_dir_has_file(n->settings.tls, TLS_SETUP)) {
+		trace_line(n->trace, TRACE_WARNING,
+			   "the %s, so others refuse this member. To move it, "
+			   "use the option --address of raft-setup",
+			   c->name_fault);
+		return;
+	}
 	trace_line(n->trace, TRACE_WARNING,
 		   "the %s, so others refuse this member. Where the authority "
 		   "is, run `raft-cert member DIR %" PRIu64 " %s'; then copy "
@@ -112,6 +120,7 @@ look(void *job, const char *data_dir, struct rk_error *err)
 	const uint64_t issued_ns = cert_dir_issued_ns(l->dir);
 
 	(void)data_dir;
+	l->is_by_setup = cert_dir_has_file(l->dir, TLS_SETUP);
 	if (cert_dir_check_signer(l->dir, err))
 		return err->code;
 	l->can_sign = true;
@@ -133,6 +142,7 @@ take_look(struct node *n, void *job, struct rk_error *err)
 
 	c->is_looking = false;
 	c->can_sign = l->can_sign;
+	n->is_by_setup = l->is_by_setup;
 	if (l->issued.certs != NULL || err->code) {
 		mem_free(c->last.issued.certs);
 		c->last = *l;
@@ -159,6 +169,12 @@ bool
 certificates_can_sign(const struct node *n)
 {
 	return n->certificates->can_sign;
+}
+
+uint64_t
+certificates_issued_ns(const struct node *n)
+{
+	return n->certificates->last.issued_ns;
 }
 
 bool

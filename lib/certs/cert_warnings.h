@@ -1,6 +1,6 @@
 /* cert_warnings.h - what a member knows of certificates that need attention.
  *
- * Two sources name the clients whose certificates end soon. The member that can
+ * Two sources name the clients whose certificates end soon. A member that can
  * sign has the newest one of each client, also of one that seldom connects. And
  * each member sees those that are in use, also an old copy on a host that has
  * missed the renewal. */
@@ -25,6 +25,10 @@ void certificates_note_renewed(struct node *n, const char *name,
 
 /* Whether this member had a usable key of the authority a few seconds ago. */
 bool certificates_can_sign(const struct node *n);
+
+/* The cert_dir_issued_ns() of the last look; 0: this member cannot sign, or is
+ * about to look again. */
+uint64_t certificates_issued_ns(const struct node *n);
 
 /* The highest id of a member that has got a certificate here. False: that is
  * not known until the directory has been read again, which takes time. */

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "base/mem.h"
 #include "certs/cert_warnings.h"
+#include "node/reply.h"
 
 #define INVITATIONS_MOST 1000
 #define INVITATION_MS    3600000 /* An hour. */
@@ -15,6 +17,8 @@
 struct invitations {
 	struct invitation *all;
 	size_t count, cap;
+	rk_id reserved; /* The highest id that it has given out as the leader.
+			 */
 };
 
 void
@@ -96,26 +100,66 @@ higher(rk_id a, rk_id b)
 	return a > b ? a : b;
 }
 
-enum rk_code
-invitations_free_id(struct node *n, rk_id *id, struct rk_error *err)
+/* The first id after `last` of which this member knows no use. */
+static rk_id
+next_id(const struct node *n, rk_id last)
 {
 	size_t i;
 
+	for (i = 0; i < n->addresses.count; i++)
+		last = higher(last, n->addresses.members[i].id);
+	for (i = 0; i < n->invitations->count; i++)
+		last = higher(last, n->invitations->all[i].guest.member);
+	/* An old copy of the authority lacks the later certificates. */
+	do
+		last++;
+	while (count_revocations(n, last) > 0);
+	return last;
+}
+
+enum rk_code
+invitations_free_id(struct node *n, rk_id *id, struct rk_error *err)
+{
 	if (!certificates_last_id(n, id))
 		return error_set(err, RK_REJECTED,
 				 "the issued certificates are not read yet; "
 				 "see raft-status");
-	for (i = 0; i < n->addresses.count; i++)
-		*id = higher(*id, n->addresses.members[i].id);
-	for (i = 0; i < n->invitations->count; i++)
-		*id = higher(*id, n->invitations->all[i].guest.member);
-	/* An old copy of the authority lacks the later certificates. */
-	do
-		++*id;
-	while (count_revocations(n, *id) > 0);
+	*id = next_id(n, *id);
 	return *id <= LIMIT_NUMBER
 		       ? RK_OK
 		       : error_set(
 				 err, RK_USAGE,
 				 "no higher id is left; invite a certain one");
+}
+
+rk_id
+invitations_reserve_id(struct node *n, rk_id least)
+{
+	struct invitations *v = n->invitations;
+
+	return v->reserved = next_id(n, higher(v->reserved, least - 1));
+}
+
+void
+invitations_id_handle(struct node *n, struct inbound_request *r)
+{
+	struct rk_error err;
+	json_t *body = NULL;
+	rk_id least;
+
+	if (n->trust == NULL || !node_is_leader(n))
+		reply_problem(n, r, PROBLEM_CONFLICT, NULL,
+			      "member %" PRIu64
+			      " is no leader with certificates",
+			      n->self.id);
+	else if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body,
+			   &err) ||
+		 json_get_u64(body, "least", LIMIT_NUMBER, &least, &err))
+		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
+	else
+		reply_json(n, r,
+			   json_pack("{s:I}", "id",
+				     (json_int_t)invitations_reserve_id(
+					     n, higher(least, 1))));
+	json_decref(body);
 }

@@ -14,10 +14,13 @@ struct invitation {
 	struct who guest;
 	/* By which others reach a member; "": the member names it. */
 	char host[LIMIT_URL_BYTES];
+	bool is_bound; /* To `host`: the guest gets no other name. */
 	uint8_t hash[SECRET_HASH]; /* Of the secret. */
 	uint64_t until_ms;
 	rk_id asker;        /* The member that has asked for it. */
 	size_t revocations; /* Of the asker and the guest, until then. */
+	rk_id id;           /* That a guest with id 0 has got; or 0. */
+	bool gives_key;     /* The authority's; decided when it is used. */
 	struct bytes cert;  /* Empty until it is used. */
 };
 
@@ -36,5 +39,12 @@ struct invitation *invitations_find(struct node *n, const char *secret);
  * the name `member ID`. RK_REJECTED: try again in a moment. */
 RK_CHECKED enum rk_code invitations_free_id(struct node *n, rk_id *id,
 					    struct rk_error *err);
+
+/* On the leader: reserve `least`, or a higher id if that may be in use. Several
+ * signers would otherwise give out the same. */
+rk_id invitations_reserve_id(struct node *n, rk_id least);
+
+/* POST /v1/ids: the same for another member. */
+void invitations_id_handle(struct node *n, struct inbound_request *r);
 
 #endif /* CERTS_INVITATIONS_H */

@@ -6,12 +6,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/line_text.h"
 #include "base/mem.h"
 #include "certs/cert_warnings.h"
 #include "certs/invitations.h"
+#include "members/members.h"
 #include "node/parser.h"
 #include "node/reply.h"
 #include "tls/cert_dir.h"
@@ -20,6 +22,12 @@
 #include "tls/trust.h"
 
 #define PEM_BYTES (64U << 10)
+
+/* The names of a member besides that in its address. */
+#define NAMES_MOST 32
+
+/* For the leader's answer; less than a guest waits. */
+#define ASK_MS 1500
 
 /* If revocations and tokens have more bytes, a thread puts them into an
  * answer. */
@@ -148,6 +156,16 @@ own_pin(const struct node *n, struct bytes *pin)
 	return ok;
 }
 
+/* Whether the asker could pose as another member with this invitation, and
+ * remain that after its own revocation. A signer can do so anyway. */
+static bool
+takes_other_id(const struct node *n, rk_id asker, rk_id id)
+{
+	return id != 0 && id != asker && asker != n->self.id &&
+	       (members_url(n, id) != NULL || id == n->self.id ||
+		cert_dir_has_valid(n->settings.tls, id, clock_wall_ms()));
+}
+
 void
 invite_handle(struct node *n, struct inbound_request *r)
 {
@@ -169,14 +187,24 @@ invite_handle(struct node *n, struct inbound_request *r)
 		return;
 	if (read_guest(body, &i, url, &err)) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
+	} else if (takes_other_id(n, inbound_member(r), i.guest.member)) {
+		reply_problem(n, r, PROBLEM_FORBIDDEN,
+			      "run this on a host with the authority's key",
+			      "%s exists, so only it or a signer may invite it",
+			      i.guest.name);
 	} else if (!secret_make(secret) || !own_pin(n, &pin)) {
 		reply_problem(n, r, PROBLEM_INTERNAL, NULL,
 			      "cannot make an invitation");
 	} else {
+		i.is_bound = i.host[0] != '\0' &&
+			     i.guest.member != inbound_member(r);
 		invitations_add(n, &i, inbound_member(r), secret);
-		trace_line(n->trace, TRACE_INFO, "invited %s%s%s, for an hour",
+		trace_line(n->trace, TRACE_INFO,
+			   "invited %s%s%s, for an hour, as member %" PRIu64
+			   " has asked",
 			   i.guest.name[0] != '\0' ? i.guest.name : "a member",
-			   i.host[0] != '\0' ? " at " : "", i.host);
+			   i.host[0] != '\0' ? " at " : "", i.host,
+			   inbound_member(r));
 		reply_json(n, r,
 			   json_pack("{s:I, s:s, s:s, s:s#, s:s}", "id",
 				     (json_int_t)i.guest.member, "address", url,
@@ -205,7 +233,7 @@ add_file(const struct node *n, struct bytes *out, const char *key,
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s is not UTF-8, so the new member does not get it",
 			   name);
-	bytes_close(&text);
+	bytes_wipe(&text);
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
@@ -270,7 +298,7 @@ has_long_lists(const struct node *n)
  * refuse. */
 static void
 sign(struct node *n, struct inbound_request *r, struct slice request,
-     const struct cert_spec *spec, struct bytes *cert)
+     const struct cert_spec *spec, bool gives_key, struct bytes *cert)
 {
 	const bool is_new = spec->like.data == NULL, must_sign = cert->len == 0;
 	struct answer *a = mem_alloc(1, sizeof *a);
@@ -282,15 +310,18 @@ sign(struct node *n, struct inbound_request *r, struct slice request,
 			     .is_for_member = spec->who.scope == SCOPE_MEMBER};
 	bytes_append_char(&a->body, '{');
 	if (add_file(n, &a->body, "authority", TLS_AUTHORITY, &err) ||
+	    (gives_key &&
+	     add_file(n, &a->body, "authority_key", TLS_AUTHORITY_KEY, &err)) ||
 	    (must_sign &&
 	     cert_dir_sign(n->settings.tls, request, spec, cert, &err))) {
 		a->error = err;
 		cert->len = 0;
 	} else {
 		if (must_sign)
-			trace_line(n->trace, TRACE_INFO,
-				   "issued a certificate to %s",
-				   spec->who.name);
+			trace_line(
+				n->trace, TRACE_INFO,
+				"issued a certificate to %s%s", spec->who.name,
+				gives_key ? ", with the authority's key" : "");
 		json_put_text(&a->body, "cert", (const char *)cert->data,
 			      cert->len);
 		certificates_look_soon(n);
@@ -331,28 +362,89 @@ check_guest(const struct invitation *i, const json_t *body,
 	return RK_OK;
 }
 
-static void
-redeem(struct node *n, struct inbound_request *r, struct invitation *i,
-       const json_t *body, struct slice request)
+static struct slice
+slice_of_text(const char *text)
 {
-	char host[LIMIT_URL_BYTES];
-	const char *const hosts[] = {host, NULL};
+	return (struct slice){(const uint8_t *)text, strlen(text)};
+}
+
+/* Add the host's other names, unless another member has chosen the host. A name
+ * that could be in no address is left out. */
+static void
+add_names(const struct invitation *i, const json_t *body,
+	  const char *hosts[NAMES_MOST + 2])
+{
+	const json_t *names = json_object_get(body, "names");
+	char url[LIMIT_URL_BYTES + 1];
+	size_t count = 1, at;
+
+	if (i->is_bound)
+		return;
+	for (at = 0; at < json_array_size(names) && count <= NAMES_MOST; at++) {
+		const char *name = json_string_value(json_array_get(names, at));
+
+		if (name == NULL || strcmp(name, hosts[0]) == 0)
+			continue;
+		snprintf(url, sizeof url,
+			 strchr(name, ':') != NULL ? "http://[%s]:1"
+						   : "http://%s:1",
+			 name);
+		if (url_is_valid(url))
+			hosts[count++] = name;
+	}
+}
+
+/* A member whose certificate has expired keeps its id. It proves that id with
+ * the old certificate and its key. */
+static enum rk_code
+read_old_id(const struct node *n, const struct invitation *i, struct slice old,
+	    struct slice request, rk_id *id, struct rk_error *err)
+{
+	struct cert_info facts;
+
+	if (!cert_dir_has_issued(n->settings.tls, old, &facts) ||
+	    facts.who.member == 0 || !request_matches(request, old))
+		return error_set(err, RK_REJECTED,
+				 "that is no member of this cluster");
+	if (revocations_refuse(trust_revocations(n->trust), old))
+		return error_set(err, RK_REJECTED, "%s was revoked",
+				 facts.who.name);
+	if (i->guest.scope != SCOPE_MEMBER ||
+	    (i->guest.member != 0 && i->guest.member != facts.who.member))
+		return error_set(err, RK_USAGE, "this invitation is for %s",
+				 i->guest.name);
+	*id = facts.who.member;
+	return RK_OK;
+}
+
+/* Only an invitation that this member has asked for itself carries the key.
+ * Otherwise a witness could get the key by inviting a data member. */
+static bool
+may_give_key(const struct node *n, const struct inbound_request *r,
+	     const struct invitation *i, const json_t *body, rk_id id)
+{
+	return json_is_true(json_object_get(body, "signer")) &&
+	       i->guest.scope == SCOPE_MEMBER && i->asker == n->self.id &&
+	       !node_is_witness(n, id) && inbound_is_encrypted(r) &&
+	       cert_dir_has_file(n->settings.tls, TLS_SHARE_KEY) &&
+	       /* The first use of the invitation decides. */
+	       (i->cert.len == 0 || i->gives_key);
+}
+
+/* Sign for the guest, which is member `id`, or a client. */
+static void
+admit(struct node *n, struct inbound_request *r, struct invitation *i,
+      const json_t *body, const char *host, rk_id id)
+{
+	const char *hosts[NAMES_MOST + 2] = {host};
 	const bool is_member = i->guest.scope == SCOPE_MEMBER;
-	struct cert_spec spec = {.who = i->guest,
+	const bool gives_key = may_give_key(n, r, i, body, id);
+	struct cert_spec spec = {.who = is_member ? who_member(id) : i->guest,
 				 .hosts = is_member ? hosts : NULL,
 				 .after = trust_revocations(n->trust),
 				 .is_renewable = !is_member};
-	struct rk_error err;
-	rk_id id = i->guest.member;
 
-	if (check_guest(i, body, host, &err) ||
-	    (is_member && id == 0 && invitations_free_id(n, &id, &err))) {
-		reply_error(n, r,
-			    err.code == RK_USAGE ? PROBLEM_BAD_REQUEST
-						 : PROBLEM_BUSY,
-			    &err);
-		return;
-	}
+	add_names(i, body, hosts);
 	/* Unless a certain member was invited, the guest gets the lifetime with
 	 * which the cluster was set up. */
 	if (i->guest.member == 0)
@@ -361,23 +453,123 @@ redeem(struct node *n, struct inbound_request *r, struct invitation *i,
 			(uint64_t)cert_life_s(
 				(int64_t)(trust_from_ms(n->trust) / 1000),
 				(int64_t)(trust_until_ms(n->trust) / 1000));
-	if (is_member)
-		spec.who = who_member(id);
-	sign(n, r, request, &spec, &i->cert);
+	if (i->cert.len == 0)
+		i->gives_key = gives_key;
+	sign(n, r, slice_of_text(json_optional_text(body, "request")), &spec,
+	     gives_key, &i->cert);
 	if (is_member && i->cert.len > 0) {
 		i->guest = spec.who;
-		memcpy(i->host, host, sizeof host);
+		memcpy(i->host, host, sizeof i->host);
 	}
 }
 
-static struct slice
-slice_of_text(const char *text)
+static void join(struct node *n, struct inbound_request *r, rk_id reserved);
+
+/* A guest that waits for its id. */
+struct id_call {
+	struct node *node;
+	struct inbound_request *request;
+	rk_id least;
+};
+
+/* The leader has reserved no id. A sole signer needs none. */
+static void
+join_unreserved(struct node *n, struct inbound_request *r, rk_id least)
 {
-	return (struct slice){(const uint8_t *)text, strlen(text)};
+	if (n->ending.is_closing ||
+	    cert_dir_has_file(n->settings.tls, TLS_SHARE_KEY))
+		reply_problem(n, r, PROBLEM_NO_LEADER, NULL,
+			      "no leader has given the new member an id");
+	else
+		join(n, r, least);
 }
 
-void
-invite_join_handle(struct node *n, struct inbound_request *r)
+static void
+on_id(void *user, struct outbound_call *call,
+      const struct outbound_reply *reply)
+{
+	const struct id_call c = *(struct id_call *)user;
+	const bool is_answered =
+		reply->outcome == OUTBOUND_OK && !c.node->ending.is_closing;
+	struct rk_error ignored;
+	json_t *body = NULL;
+	rk_id id;
+
+	(void)call;
+	mem_free(user);
+	if (is_answered && reply->status == 404) /* An older version. */
+		join(c.node, c.request, c.least);
+	else if (is_answered && reply->status == 200 &&
+		 !json_read(reply->body, LIMIT_JSON_BYTES, &body, &ignored) &&
+		 !json_get_u64(body, "id", LIMIT_NUMBER, &id, &ignored) &&
+		 id >= c.least)
+		join(c.node, c.request, id);
+	else
+		join_unreserved(c.node, c.request, c.least);
+	json_decref(body);
+}
+
+/* Have the leader reserve an id, and then call join() again. */
+static void
+ask_for_id(struct node *n, struct inbound_request *r)
+{
+	struct id_call c = {.node = n, .request = r};
+	struct rk_error err;
+	char body[64];
+
+	if (invitations_free_id(n, &c.least, &err)) {
+		reply_error(n, r,
+			    err.code == RK_USAGE ? PROBLEM_BAD_REQUEST
+						 : PROBLEM_BUSY,
+			    &err);
+	} else if (node_is_leader(n)) {
+		join(n, r, invitations_reserve_id(n, c.least));
+	} else if (members_leader_url(n) == NULL) {
+		join_unreserved(n, r, c.least);
+	} else {
+		snprintf(body, sizeof body, "{\"least\":%" PRIu64 "}", c.least);
+		node_ask(n, (struct outbound_request){
+				    .method = "POST",
+				    .url = members_leader_url(n),
+				    .path = "/v1/ids",
+				    .lane = LANE_STATUS,
+				    .head = slice_of_text(body),
+				    .deadline_ms = ASK_MS,
+				    .user = mem_dup(&c, sizeof c),
+				    .done = on_id});
+	}
+}
+
+static void
+redeem(struct node *n, struct inbound_request *r, struct invitation *i,
+       const json_t *body, rk_id reserved)
+{
+	const struct slice request =
+		slice_of_text(json_optional_text(body, "request"));
+	const struct slice old =
+		slice_of_text(json_optional_text(body, "cert"));
+	char host[LIMIT_URL_BYTES];
+	struct rk_error err;
+	rk_id id;
+
+	if (i->id == 0)
+		i->id = reserved;
+	id = i->guest.member != 0 ? i->guest.member : i->id;
+	if (check_guest(i, body, host, &err) ||
+	    (old.len > 0 && read_old_id(n, i, old, request, &id, &err)))
+		reply_error(n, r,
+			    err.code == RK_USAGE ? PROBLEM_BAD_REQUEST
+						 : PROBLEM_CONFLICT,
+			    &err);
+	else if (i->guest.scope == SCOPE_MEMBER && id == 0)
+		ask_for_id(n, r);
+	else
+		admit(n, r, i, body, host, id);
+}
+
+/* `reserved` is the id for a guest that needs one; 0: there is none yet. */
+static void
+join(struct node *n, struct inbound_request *r, rk_id reserved)
 {
 	const char *secret, *request;
 	struct invitation *i;
@@ -399,9 +591,15 @@ invite_join_handle(struct node *n, struct inbound_request *r)
 			      "member that issued it stops",
 			      "no such invitation");
 	} else {
-		redeem(n, r, i, body, slice_of_text(request));
+		redeem(n, r, i, body, reserved);
 	}
 	json_decref(body);
+}
+
+void
+invite_join_handle(struct node *n, struct inbound_request *r)
+{
+	join(n, r, 0);
 }
 
 void
@@ -430,7 +628,7 @@ invite_renew_handle(struct node *n, struct inbound_request *r)
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
 	} else {
 		spec.like = slice_of_text(old);
-		sign(n, r, slice_of_text(request), &spec, &cert);
+		sign(n, r, slice_of_text(request), &spec, false, &cert);
 	}
 	bytes_close(&cert);
 	json_decref(body);

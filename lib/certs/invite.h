@@ -1,9 +1,9 @@
 /* invite.h - issue certificates to new members and clients, and renew those
  * of members.
  *
- * Only the member that has the authority's key can issue them.
+ * Only a signer, a member that has the authority's key, can issue them.
  *
- * That member renews its own certificate if it is not valid yet while an
+ * A signer renews its own certificate if it is not valid yet while an
  * earlier one in issued/ still is, as after a renewal with a clock that was
  * ahead. A clock that is behind looks the same. So a running member keeps
  * the certificate if the new one would have expired by the time of its last

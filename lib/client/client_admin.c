@@ -386,10 +386,10 @@ read_invitation(const char *text, struct invitation *i, struct rk_error *err)
 }
 
 /* Get a certificate from the inviter, which is authenticated only by its pinned
- * key. `texts` points into `*client`, which the caller closes. */
+ * key. This releases `body`. `texts` points into `*client`, which the caller
+ * closes. */
 static enum rk_code
-ask_inviter(const struct invitation *i, const char *address,
-	    const struct bytes *request, struct rk_client **client,
+ask_inviter(const struct invitation *i, json_t *body, struct rk_client **client,
 	    struct cert_texts *texts, struct rk_error *err)
 {
 	const struct rk_client_options options = {.endpoints = i->inviter,
@@ -405,49 +405,117 @@ ask_inviter(const struct invitation *i, const char *address,
 	const json_t *reply;
 	struct client *c;
 
-	if (client_open(&options, true, client, err))
+	if (client_open(&options, true, client, err) ||
+	    client_use_trust(client_of(*client), trust_new_pinned(i->pin),
+			     err)) {
+		json_decref(body);
 		return err->code;
+	}
 	c = client_of(*client);
-	if (client_use_trust(c, trust_new_pinned(i->pin), err))
-		return err->code;
-	if (address != NULL && !bytes_is_utf8(address, strlen(address)))
-		return refuse_address(address, err);
-	d.body = json_pack("{s:o, s:s#}", "secret", json_text(i->secret),
-			   "request", request->data, (int)request->len);
-	if (address != NULL)
-		json_object_set_new(d.body, "address", json_text(address));
+	json_object_set_new(body, "secret", json_text(i->secret));
+	d.body = body;
 	if (admin_send(c, &d, err))
 		return err->code;
 	reply = c->reply.json;
 	texts->revoked = json_string_value(json_object_get(reply, "revoked"));
 	texts->tokens = json_string_value(json_object_get(reply, "tokens"));
+	texts->authority_key =
+		json_string_value(json_object_get(reply, "authority_key"));
 	if (json_get_text(reply, "cert", &texts->cert, err))
 		return err->code;
 	return json_get_text(reply, "authority", &texts->authority, err);
+}
+
+/* Send `body` with a request for a new key, and keep the answer in `dir`. */
+static enum rk_code
+join_anew(const char *dir, const struct invitation *i, json_t *body,
+	  bool takes_key, struct rk_error *err)
+{
+	struct bytes request = {.data = NULL};
+	struct cert_texts texts = {.cert = NULL};
+	struct rk_client *c = NULL;
+	struct joining j;
+	enum rk_code rc = cert_dir_begin(dir, takes_key, &j, err);
+
+	if (!rc)
+		rc = request_make(&j.key, &request, err);
+	if (!rc) {
+		json_object_set_new(body, "request",
+				    json_text_n(request.data, request.len));
+		json_object_set_new(body, "signer", json_boolean(takes_key));
+		rc = ask_inviter(i, json_incref(body), &c, &texts, err);
+	}
+	if (!takes_key)
+		texts.authority_key = NULL;
+	if (!rc)
+		rc = cert_dir_keep(dir, &j, &texts, err);
+	cert_dir_end(dir, &j, rc);
+	rk_client_close(c);
+	bytes_close(&request);
+	return rc;
+}
+
+/* The same with the key and the certificate that `dir` has. */
+static enum rk_code
+join_again(const char *dir, const struct invitation *i, json_t *body,
+	   struct rk_error *err)
+{
+	struct bytes old = {.data = NULL}, request = {.data = NULL};
+	struct cert_texts texts = {.cert = NULL};
+	struct rk_client *c = NULL;
+	enum rk_code rc = cert_dir_read_own(dir, &old, &request, err);
+
+	if (!rc) {
+		json_object_set_new(body, "request",
+				    json_text_n(request.data, request.len));
+		json_object_set_new(body, "cert",
+				    json_text_n(old.data, old.len));
+		rc = ask_inviter(i, json_incref(body), &c, &texts, err);
+	}
+	if (!rc)
+		rc = cert_dir_replace_own(dir, &old, texts.cert, err);
+	rk_client_close(c);
+	bytes_close(&old);
+	bytes_close(&request);
+	return rc;
+}
+
+enum rk_code
+rk_cert_join_member(const char *dir, const char *invitation,
+		    const char *address, const char *const *names,
+		    unsigned flags, struct rk_error *err)
+{
+	json_t *body, *list;
+	struct invitation i;
+	enum rk_code rc;
+
+	if (flags != 0 && flags != RK_CERT_SIGNER && flags != RK_CERT_RENEW)
+		return error_set(err, RK_USAGE,
+				 "%u is none of the flags for joining", flags);
+	if (lazy_load(LAZY_GNUTLS, err) || read_invitation(invitation, &i, err))
+		return err->code;
+	if (address != NULL && !bytes_is_utf8(address, strlen(address)))
+		return refuse_address(address, err);
+	body = json_object();
+	if (address != NULL)
+		json_object_set_new(body, "address", json_text(address));
+	if (names != NULL) {
+		json_object_set_new(body, "names", list = json_array());
+		for (; *names != NULL; names++)
+			json_array_append_new(list, json_text(*names));
+	}
+	rc = flags == RK_CERT_RENEW
+		     ? join_again(dir, &i, body, err)
+		     : join_anew(dir, &i, body, flags == RK_CERT_SIGNER, err);
+	json_decref(body);
+	return rc;
 }
 
 enum rk_code
 rk_cert_join_at(const char *dir, const char *invitation, const char *address,
 		struct rk_error *err)
 {
-	struct bytes request = {.data = NULL};
-	struct cert_texts texts = {.cert = NULL};
-	struct rk_client *c = NULL;
-	enum rk_code rc = RK_OK;
-	struct invitation i;
-	struct joining j;
-
-	if (lazy_load(LAZY_GNUTLS, err) || read_invitation(invitation, &i, err))
-		return err->code;
-	if (cert_dir_begin(dir, &j, err) ||
-	    request_make(&j.key, &request, err) ||
-	    ask_inviter(&i, address, &request, &c, &texts, err) ||
-	    cert_dir_keep(dir, &j, &texts, err))
-		rc = err->code;
-	cert_dir_end(dir, &j, rc);
-	rk_client_close(c);
-	bytes_close(&request);
-	return rc;
+	return rk_cert_join_member(dir, invitation, address, NULL, 0, err);
 }
 
 enum rk_code

@@ -501,7 +501,7 @@ run_attempt(struct attempt *a)
 
 #define OTHER_NAMES_HINT                                                       \
 	"Use one of these names, or give the member a certificate from "       \
-	"`raft-cert member DIR ID HOST'"
+	"`raft-cert member DIR ID HOST' or `raft-setup --address'"
 
 /* How long to wait for the name server, if the wrong server has answered. */
 #define LOOKUP_MS 500
@@ -948,6 +948,11 @@ denied(const struct client *c, const struct client_request *q,
 	struct bytes text = {.data = NULL};
 
 	*err = t->last;
+	if (strcmp(err->text, "the certificate has expired") == 0)
+		error_hint(err,
+			   "%s. Get a new one with `raft-setup client', or see "
+			   "raft-cert(1)",
+			   nothing_done(q));
 	if (q->once || t->is_final || t->foreign_count != 0 || all_deny(c, q))
 		return err->code;
 	describe_endpoints(c, &text);

@@ -80,10 +80,11 @@ RK_CALL rk_cert_token_keys(const char *dir, const char *name,
 			   enum rk_scope scope, const char *const *keys,
 			   char token[68], struct rk_error *err);
 
-/* Invite a member that will be reachable at `address` (HOST:PORT). Only the
- * member that holds the authority's key can invite; `c` finds it, and needs a
- * member's certificate. The invitation can be used once, within an hour.
- * Anybody who has it can become that member. */
+/* Invite a member that will be reachable at `address` (HOST:PORT). Only a
+ * member that holds the authority's key can invite; `c` finds one, and needs a
+ * member's certificate: for an id in use, that member's or the signer's. The
+ * invitation can be used once, within an hour. Anybody who has it can become
+ * that member. */
 #define RK_INVITATION 512
 RK_CALL rk_client_invite(struct rk_client *c, rk_id id, const char *address,
 			 char invitation[RK_INVITATION], struct rk_error *err);
@@ -114,6 +115,21 @@ RK_CALL rk_cert_join(const char *dir, const char *invitation,
 /* Like rk_cert_join(), for a member at `address` (HOST:PORT). */
 RK_CALL rk_cert_join_at(const char *dir, const char *invitation,
 			const char *address, struct rk_error *err);
+
+/* Like rk_cert_join_at(). The certificate also gets `names`, which ends with
+ * NULL, unless another member has chosen the host. `names` may be NULL. `flags`
+ * is 0, or one of the following. */
+RK_CALL rk_cert_join_member(const char *dir, const char *invitation,
+			    const char *address, const char *const *names,
+			    unsigned flags, struct rk_error *err);
+
+/* Also take the authority's key, if the inviter shares it. Not for a witness.
+ */
+#define RK_CERT_SIGNER 4U
+/* `dir` has a member's certificate, which may have expired. Replace that by one
+ * for the same id and key. RK_REJECTED: it is revoked, or of another authority.
+ */
+#define RK_CERT_RENEW 8U
 
 struct rk_cert {
 	char name[65];
@@ -147,7 +163,8 @@ RK_API const char *rk_cert_keys(const struct rk_cert *cert);
 
 /* Revoke all certificates and tokens with this name, such as `alice` or `member
  * 3`, also those that `dir` has no record of. Set `*count` to the number of the
- * others. RK_ABSENT: there is none, and nothing was changed. */
+ * others. RK_ABSENT: `dir` has no key of an authority; or there is none, and
+ * the name is revoked anyway. */
 RK_CALL rk_cert_revoke(const char *dir, const char *name, size_t *count,
 		       struct rk_error *err);
 

@@ -71,7 +71,10 @@ advise_down(struct bytes *out, const struct view *v,
 	if (v->status->verdict != RK_NO_QUORUM)
 		bytes_printf(out,
 			     "<dt class=note>If it is lost for good:" COMMAND
-			     "raft-member remove --dry-run %" PRIu64 END,
+			     "%s %" PRIu64 END,
+			     status_is_by_setup(v->self)
+				     ? "raft-setup remove"
+				     : "raft-member remove --dry-run",
 			     m->id);
 }
 
@@ -93,6 +96,7 @@ write_remedy(struct bytes *out, const struct rk_member_status *m,
 {
 	/* A member that lost its disk comes back as a new member. */
 	bool is_new = strcmp(m->role, "replaced") == 0 && m->last == 0;
+	const bool is_out = is_new || strcmp(m->role, "removed") == 0;
 	bool is_error = field == STATUS_ERROR;
 
 	if (field == STATUS_KEEP_WARNING && waits_for_group(m, text)) {
@@ -103,7 +107,9 @@ write_remedy(struct bytes *out, const struct rk_member_status *m,
 			out,
 			m->witness ? problem_fields[STATUS_DISK_WARNING].command
 				   : "raft-forget --dry-run --keep=30d");
-	} else if (is_error && (is_new || strcmp(m->role, "removed") == 0)) {
+	} else if (is_error && is_out && status_is_by_setup(m)) {
+		bytes_append_text(out, "raft-setup reset");
+	} else if (is_error && is_out) {
 		if (is_new)
 			bytes_printf(out,
 				     "raft-member remove %" PRIu64
@@ -181,6 +187,11 @@ advise_certificates(struct bytes *out, const struct rk_cluster_status *s)
 		bytes_append_text(out, "." COMMAND "man raft-cert" END);
 	}
 	json_decref(clients);
+	if (status_has_lost_signer(s))
+		bytes_append_text(
+			out, "<dt><b>Certificates</b>: no member can renew "
+			     "them." COMMAND
+			     "raft-setup authority load &lt;authority.tar" END);
 }
 
 /* The list is there even if it is empty: the script adds to it. */

@@ -24,6 +24,10 @@ enum problem_field {
 #define PROBLEM_NO_COMMIT    "nothing was committed for "
 #define PROBLEM_CANNOT_REACH "cannot reach "
 
+/* What rk_cluster_signer_text() says if that needs attention. */
+#define PROBLEM_SIGNER_LOST                                                    \
+	"no member can sign certificates: raft-setup authority load"
+
 struct problem_field_info {
 	const char *name;
 	const char *command; /* For the page, unless it knows a better one. */

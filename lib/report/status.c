@@ -262,6 +262,7 @@ add_certificates(json_t *o, const struct node *n)
 	put(o, "certificate_until", time_text(trust_until_ms(n->trust)));
 	reserve(o, STATUS_CERTIFICATE_WARNING);
 	put(o, "can_sign", json_boolean(certificates_can_sign(n)));
+	put(o, "raft_setup", json_boolean(n->is_by_setup));
 	certificates_ending(n, &e);
 	clients = json_object();
 	for (i = 0; i < e.count; i++)

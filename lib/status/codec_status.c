@@ -546,6 +546,34 @@ status_lacks_signer(const struct rk_cluster_status *s)
 	return found.count == 0 && found.told > 0 && found.untold == 0;
 }
 
+bool
+status_is_by_setup(const struct rk_member_status *m)
+{
+	json_t *field = field_of(m, "raft_setup");
+	const bool is_so = json_is_true(field);
+
+	json_decref(field);
+	return is_so;
+}
+
+/* Whether all members are up, and rely on a signer among them. The authority of
+ * a cluster that was set up by hand may be on another machine. */
+static bool
+relies_on_signer(const struct rk_cluster_status *s)
+{
+	size_t i = 0;
+
+	while (i < s->count && status_is_by_setup(&s->members[i]))
+		i++;
+	return i == s->count;
+}
+
+bool
+status_has_lost_signer(const struct rk_cluster_status *s)
+{
+	return status_lacks_signer(s) && relies_on_signer(s);
+}
+
 #define NO_SIGNER "no member that is up can sign certificates"
 
 void
@@ -558,7 +586,12 @@ rk_cluster_signer_text(const struct rk_cluster_status *status, char *text,
 
 	if (size == 0)
 		return;
-	add(&to, "%s", status_lacks_signer(status) ? NO_SIGNER : "");
+	add(&to, "%s",
+	    status_has_lost_signer(status) ? PROBLEM_SIGNER_LOST
+	    : status_lacks_signer(status)  ? NO_SIGNER
+					   : "");
+	if (found.count == 1 && status->count > 1 && relies_on_signer(status))
+		add(&to, "only ");
 	for (i = 0; i < found.count; i++)
 		add(&to, "%s%" PRIu64,
 		    i > 0             ? ", "
@@ -587,7 +620,9 @@ add_warnings(struct sentence *to, const struct rk_cluster_status *s)
 			needs_signer |= i == STATUS_CERTIFICATE_WARNING;
 		}
 	}
-	if (needs_signer && status_lacks_signer(s))
+	if (status_has_lost_signer(s))
+		add(to, PROBLEM_SIGNER_LOST "; ");
+	else if (needs_signer && status_lacks_signer(s))
 		add(to, NO_SIGNER "; ");
 }
 

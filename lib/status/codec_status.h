@@ -37,5 +37,10 @@ json_t *status_ending_clients(const struct rk_cluster_status *s);
 
 /* Whether all members that are up say that they cannot sign. */
 bool status_lacks_signer(const struct rk_cluster_status *s);
+/* The same, though all members are up, and raft-setup manages them. */
+bool status_has_lost_signer(const struct rk_cluster_status *s);
+
+/* Whether the member says that raft-setup manages it. */
+bool status_is_by_setup(const struct rk_member_status *m);
 
 #endif /* STATUS_CODEC_STATUS_H */

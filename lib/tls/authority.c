@@ -212,25 +212,48 @@ add_host(gnutls_x509_crt_t crt, const char *host)
 	return add_name(crt, GNUTLS_SAN_DNSNAME, host, strlen(host));
 }
 
+static bool
+is_signed_by(gnutls_x509_crt_t crt, gnutls_x509_crt_t authority)
+{
+	unsigned status = GNUTLS_CERT_INVALID;
+
+	return gnutls_x509_crt_verify(crt, &authority, 1,
+				      GNUTLS_VERIFY_DISABLE_TIME_CHECKS,
+				      &status) >= 0 &&
+	       status == 0;
+}
+
+bool
+cert_is_signed_by(struct slice cert, const struct bytes *authority)
+{
+	gnutls_x509_crt_t crt = NULL, signer = NULL;
+	const bool is_signed =
+		cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
+		cert_import((struct slice){authority->data, authority->len},
+			    GNUTLS_X509_FMT_PEM, &signer) >= 0 &&
+		is_signed_by(crt, signer);
+
+	gnutls_x509_crt_deinit(crt);
+	gnutls_x509_crt_deinit(signer);
+	return is_signed;
+}
+
 /* Copy the names of an older certificate, which must have the same owner and
  * authority. */
 static int
 copy_hosts(gnutls_x509_crt_t crt, gnutls_x509_crt_t authority,
 	   const struct cert_spec *spec)
 {
-	unsigned status = GNUTLS_CERT_INVALID, i;
 	gnutls_x509_crt_t old = NULL;
+	unsigned i;
 	struct who owner;
 	char name[256];
 	size_t size;
 	int rc = cert_import(spec->like, GNUTLS_X509_FMT_PEM, &old), kind;
 
-	if (rc >= 0)
-		rc = gnutls_x509_crt_verify(old, &authority, 1,
-					    GNUTLS_VERIFY_DISABLE_TIME_CHECKS,
-					    &status);
-	if (rc >= 0 && (status != 0 || !trust_read_owner(old, &owner) ||
-			owner.member != spec->who.member))
+	if (rc >= 0 &&
+	    (!is_signed_by(old, authority) || !trust_read_owner(old, &owner) ||
+	     owner.member != spec->who.member))
 		rc = GNUTLS_E_CERTIFICATE_ERROR;
 	for (i = 0; rc >= 0; i++) {
 		size = sizeof name;

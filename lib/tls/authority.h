@@ -85,6 +85,9 @@ RK_CHECKED enum rk_code authority_revoke(const struct bytes *authority,
  * client. */
 bool cert_read(struct slice cert, struct cert_info *facts);
 
+/* Whether the certificate `authority` has signed `cert`. Times are ignored. */
+bool cert_is_signed_by(struct slice cert, const struct bytes *authority);
+
 /* The SHA-256 of a certificate's public key, in the form that libcurl's
  * CURLOPT_PINNEDPUBLICKEY takes. */
 bool cert_pin(struct slice cert, struct bytes *pin);

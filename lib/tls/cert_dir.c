@@ -1,6 +1,7 @@
 /* cert_dir.c - directories of certificates.
  *
  *   ca.pem ca-key.pem     the authority
+ *   share-key             empty; see TLS_SHARE_KEY
  *   issued/SERIAL.pem     each certificate that it has signed
  *   revoked.pem           its revocation list
  *   tokens                hashes of tokens; see trust.c
@@ -188,24 +189,38 @@ static enum rk_code
 save_issued(const char *dir, const struct cert_spec *spec,
 	    const struct bytes *cert, struct rk_error *err)
 {
-	char *issued = file_path(dir, ISSUED);
-	struct cert_info facts;
 	const bool is_successor = spec->like.len > 0 && spec->who.member == 0;
-	char name[sizeof SUCCESSOR + sizeof facts.serial + 8];
-	enum rk_code rc;
-	bool made;
+	struct cert_info facts;
 
-	rc = file_make_dir(issued, &made, err);
-	if (!rc && !cert_read(is_successor ? spec->like : slice_of_bytes(cert),
-			      &facts))
-		rc = error_set(err, RK_FAILED, "read the new certificate");
-	if (!rc) {
-		snprintf(name, sizeof name, "%s%s.pem",
-			 is_successor ? SUCCESSOR : "", facts.serial);
-		rc = cert_dir_write(issued, name, cert, err);
-	}
-	mem_free(issued);
-	return rc;
+	if (!cert_read(is_successor ? spec->like : slice_of_bytes(cert),
+		       &facts))
+		return error_set(err, RK_FAILED, "read the new certificate");
+	return cert_dir_save_issued(dir, is_successor ? SUCCESSOR : "",
+				    facts.serial, slice_of_bytes(cert), err);
+}
+
+bool
+cert_dir_has_issued(const char *dir, struct slice cert, struct cert_info *facts)
+{
+	struct bytes authority = {.data = NULL};
+	struct rk_error ignored;
+	const bool has = cert.len > 0 && cert_read(cert, facts) &&
+			 cert_dir_read(dir, TLS_AUTHORITY, PEM_BYTES,
+				       &authority, &ignored) == RK_OK &&
+			 cert_is_signed_by(cert, &authority);
+
+	bytes_close(&authority);
+	return has;
+}
+
+bool
+cert_dir_has_file(const char *dir, const char *name)
+{
+	char *path = file_path(dir, name);
+	const bool has = access(path, F_OK) == 0;
+
+	mem_free(path);
+	return has;
 }
 
 enum rk_code
@@ -443,14 +458,16 @@ rk_cert_client(const char *dir, const char *name, enum rk_scope scope,
 }
 
 enum rk_code
-cert_dir_begin(const char *dir, struct joining *j, struct rk_error *err)
+cert_dir_begin(const char *dir, bool takes_key, struct joining *j,
+	       struct rk_error *err)
 {
 	enum rk_code rc = check_absent(dir, TLS_CERT, err);
 	struct rk_error ignored;
 
 	*j = (struct joining){.key = {.data = NULL}};
-	/* Its certificate and its lists would be replaced. */
-	if (!rc)
+	/* Its certificate and its lists would be replaced. But an interrupted
+	 * attempt may have got that key. */
+	if (!rc && !(takes_key && cert_dir_has_file(dir, NEW_KEY)))
 		rc = check_absent(dir, TLS_AUTHORITY_KEY, err);
 	if (rc ||
 	    cert_dir_read(dir, NEW_KEY, PEM_BYTES, &j->key, &ignored) == RK_OK)
@@ -501,5 +518,46 @@ cert_dir_keep(const char *dir, struct joining *j,
 		rc = write_text(dir, TLS_REVOKED, texts->revoked, err);
 	if (!rc)
 		rc = write_text(dir, TLS_TOKENS, texts->tokens, err);
+	if (!rc && texts->authority_key != NULL)
+		rc = write_text(dir, TLS_SHARE_KEY, "", err);
+	if (!rc)
+		rc = write_text(dir, TLS_AUTHORITY_KEY, texts->authority_key,
+				err);
 	return !rc ? write_text(dir, TLS_CERT, texts->cert, err) : rc;
+}
+
+enum rk_code
+cert_dir_read_own(const char *dir, struct bytes *cert, struct bytes *request,
+		  struct rk_error *err)
+{
+	char *path = file_path(dir, TLS_CERT);
+	struct bytes key = {.data = NULL};
+	enum rk_code rc = file_read_whole(path, PEM_BYTES, cert, err);
+
+	if (!rc)
+		rc = cert_dir_read(dir, TLS_KEY, PEM_BYTES, &key, err);
+	if (!rc)
+		rc = request_make(&key, request, err);
+	bytes_wipe(&key);
+	mem_free(path);
+	return rc;
+}
+
+enum rk_code
+cert_dir_replace_own(const char *dir, const struct bytes *old, const char *cert,
+		     struct rk_error *err)
+{
+	struct cert_info before, after;
+
+	if (cert_read(slice_of_bytes(old), &before) &&
+	    cert_dir_has_issued(
+		    dir, (struct slice){(const uint8_t *)cert, strlen(cert)},
+		    &after) &&
+	    strcmp(before.who.name, after.who.name) == 0)
+		return write_text(dir, TLS_CERT, cert, err);
+	error_set(err, RK_REJECTED,
+		  "the inviter has sent a certificate of another owner or "
+		  "authority");
+	return error_hint(err, "nothing was changed. It may have an older "
+			       "version, which cannot renew in place");
 }

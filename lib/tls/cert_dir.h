@@ -7,8 +7,22 @@
 #include "tls/authority.h"
 #include "tls/trust.h"
 
-/* Only the directory in which the authority was created has this file. */
+/* A member whose directory has this file is a signer. */
 #define TLS_AUTHORITY_KEY "ca-key.pem"
+
+/* With this file, a signer gives the key to the data members that it invites.
+ */
+#define TLS_SHARE_KEY "share-key"
+
+/* raft-setup notes in this file what it has made the directory for. */
+#define TLS_SETUP "for"
+
+bool cert_dir_has_file(const char *dir, const char *name);
+
+/* Whether the authority of `dir` has signed `cert`, however long ago; if so,
+ * `facts` are its fields. */
+bool cert_dir_has_issued(const char *dir, struct slice cert,
+			 struct cert_info *facts);
 
 /* Sign a certificate with the authority of `dir`, and keep a copy there.
  * It follows the revocations of `dir`, besides those of `spec`. RK_ABSENT if
@@ -37,9 +51,10 @@ struct joining {
 };
 
 /* Create the directory and a key. RK_REJECTED if it has a certificate, or
- * another key. Call cert_dir_end() also after a failure. */
-RK_CHECKED enum rk_code cert_dir_begin(const char *dir, struct joining *j,
-				       struct rk_error *err);
+ * another key. `takes_key`: it asks for the authority's key. Call
+ * cert_dir_end() also after a failure. */
+RK_CHECKED enum rk_code cert_dir_begin(const char *dir, bool takes_key,
+				       struct joining *j, struct rk_error *err);
 /* `rc` is the result of all steps. */
 void cert_dir_end(const char *dir, struct joining *j, enum rk_code rc);
 
@@ -49,17 +64,48 @@ struct cert_texts {
 	const char *authority;
 	const char *revoked;
 	const char *tokens;
+	const char *authority_key;
 };
 /* Write `texts` and the key to a directory. */
 RK_CHECKED enum rk_code cert_dir_keep(const char *dir, struct joining *j,
 				      const struct cert_texts *texts,
 				      struct rk_error *err);
 
+/* The directory's own certificate, and a request with the same key. The former
+ * must not be a symbolic link, which a renewal would replace. */
+RK_CHECKED enum rk_code cert_dir_read_own(const char *dir, struct bytes *cert,
+					  struct bytes *request,
+					  struct rk_error *err);
+/* Store `cert`, if it has the owner and the authority of `old`. */
+RK_CHECKED enum rk_code cert_dir_replace_own(const char *dir,
+					     const struct bytes *old,
+					     const char *cert,
+					     struct rk_error *err);
+
+/* The three steps in which `dir` gets the copies of another signer. `*lacks`:
+ * the request names one that the answering directory has not. */
+RK_CHECKED enum rk_code cert_dir_ask_copies(const char *dir,
+					    struct bytes *request,
+					    struct rk_error *err);
+RK_CHECKED enum rk_code cert_dir_offer_copies(const char *dir,
+					      struct slice request,
+					      struct bytes *answer, bool *lacks,
+					      struct rk_error *err);
+RK_CHECKED enum rk_code cert_dir_take_copies(const char *dir,
+					     struct slice answer,
+					     struct rk_error *err);
+
 /* Add to the lists in the authority's `dir` what `other` has in addition, and
  * sign them. RK_ABSENT if `dir` has no key of an authority. */
 RK_CHECKED enum rk_code cert_dir_merge(const char *dir,
 				       const struct lists *other,
 				       struct rk_error *err);
+
+/* If a signed list in `other` lacks facts of `dir` or `own`, merge all three in
+ * `dir`, and replace it by the result. Without the authority's key, nothing is
+ * done. False: the directory is locked, so try again. */
+bool cert_dir_unite(const char *dir, const struct lists *own,
+		    struct lists *other);
 
 /* The trust of an admin for an hour. Key and certificate are only in memory. */
 RK_CHECKED enum rk_code cert_dir_lend(const char *dir, struct trust **trust,

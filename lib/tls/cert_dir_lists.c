@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/error.h"
 #include "base/lazy.h"
@@ -149,7 +150,7 @@ struct issued_cert {
 /* The certificates and the revocations of a directory. */
 struct issued {
 	struct issued_cert *certs;
-	size_t count;
+	size_t count, cap;
 	struct revocations revoked;
 };
 
@@ -160,36 +161,27 @@ issued_close(struct issued *all)
 	revocations_close(&all->revoked);
 }
 
+static void
+add_issued(void *user, struct slice cert, const struct cert_info *facts)
+{
+	struct issued *all = user;
+
+	all->certs = mem_grow(all->certs, &all->cap, all->count + 1,
+			      sizeof *all->certs);
+	all->certs[all->count++] = (struct issued_cert){
+		*facts, revocations_refuse(&all->revoked, cert)};
+}
+
 /* Call issued_close() also after a failure. */
 static enum rk_code
 read_issued(const char *dir, struct issued *all, struct rk_error *err)
 {
-	char *issued = file_path(dir, ISSUED);
-	char **names = NULL;
-	size_t count = 0, i;
-	enum rk_code rc = file_list(issued, &names, &count, err);
+	enum rk_code rc;
 
-	*all = (struct issued){.certs = mem_alloc(count, sizeof *all->certs)};
+	*all = (struct issued){.certs = NULL};
+	rc = cert_dir_revocations(dir, &all->revoked, err);
 	if (!rc)
-		rc = cert_dir_revocations(dir, &all->revoked, err);
-	for (i = 0; i < count && !rc; i++) {
-		struct issued_cert *c = &all->certs[all->count];
-		struct bytes cert = {.data = NULL};
-		struct rk_error own;
-
-		rc = cert_dir_read(issued, names[i], PEM_BYTES, &cert, &own);
-		if (rc == RK_ABSENT) /* A temporary file, renamed meanwhile. */
-			rc = RK_OK;
-		else if (rc)
-			*err = own;
-		else if (cert_read(slice_of_bytes(&cert), &c->facts))
-			all->certs[all->count++].is_revoked =
-				revocations_refuse(&all->revoked,
-						   slice_of_bytes(&cert));
-		bytes_close(&cert);
-	}
-	file_list_free(names, count);
-	mem_free(issued);
+		rc = cert_dir_each_issued(dir, add_issued, all, err);
 	if (rc == RK_ABSENT)
 		error_hint(err, "%s has no authority", dir);
 	return rc;
@@ -202,9 +194,10 @@ by_name(const void *a, const void *b)
 	const struct cert_info *two = &((const struct issued_cert *)b)->facts;
 	int order = strcmp(one->who.name, two->who.name);
 
-	return order != 0 ? order
-			  : (one->until_s > two->until_s) -
-				    (one->until_s < two->until_s);
+	if (order == 0)
+		order = (one->until_s > two->until_s) -
+			(one->until_s < two->until_s);
+	return order != 0 ? order : strcmp(one->serial, two->serial);
 }
 
 /* What the callback of rk_cert_list() gets. */
@@ -276,8 +269,11 @@ rk_cert_list(const char *dir,
 	rc = read_issued(dir, &all, err);
 	if (all.count != 0)
 		qsort(all.certs, all.count, sizeof *all.certs, by_name);
-	for (i = 0; i < all.count && !rc; i++)
-		report_cert(&all.certs[i], each, user);
+	for (i = 0; i < all.count && !rc; i++) {
+		/* A copy from another signer may have a second name. */
+		if (i == 0 || by_name(&all.certs[i - 1], &all.certs[i]) != 0)
+			report_cert(&all.certs[i], each, user);
+	}
 	issued_close(&all);
 	return rc;
 }
@@ -437,17 +433,16 @@ add_name(struct issued *all, const char *name, size_t *count,
 	return RK_OK;
 }
 
-/* A name that is unknown here is more often a typing error than that of a
- * client which this copy of the authority has missed. */
+/* The name may be a typing error. It may also be that of an open invitation, or
+ * of a client that this copy of the authority has missed. */
 static enum rk_code
-refuse_unknown(const char *name, struct rk_error *err)
+report_unknown(const char *name, struct rk_error *err)
 {
 	error_set(err, RK_ABSENT,
 		  "no certificate or token has the name '%.64s'", name);
-	return error_hint(err,
-			  "if this is an old copy of the authority, make a "
-			  "certificate of that name first; revoking it "
-			  "then revokes all others");
+	return error_hint(
+		err, "it is revoked anyway, which cancels its invitations, and "
+		     "certificates from other copies of the authority");
 }
 
 enum rk_code
@@ -457,6 +452,7 @@ rk_cert_revoke(const char *dir, const char *name, size_t *count,
 	struct bytes tokens = {.data = NULL};
 	struct issued all = {.certs = NULL};
 	size_t token_count = 0;
+	struct rk_error why;
 	struct authority a;
 	enum rk_code rc, tokens_rc = RK_OK;
 	int lock;
@@ -466,15 +462,18 @@ rk_cert_revoke(const char *dir, const char *name, size_t *count,
 		return err->code;
 	lock = lists_lock(dir, true);
 	rc = authority_read(dir, &a, err);
-	if (!rc)
-		rc = read_issued(dir, &all, err);
+	/* A new signer has no copies yet. */
+	if (!rc && read_issued(dir, &all, &why) && why.code != RK_ABSENT) {
+		*err = why;
+		rc = why.code;
+	}
 	if (!rc)
 		rc = add_name(&all, name, count, err);
 	/* Tokens that cannot be read must not keep a certificate valid. */
 	if (!rc)
 		tokens_rc = drop_tokens(dir, name, &tokens, &token_count, err);
 	*count += token_count;
-	if (!rc && *count > 0)
+	if (!rc)
 		rc = write_revoked(dir, &a, &all.revoked, err);
 	if (!rc)
 		rc = tokens_rc;
@@ -482,7 +481,7 @@ rk_cert_revoke(const char *dir, const char *name, size_t *count,
 		rc = cert_dir_write(dir, TLS_TOKENS, &tokens, err);
 	if (!rc)
 		rc = *count > 0 ? sign_tokens(dir, err)
-				: refuse_unknown(name, err);
+				: report_unknown(name, err);
 	lists_unlock(lock);
 	authority_close(&a);
 	issued_close(&all);
@@ -517,20 +516,80 @@ merge_revoked(const char *dir, const struct authority *a,
 	return rc;
 }
 
+static enum rk_code
+merge_list(const char *dir, const struct authority *a, enum list_kind kind,
+	   const struct lists *other, struct rk_error *err)
+{
+	return kind == LIST_REVOKED
+		       ? merge_revoked(dir, a, &other->of[kind], err)
+		       : merge_tokens(dir, a, &other->of[kind], err);
+}
+
 enum rk_code
 cert_dir_merge(const char *dir, const struct lists *other, struct rk_error *err)
 {
 	const int lock = lists_lock(dir, true);
 	struct authority a;
 	enum rk_code rc = authority_read(dir, &a, err);
+	enum list_kind kind;
 
-	if (!rc)
-		rc = merge_revoked(dir, &a, &other->of[LIST_REVOKED], err);
-	if (!rc)
-		rc = merge_tokens(dir, &a, &other->of[LIST_TOKENS], err);
+	for (kind = 0; kind < LIST_KINDS && !rc; kind++)
+		rc = merge_list(dir, &a, kind, other, err);
 	authority_close(&a);
 	lists_unlock(lock);
 	return rc;
+}
+
+/* Whether `other` is signed, and has facts that `own` lacks, but cannot simply
+ * take the place of that and of the file. */
+static bool
+needs_merge(const char *dir, const struct authority *a, enum list_kind kind,
+	    const struct bytes *own, const struct bytes *other)
+{
+	struct bytes file = {.data = NULL};
+	struct rk_error ignored;
+	bool needs = !list_covers(kind, own, other) &&
+		     list_is_signed_by(kind, other, &a->cert);
+
+	if (needs && list_covers(kind, other, own))
+		needs = cert_dir_read_list(dir, list_file(kind), &file,
+					   &ignored) == RK_OK &&
+			!list_covers(kind, other, &file);
+	bytes_close(&file);
+	return needs;
+}
+
+bool
+cert_dir_unite(const char *dir, const struct lists *own, struct lists *other)
+{
+	struct bytes merged = {.data = NULL};
+	struct rk_error ignored;
+	struct authority a;
+	struct stat st;
+	/* Another owner could not read the new files. */
+	const bool has_key = authority_read(dir, &a, &ignored) == RK_OK &&
+			     stat(dir, &st) == 0 && st.st_uid == geteuid();
+	enum list_kind kind;
+	int lock = 0;
+
+	for (kind = 0; kind < LIST_KINDS && has_key && lock >= 0; kind++) {
+		if (!needs_merge(dir, &a, kind, &own->of[kind],
+				 &other->of[kind]) ||
+		    (lock = lists_lock(dir, false)) < 0)
+			continue;
+		if (merge_list(dir, &a, kind, other, &ignored) == RK_OK &&
+		    (!list_is_signed_by(kind, &own->of[kind], &a.cert) ||
+		     merge_list(dir, &a, kind, own, &ignored) == RK_OK) &&
+		    cert_dir_read_list(dir, list_file(kind), &merged,
+				       &ignored) == RK_OK) {
+			bytes_close(&other->of[kind]);
+			bytes_take(&other->of[kind], &merged);
+		}
+		bytes_close(&merged);
+		lists_unlock(lock);
+	}
+	authority_close(&a);
+	return lock >= 0;
 }
 
 void

@@ -43,6 +43,19 @@ RK_CHECKED enum rk_code cert_dir_write(const char *dir, const char *name,
 				       const struct bytes *data,
 				       struct rk_error *err);
 
+/* Call `each` for the copies in ISSUED. RK_ABSENT: there is no such directory.
+ */
+RK_CHECKED enum rk_code
+cert_dir_each_issued(const char *dir,
+		     void (*each)(void *user, struct slice cert,
+				  const struct cert_info *facts),
+		     void *user, struct rk_error *err);
+
+/* Store a copy, under a name of `prefix` and `serial`. */
+RK_CHECKED enum rk_code
+cert_dir_save_issued(const char *dir, const char *prefix, const char *serial,
+		     struct slice cert, struct rk_error *err);
+
 RK_CHECKED enum rk_code authority_read(const char *dir, struct authority *a,
 				       struct rk_error *err);
 
