@@ -192,9 +192,12 @@ $B/bin/%: $B/cmd/%.o $(CMD_A) $(SO)
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $< $(CMD_A) $(PROGRAM_LDFLAGS)
 
+# A script is installed as one file, with the parts that it sources.
+$B/bin/raft-setup: $(wildcard cmd/setup/*.sh)
 $B/bin/%: cmd/%.sh
 	$(call begin,COPY)
-	$Qinstall -m 755 $< $@
+	$Qawk '/^\. cmd\// { while ((getline line <$$2) > 0) print line; next } 1' $< >$@.new
+	$Qchmod 755 $@.new && mv $@.new $@
 
 # Always made: PREFIX may have changed. Its paths are relative, so that an installed
 # tree can be moved. Requires.private would make every user install the headers of DEPS.

@@ -3,7 +3,7 @@
 set -eu
 
 # shellcheck disable=SC2046 # File names here hold no spaces.
-shellcheck $(git ls-files '*.sh' '.ci/run' '*/ports/shuf' '*/bin/kill')
+shellcheck -x -a $(git ls-files '*.sh' ':!cmd/setup' '.ci/run' '*/ports/shuf' '*/bin/kill')
 bats=$(git ls-files '*.bats' '*.bash')
 # shellcheck disable=SC2086 # A list of files.
 # SC2030, SC2031: each bats test is a subshell on purpose.

@@ -1,0 +1,120 @@
+# shellcheck shell=sh
+# authority.sh - the authority's key, and saved copies of the authority
+
+need_authority() {
+	need_member
+	[ -e "$tls/ca-key.pem" ] || fail 3 "this host lacks the authority's key" \
+		"\`raft-status -v' names the members that have it. If none is left: raft-setup authority load"
+}
+
+signer_ids() {
+	ask raft-status -J | grep '"can_sign":true' | ids_of_lines
+}
+
+# Make DIR/member-$id with the authority in DIR.
+sign_own() { # DIR
+	as_member rm -rf "$1/member-$id"
+	# shellcheck disable=SC2046 # Names without blanks.
+	raft-cert member ${life:+"--for=$life"} "$1" "$id" "$(host_of "$address")" $(own_names) >/dev/null
+}
+
+share_key() {
+	[ ! -e "$tls/share-key" ] || return 0
+	as_member touch "$tls/share-key"
+	changed "data members that join get the authority's key"
+}
+
+# cert.pem shows that the lists were saved if there are any. Earlier versions left all out.
+save_authority() {
+	as_member mkdir -p -m 700 "$tls/issued"
+	set -- ca.pem ca-key.pem issued cert.pem
+	for file in revoked.pem tokens share-key; do
+		[ ! -e "$tls/$file" ] || set -- "$@" $file
+	done
+	# Status 1 means that a certificate was issued meanwhile.
+	as_member tar -c -h -C "$tls" --warning=no-file-changed --warning=no-file-removed "$@" || [ $? -eq 1 ]
+}
+
+# Unpack a saved authority from standard input to $saved.
+unpack_authority() {
+	saved=$state/authority.new
+	discard $saved
+	as_member mkdir -m 700 $saved
+	trap 'as_member rm -rf $saved' EXIT
+	if ! as_member tar -x -C $saved || ! ls $saved/ca.pem $saved/ca-key.pem $saved/issued >/dev/null; then
+		fail 2 "this is not the output of \`raft-setup authority save'"
+	fi
+}
+
+read_authority() {
+	[ ! -t 0 ] || usage_error "authority: redirect the output of \`authority save' to this"
+	unpack_authority
+	as_member cmp -s $saved/ca.pem "$tls/ca.pem" ||
+		fail 8 'this is the authority of another cluster; nothing was changed'
+}
+
+# Whether the saved authority has each issued certificate, unchanged.
+is_saved_issued() {
+	differing=$(as_member env -C "$tls/issued" find . -type f \
+		! -exec cmp -s {} "$saved/issued/{}" ';' -print) && [ -z "$differing" ]
+}
+
+# Let the member look at its key now, and wait until it says that it can sign, or cannot.
+await_signing() { # yes | no
+	systemctl reload "raftkit@$id"
+	for _ in $(seq 100); do
+		can=yes
+		signer_ids | grep -qx "$id" || can=no
+		[ $can != "$1" ] || return 0
+		sleep 0.2
+	done
+	fail 1 "member $id has not taken up the change" "see: raft-status; journalctl -u raftkit@$id"
+}
+
+do_authority() { # save | load | drop
+	case $1 in
+	save)
+		need_authority
+		[ ! -t 1 ] || usage_error 'authority save: this is a secret; redirect it'
+		[ ! -f /dev/stdout ] || chmod 600 /dev/stdout
+		save_authority
+		return
+		;;
+	load)
+		need_member
+		read_authority
+		as_member cp -RTn $saved/issued "$tls/issued"
+		if ! as_member cmp -s $saved/ca-key.pem "$tls/ca-key.pem"; then
+			! signer_ids | grep -qx "$id" ||
+				fail 7 'the saved key differs from the one that works here, which stays'
+			[ ! -e "$tls/ca-key.pem" ] ||
+				as_member mv -T "$tls/ca-key.pem" "$tls/ca-key.old-$now"
+			as_member sync $saved/ca-key.pem
+			as_member mv -T $saved/ca-key.pem "$tls/ca-key.pem"
+			changed "member $id has the authority's key"
+		fi
+		[ ! -e $saved/share-key ] || share_key
+		await_signing yes
+		;;
+	drop)
+		need_member
+		read_authority
+		if [ -e "$tls/ca-key.pem" ]; then
+			# Two other copies are proven: the input, and that of a member.
+			as_member cmp -s $saved/ca-key.pem "$tls/ca-key.pem" ||
+				fail 7 'the saved key differs from this one; nothing was changed'
+			is_saved_issued ||
+				fail 7 'the copy lacks newer certificates; nothing was changed' \
+					'save the authority again, and load that on the other host'
+			signer_ids | grep -qvx "$id" ||
+				fail 7 'no other member can sign; nothing was changed' \
+					"first run \`raft-setup authority load' on another host"
+			as_member rm "$tls/ca-key.pem"
+			changed "member $id no longer has the authority's key"
+		fi
+		await_signing no
+		;;
+	*) usage_error "authority: '$1' is none of: save, load, drop" ;;
+	esac
+	conclude
+}

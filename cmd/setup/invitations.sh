@@ -1,0 +1,65 @@
+# shellcheck shell=sh
+# invitations.sh - printing, reading and redeeming invitations
+
+# Print the invitation in TEXT, as one word. That of raft-member has blanks in place of
+# the commas, and a mail program may have wrapped and quoted either.
+find_invitation() { # TEXT
+	echo "$1" | sed 's/\([0-9]\)  *\([0-9][0-9]* *sha256\)/\1,\2/; s/ //g' |
+		sed -n 's|.*\(http://[^,/]*,[0-9]*\),\?\(sha256//.\{44\}\),\?\([0-9a-f]\{64\}\).*|\1,\2,\3|p' |
+		grep .
+}
+
+# Set $invitation and $inviter from an argument, or from standard input.
+read_invitation() { # TEXT | -
+	text='' line=$1 more=''
+	if [ "$1" = - ]; then
+		[ ! -t 0 ] || note 'paste the invitation (Ctrl-D gives up):'
+		line='' more=yes
+	fi
+	until text="$text $(printf %s "$line" | LC_ALL=C tr -cs '][A-Za-z0-9+/=:,._-' ' ')" &&
+		invitation=$(find_invitation "$text"); do
+		if [ -z "$more" ] || [ ${#text} -gt 65536 ]; then
+			fail 2 'this is not an invitation, or only a part of one' \
+				"\`raft-setup invite' prints one"
+		fi
+		read -r line || more=''
+	done
+	inviter=${invitation%%,*}
+	inviter=${inviter#http://}
+}
+
+# Get a certificate in DIR, unless that has one for the same invitation and PURPOSE.
+redeem() { # RUNNER DIR PURPOSE [OPTION...]
+	runner=$1 target=$2 sum=$(echo "$invitation $3" | cksum)
+	shift 3
+	if [ "$($runner cat "$target/for" 2>/dev/null)" != "$sum" ]; then
+		if [ "$runner" = as_member ]; then discard "$target"; else rm -rf "$target"; fi
+		$runner mkdir -m 700 "$target"
+		echo "$sum" | $runner tee "$target/for" >/dev/null
+	fi
+	[ -e "$target/cert.pem" ] || echo "$invitation" | raft-cert -q join "$@" "$target"
+}
+
+# Print one word, which needs no quotes. Only an invitation that a signer has asked of
+# itself carries the authority's key.
+invite() { # ARG...
+	if [ ! -e "$tls/ca-key.pem" ] ||
+		! text=$(raft-member --tls="$tls" -e "only=$(own_endpoint)" welcome "$@" 2>/dev/null); then
+		text=$(ask raft-member welcome "$@") || return
+	fi
+	echo "$text" | tr ' ' ,
+}
+
+invite_next_host() {
+	conclude
+	[ -z "$quiet" ] && [ "$(count_members '"kind":"voter"')" -lt 3 ] || return 0
+	note 'only three members survive the loss of a host. Within an hour, run on the next:'
+	# The work is done, even if the member that can sign is down.
+	! word=$(invite) || echo "raft-setup join $word"
+}
+
+do_invite() { # [CLIENT]
+	need_member
+	[ ! -f /dev/stdout ] || [ -s /dev/stdout ] || chmod 600 /dev/stdout
+	invite ${scope:+"--scope=$scope"} ${keys:+"--keys=$keys"} -- "$@"
+}

@@ -1,0 +1,109 @@
+# shellcheck shell=sh
+# join.sh - become a member or a client of a cluster
+
+# The voters try one another within seconds. Older versions do not.
+warn_if_apart() {
+	for _ in $(seq 40); do
+		list=$(ask raft-status -J 2>/dev/null | grep '^{"id":.*"voter":true.*"reaches":') || true
+		apart=$(echo "$list" |
+			sed -n 's/^{"id":\([0-9]*\),.*"error":"\(cannot reach [^"]*\)".*/member \1 \2/p')
+		if [ "$apart" ]; then
+			echo "$apart" | sed 's/^/raft-setup: /' >&2
+			echo '  the loss of one host can stop the cluster; open the port between all hosts' >&2
+			return
+		fi
+		# Each line has a voter, and those that it reaches.
+		echo "$list" | sed -n 's/^{"id":\([0-9]*\),.*"reaches":\[\([^]]*\).*/\1,\2/p' |
+			awk -F , '{ for (i = 1; i <= NF && $i; i++) { up[$i]; has[$1, $i] } }
+			END { for (a in up) for (b in up) if (!((a, b) in has)) exit 0; exit 1 }' || return 0
+		sleep 0.2
+	done
+}
+
+has_expired() {
+	end=$(raft-cert owner -J "$tls" | sed -n 's/.*"until":"\([^"]*\)".*/\1/p')
+	[ "$(date -d "$end" +%s)" -lt "$(date +%s)" ]
+}
+
+# The invitation must be of this member's cluster. An address is no proof, as the cluster
+# there may have been restored. If the certificate has expired, the invitation renews it.
+check_inviter() {
+	status=0
+	if has_expired; then
+		# shellcheck disable=SC2046 # Options without blanks.
+		echo "$invitation" | raft-cert -q join --renew "--address=$address" $(name_options) "$tls" || status=$?
+		case $status in
+		0)
+			systemctl stop "raftkit@$id"
+			changed "member $id has a new certificate"
+			;;
+		7) ;;
+		*) exit $status ;;
+		esac
+	else
+		raft-status -q --tls="$tls" -e "only=$inviter" --wait=members=1 || status=$?
+	fi
+	[ $status -eq 0 ] ||
+		refuse_member "this host is member $id, and $inviter is not known to be of its cluster" \
+			"if the inviter has begun a second cluster by mistake, reset that host. Only if
+  this member was removed, or its cluster was restored: raft-setup reset"
+}
+
+do_join() { # INVITATION
+	read_invitation "$1"
+	begin
+	choose_address "$inviter"
+	origin="# It has joined by the invitation $(echo "$invitation" | cksum)."
+	if [ -z "$id" ]; then
+		need_empty_host
+		role=--signer
+		[ -z "$witness" ] || role=''
+		# shellcheck disable=SC2046 # Options without blanks.
+		redeem as_member "$tls.new" "--address=$address" "--address=$address" ${role:+"$role"} $(name_options)
+		# An attempt that was interrupted may have had the other role.
+		[ -z "$witness" ] || as_member rm -f "$tls.new/ca-key.pem"
+		owner=$(raft-cert owner "$tls.new")
+		id=$(echo "$owner" | awk '{ print $2 }')
+		put $etc/members "$inviter"
+		write_member_conf "$origin" "join = $inviter" ${witness:+'witness = yes'}
+	fi
+	if [ ! -e "$tls" ]; then
+		[ -e "$tls.new/cert.pem" ] || refuse_to_keep "member $id has lost $tls"
+		as_member mv -T "$tls.new" "$tls"
+	fi
+	[ "$witness" = "$(setting "$conf" witness)" ] || refuse_to_keep "member $id has the other role"
+	grep -qxF "$origin" "$conf" || check_inviter
+	run_member
+	warn_if_apart
+	[ "$witness" ] || [ -e "$tls/ca-key.pem" ] ||
+		note "this host lacks the authority's key; see \`authority load' in raft-setup(1)"
+	invite_next_host
+}
+
+do_client() { # INVITATION
+	read_invitation "$1"
+	dir=${XDG_CONFIG_HOME:-$HOME/.config}/raftkit
+	[ "$(id -u)" -ne 0 ] || dir=$etc
+	case $dir in
+	*[,#]* | [!/]*) fail 2 "$dir cannot be named in a list of endpoints" 'set XDG_CONFIG_HOME' ;;
+	esac
+	(umask 022 && mkdir -p "$dir")
+	exec 9<"$dir"
+	flock 9
+	is_ours "$dir/client.conf" ||
+		fail 7 "$dir/client.conf was written by hand; nothing was changed"
+	for file in "$dir"/[0-9]*.conf; do
+		[ ! -e "$file" ] || fail 7 'root on the host of a member needs no invitation'
+	done
+	if [ "$(cat "$dir/tls/for" 2>/dev/null)" != "$(echo "$invitation " | cksum)" ]; then
+		redeem env "$dir/tls.new" ''
+		put "$dir/members" "$inviter"
+		[ ! -e "$dir/tls" ] || mv -T "$dir/tls" "$dir/tls.old-$now"
+		mv -T "$dir/tls.new" "$dir/tls"
+		changed "$dir/tls has the certificate of $(raft-cert owner "$dir/tls" | cut -d ' ' -f 1)"
+	fi
+	write_client_conf "$dir" '' "$dir/tls"
+	# This also finds the other members.
+	RAFT_CONFIG=$dir/client.conf raft-dump -n 1 >/dev/null
+	conclude
+}

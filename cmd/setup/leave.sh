@@ -1,0 +1,77 @@
+# shellcheck shell=sh
+# leave.sh - remove a member, or set it aside
+
+is_listed() { # PATTERN
+	raft-cert list "$tls" 2>/dev/null | grep -q "$1"
+}
+
+do_remove() { # ID
+	case $1 in
+	'' | 0* | *[!0-9]*) usage_error "remove: '$1' is not the id of a member" ;;
+	esac
+	need_authority
+	[ "$1" != "$id" ] || fail 7 "this host is member $id" \
+		"run this on another host that has the authority's key"
+	ask raft-status --wait=leader -t "$patience"
+	list=$(ask raft-member list -J)
+	if echo "$list" | ids_of_lines | grep -qx "$1"; then
+		# An old copy of the authority may lack the name. A repeated command needs it.
+		is_listed "^member $1 " || raft-cert member "$tls" "$1" localhost >/dev/null
+		as_member rm -rf "$tls/member-$1"
+		ask raft-member remove "$1" >/dev/null
+		changed "member $1 is removed"
+	fi
+	is_listed "^member $1 " || fail 3 "there is no member $1"
+	if is_listed "^member $1 .*[0-9]\$"; then
+		RAFT_ENDPOINTS=$(own_endpoint) raft-cert -q revoke "$tls" "member $1"
+		changed "member $1 is revoked"
+	else
+		RAFT_ENDPOINTS=$(own_endpoint) raft-cert -q send "$tls"
+	fi
+	invite_next_host
+}
+
+# Print what the cluster loses with this member; nothing if it is no voter among several.
+cost_of_reset() {
+	voters=$(ask raft-status -J 2>/dev/null | grep '^{"id":[0-9]*,"address":[^,]*,"voter":true') || return 0
+	all=$(echo "$voters" | wc -l)
+	up=$(echo "$voters" | grep -v "^{\"id\":$id," | grep -c '"voter":true,"reachable":true') || true
+	[ "$all" -gt 1 ] && echo "$voters" | ids_of_lines | grep -qx "$id" || return 0
+	if [ $((2 * up)) -gt "$all" ]; then
+		echo "the cluster will lack a vote until \`raft-setup remove $id' runs on another host"
+	else
+		echo "without member $id, the cluster stops: $up of its $all voters remain.
+  To go on with the others, first run \`raft-setup remove $id' on another host"
+	fi
+}
+
+# Nothing is deleted. The settings go last, as they name the member.
+do_reset() {
+	begin
+	cost=${id:+$(cost_of_reset)}
+	[ -z "$cost" ] || note "$cost"
+	if [ "$cost" ] && [ -z "$quiet" ] && [ -t 0 ] && [ -t 2 ]; then
+		printf 'Set member %s aside? [y/N] ' "$id" >&2
+		read -r answer || true
+		case $answer in [yY] | [yY]es) ;; *) fail 7 'nothing was changed' ;; esac
+	fi
+	if [ "$id" ]; then
+		systemctl -q disable --now "raftkit@$id"
+		# Programs would look for that member's socket.
+		rm -f "/run/raftkit/$id.member"
+	fi
+	set_aside "$state"/[0-9] "$state"/[0-9][0-9] ${id:+"$state/$id"} "$tls"
+	[ ! -e "$tls.old-$now/ca-key.pem" ] ||
+		note "this member had the authority's key. In place of \`authority save':
+  tar -c -C $tls.old-$now ."
+	for file in ${id:+$etc/client.conf "$conf"}; do
+		if [ -e "$file" ] && is_ours "$file"; then
+			mv -T "$file" "$file.old-$now"
+			changed "$file is now $file.old-$now"
+		fi
+	done
+	[ -z "$cost" ] || note "to undo this:
+  for f in $state/*.old-$now $etc/*.old-$now; do mv -T \$f \${f%.old-*}; done
+  systemctl enable --now raftkit@$id"
+	conclude
+}
