@@ -220,9 +220,12 @@ write_to_do(struct bytes *out, const struct view *v)
 		bytes_append_text(out, "." COMMAND "raft-status -w" END);
 	}
 	if (s->verdict == RK_NO_QUORUM)
-		bytes_append_text(out, "<dt class=note>If a majority is lost "
-				       "for good:" COMMAND
-				       "man raftkit-operations" END);
+		bytes_printf(
+			out,
+			"<dt class=note>If a majority is lost for good:" COMMAND
+			"man %s" END,
+			status_is_by_setup(v->self) ? "raft-setup"
+						    : "raftkit-operations");
 	bytes_append_text(out, "</dl></section>");
 }
 

@@ -79,7 +79,7 @@ load ../system/operations/on_hosts
 
 @test "operations: entries that two hosts lost are appended again" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Set up by hand'
+		set_up
 		for name in host2 host3; do
 			on "$name" 'pid=$(</run/units/raftkit@$ID.service.main); kill -STOP $pid
 				cp -a /var/lib/raftkit/$ID /srv/yesterday; kill -CONT $pid'
@@ -103,7 +103,8 @@ load ../system/operations/on_hosts
 		on host1 'until raft-status | grep "the leader lacks entries"
 			do sleep 0.1; done'
 		commands_of 'Entries that others lost' |
-			sed "s/7:506/$(head -n 1 mnt/indexes):$(tail -n 1 mnt/indexes)/" >commands
+			sed "s/7:506/$(head -n 1 mnt/indexes):$(tail -n 1 mnt/indexes)/" |
+			pass_invitations >commands
 		run_commands host1
 		on host1 'raft-status --wait=healthy'
 		on host1 'raft-dump --raw | cmp - <(echo other; seq 500)'
@@ -112,8 +113,7 @@ load ../system/operations/on_hosts
 
 @test "operations: a clone is refused, and fencing numbers rise after all machines are restored" {
 	on_hosts host1 host2 host3 host4 <<-'end'
-		allow_setup host1 host2 host3 host4
-		follow_setup DESCRIPTION
+		set_up host4
 		number='raft-lock db -- sh -c "echo \${RAFT_IF##*=}"'
 		for name in host1 host2 host3; do
 			on "$name" 'systemctl stop raftkit@$ID
@@ -141,7 +141,7 @@ load ../system/operations/on_hosts
 
 @test "operations: a full disk gets room again" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Set up by hand'
+		set_up
 		load_begin
 		on host1 '! cat /dev/zero >/var/lib/other'
 		on host1 'until raft-status | grep "disk full"; do sleep 0.1; done'
@@ -154,7 +154,7 @@ load ../system/operations/on_hosts
 
 @test "operations: every line of a file that is rotated is in the log once" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Set up by hand'
+		set_up
 		load_begin
 		on host1 'seq -f "app %g" 100 >/var/log/app.log'
 		follow 'Append a log file that is rotated'

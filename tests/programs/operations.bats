@@ -35,7 +35,7 @@ load ../system/operations/on_hosts
 
 @test "operations: all hosts are upgraded, one by one" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Set up by hand'
+		set_up
 		load_begin
 		for name in host1 host2 host3; do follow Upgrade "$name"; done
 		load_end

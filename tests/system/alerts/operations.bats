@@ -9,7 +9,7 @@ load ../operations/on_hosts
 	PROMETHEUS=$(command -v prometheus)
 	export PROMETHEUS
 	on_hosts host1 host2 host3 host4 <<-'end'
-		follow 'Set up by hand'
+		set_up
 		# As the packages of Prometheus and node_exporter have them.
 		on host4 'mkdir -p /etc/prometheus'
 		on host1 'mkdir -p /var/lib/prometheus/node-exporter'

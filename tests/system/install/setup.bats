@@ -70,7 +70,68 @@ setup() {
 	end
 }
 
-@test "setup: hosts are lost and replaced, until a client knows none of the first" {
+@test "setup: after README's commands, each host in turn is destroyed and replaced" {
+	on_unrelated ash birch cedar dogwood elm fir laptop <<-'end'
+		tls=/var/lib/raftkit/tls
+		# A new data disk belongs to root, as does what an earlier version has left there.
+		on ash 'mkdir -p /var/lib/raftkit && mount -t tmpfs -o mode=755 disk /var/lib/raftkit &&
+			mkdir -m 700 /var/lib/raftkit/tls.new && touch /var/lib/raftkit/tls.new/key.pem'
+		on birch 'raft-setup -q new && raft-setup reset' # By mistake.
+		three ash birch cedar "$(sed -n 's/^    host1# raft-setup new//p' "$SOURCES/README.md")"
+		on birch 'setpriv --reuid=nobody --regid=raftkit --clear-groups raft-lock job true'
+		for name in app one two; do
+			on ash "raft-setup invite $name" | on laptop "raft-cert join /root/$name"
+		done
+		on cedar 'raft-setup invite app' | on laptop 'raft-setup client -'
+		id=0
+		for step in 'ash birch dogwood' 'birch cedar elm' 'cedar elm fir'; do
+			read -r lost signer new <<<"$step"
+			destroy "$lost"
+			twice "$signer" "raft-setup remove $((++id))"
+			twice "$new" "$(next_line)"
+			on laptop "raft-append $id"
+		done
+		on fir 'raft-status --wait=healthy && raft-status --plugin'
+		[ "$(on laptop 'raft-dump --raw' | xargs)" = '1 2 3' ]
+
+		on fir "until raft-cert list $tls | grep ^two; do sleep 0.2; done"
+		on dogwood "raft-cert revoke $tls one" &
+		on fir "raft-cert revoke $tls two"
+		wait $!
+		for name in dogwood elm fir; do
+			on laptop "echo $(address_of $name) $name >>/etc/hosts"
+			on laptop "raft-dump -n 1 --tls=/root/app -e only=$name"
+			fails 8 laptop "raft-dump -n 1 --tls=/root/one -e only=$name"
+			fails 8 laptop "raft-dump -n 1 --tls=/root/two -e only=$name"
+		done
+	end
+}
+
+@test "setup: all hosts are lost, and the clients of a saved authority go on" {
+	on_unrelated ash birch cedar dogwood elm fir laptop <<-'end'
+		tls=/var/lib/raftkit/tls
+		three ash birch cedar --share-key
+		on birch 'raft-setup invite app' | on laptop 'raft-setup client -'
+		on ash 'raft-setup invite gone' | on laptop 'raft-cert join /root/gone'
+		on ash "raft-cert token $tls bot" | on laptop 'cat >/root/token'
+		on ash "raft-cert revoke $tls gone"
+		on laptop 'raft-append 1 && raft-snapshot save -o /root/x.snap'
+		on laptop 'cat /root/x.snap' | on dogwood 'umask 077; cat >/root/x.snap'
+		on cedar 'raft-setup authority save' | on dogwood 'umask 077; cat >/root/a.tar'
+		for name in ash birch cedar; do destroy "$name"; done
+		twice dogwood 'raft-setup restore --authority=/root/a.tar /root/x.snap'
+		twice elm "$(next_line)"
+		twice fir "$(next_line)"
+		on fir 'raft-status --wait=healthy && raft-status --plugin && raft-setup authority save | wc -c'
+		on laptop "echo $(address_of elm):7400 >/etc/raftkit/members"
+		on laptop 'raft-append 2 &&
+			raft-append --tls= --cacert=/root/gone/ca.pem --token-file=/root/token 3'
+		fails 8 laptop 'raft-append --tls=/root/gone 4'
+		[ "$(on laptop 'raft-dump --raw' | xargs)" = '1 2 3' ]
+	end
+}
+
+@test "setup: with one signer, hosts are lost and replaced, until a client knows none of the first" {
 	on_unrelated ash birch cedar dogwood elm fir laptop <<-'end'
 		three ash birch cedar
 		on ash 'raft-setup authority save' >authority
@@ -168,11 +229,14 @@ setup() {
 	end
 }
 
-@test "setup: certificates of a minute renew for five" {
-	on_unrelated ash birch cedar laptop <<-'end'
-		three ash birch cedar --for=1m
+@test "setup: certificates of a minute renew for five, without the first host" {
+	on_unrelated first ash birch cedar laptop <<-'end'
+		three first birch cedar '--share-key --for=1m'
+		destroy first
+		on birch 'raft-setup remove 1' >said
+		on ash "$(next_line)"
 		on cedar 'raft-setup invite app' | on laptop 'raft-setup client -'
-		on cedar 'raft-setup invite idle' | on laptop 'tr , " " | raft-cert join /root/idle'
+		on cedar 'raft-setup invite idle' | on laptop 'raft-cert join /root/idle'
 		on laptop 'raft-dump -f --raw >/root/followed 2>&1 &'
 		on laptop 'raft-lock held -- sleep 300' &
 		holder=$!
@@ -188,7 +252,7 @@ setup() {
 		on ash 'raft-status --wait=healthy'
 		on laptop "until [ \$(wc -l </root/followed) -ge $count ]; do sleep 1; done
 			seq $count | cmp - /root/followed"
-		for name in app 'member 1' 'member 2' 'member 3'; do
+		for name in app 'member 2' 'member 3' 'member 4'; do
 			[ "$(on ash 'raft-cert list /var/lib/raftkit/tls' | grep -c "^$name ")" -ge 6 ]
 		done
 	end

@@ -63,7 +63,7 @@ on() { # NAME COMMAND
 # Kill the member, and first its supervisor, which would start it again.
 crash() { # NAME
 	# shellcheck disable=SC2016 # For the shell there.
-	on "$1" 'unit=/run/units/raftkit@$ID.service
+	on "$1" 'unit=$(echo /run/units/raftkit@*.service)
 		for pid in $(<"$unit") $(<"$unit.main"); do
 			kill -9 "$pid"
 			while [ -e "/proc/$pid" ]; do sleep 0.05; done
@@ -82,9 +82,10 @@ lose() { # NAME
 	on "$1" 'rm -rf /var/lib/raftkit/* /var/lib/enabled /etc/raftkit/*'
 }
 
-# The commands of one section of raftkit-operations(7) or raftkit-witness(7), or of its
-# Nth block, each with its prompt, ended by NUL. It names the files in SHARE, as the
-# installed page does.
+PAGES=("$SOURCES"/man/raftkit-{operations,witness}.7 "$SOURCES/tests/system/operations/by-hand.7")
+
+# The commands of one section of these pages, or of its Nth block, each with its prompt,
+# ended by NUL. It names the files in SHARE, as the installed page does.
 commands_of() { # SECTION [N]
 	awk -v section="$1" -v wanted="${2:-0}" -v share="${SHARE:-/usr/local/share}" '
 		/^\.S[sh]/ { in_section = substr($0, 5) == section }
@@ -94,7 +95,7 @@ commands_of() { # SECTION [N]
 		wanted && block != wanted { next }
 		/^[a-z0-9]+# / && n++ { printf "%c", 0 }
 		{ gsub(/\\e/, "\\"); gsub("/usr/share", share); print }
-		END { if (n) printf "%c", 0 }' "$SOURCES"/man/raftkit-{operations,witness}.7
+		END { if (n) printf "%c", 0 }' "${PAGES[@]}"
 }
 
 # Do what a section says, or its Nth block, as printed; `all` are host1 to host3.
@@ -126,13 +127,34 @@ allow_setup() { # NAME...
 	done
 }
 
-# Follow the first block of a section. INVITATION is what the command before has printed.
-follow_setup() { # SECTION
+# Let INVITATION be what the command before has printed.
+pass_invitations() {
 	# shellcheck disable=SC2016 # For the shell there.
-	commands_of "$1" 1 | sed -z 's|INVITATION|"$(tail -n 1 /mnt/said)"|
-		s|\n$| >/srv/said \&\& cp /srv/said /mnt|' >commands
+	sed -z 's|INVITATION|"$(tail -n 1 /mnt/said)"|
+		/# raft-setup [^>]*$/s|\n$| >/srv/said \&\& cp /srv/said /mnt|'
+}
+
+# The first block of a section of raft-setup(1).
+commands_of_setup() { # SECTION
+	local PAGES=("$SOURCES/man/raft-setup.1")
+	commands_of "$1" 1 | pass_invitations
+}
+
+follow_setup() { # SECTION
+	commands_of "$1" 1 | pass_invitations >commands
 	[ -s commands ] || return
 	run_commands host1
+}
+
+# README's three commands. raft-setup may also run on these other hosts, and the client.
+set_up() { # [NAME...]
+	allow_setup client host1 host2 host3 "$@"
+	follow_setup DESCRIPTION
+}
+
+join() { # NAME
+	on host1 'raft-setup invite >/mnt/invitation'
+	on "$1" 'raft-setup -q join - </mnt/invitation'
 }
 
 # Set up by hand, with member 3 as a witness, and these lines in all settings.

@@ -63,7 +63,7 @@ groups:
             was acknowledged is safe. Run raft-status -e with these addresses: it
             names the members that are down. Start them; the cluster works again once a majority is up.
             If a majority is lost for good, see "Restore a backup" in
-            raft-setup(1) or raftkit-operations(7). If
+            raft-setup(1). If
             there is a leader, Prometheus cannot reach the members: its certificate
             may have expired.
 
@@ -93,8 +93,7 @@ groups:
           description: >-
             Clients notice nothing while a majority is up, but the next loss may
             stop the cluster. Run raft-status. If the member is down there, too,
-            start it, or replace its host as raft-setup(1) or
-            raftkit-operations(7) says. If it is
+            start it, or replace its host as raft-setup(1) says. If it is
             up, Prometheus cannot reach it, or has no target for it.
 
       # A member is behind if it lacks entries that were committed five minutes ago: a number
@@ -406,8 +405,7 @@ groups:
             It should have been renewed. Once it has expired, the others refuse this member,
             and clients refuse to talk to it. The member on the host with ca-key.pem
             renews all certificates: run raft-status to see whether it is up. If that
-            key is lost, see "Save and move the authority's key" in raft-setup(1), or
-            "Back up the certificate authority" in raftkit-operations(7).
+            key is lost, see "Save and move the authority's key" in raft-setup(1).
 
       # Members report only those with less than a quarter of their time left.
       - alert: RaftkitClientCertificateEnding

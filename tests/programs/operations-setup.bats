@@ -1,0 +1,149 @@
+#!/usr/bin/env bats
+#
+# What raft-setup(1) tells to type; see operations.bats. tests/system/install has the
+# same with the packages under systemd.
+
+load helpers
+load ../system/operations/on_hosts
+
+@test "setup: each of the first three hosts is lost and replaced, and a client goes on" {
+	on_hosts host1 host2 host3 host4 host5 host6 <<-'end'
+		set_up host4 host5 host6
+		on host3 'raft-setup invite app >/mnt/invitation'
+		on client 'raft-setup client - </mnt/invitation && raft-append 0'
+		for n in 1 2 3; do
+			lose host$n
+			commands_of_setup 'Replace a host' |
+				sed -z "s/^host2/host$((n + 1))/; t edit; s/^host4/host$((n + 3))/
+					:edit; s/remove 1/remove $n/" >commands
+			run_commands host1
+			on client "raft-append $n"
+		done
+		on host6 'raft-status --wait=healthy && raft-status -v 2>&1 | grep "members 4, 5, 6 can sign"'
+		on client 'raft-dump --raw | cmp - <(seq 0 3)'
+		on host6 'raft-cert revoke /var/lib/raftkit/tls app'
+		on client 'raft-append x; [ $? = 8 ]'
+	end
+}
+
+@test "setup: all addresses change, and a restore keeps clients, tokens and revocations" {
+	on_hosts host1 host2 host3 <<-'end'
+		set_up
+		tls=/var/lib/raftkit/tls
+		on host3 'raft-setup invite app >/mnt/invitation'
+		on client 'raft-setup client - </mnt/invitation && raft-append before'
+		on host2 "raft-cert token $tls bot >/mnt/token && raft-cert client $tls gone &&
+			raft-cert revoke $tls gone && cp -r $tls/gone $tls/ca.pem /mnt && cp -r $tls /mnt/old-member"
+		on host1 'until raft-dump --raw /var/lib/raftkit/1 | grep before; do sleep 0.1; done'
+		sed -i s/10.9.0/10.8.0/ hosts
+		for name in client host1 host2 host3; do
+			on $name "ip address flush dev eth0 && sed -i s/10.9.0/10.8.0/ /etc/hosts &&
+				ip address add $(sed -n "s/ $name\$//p" hosts)/24 dev eth0"
+		done
+		follow_setup 'Snapshots, clones and restored machines'
+		on host3 'raft-status --wait=healthy && raft-status -v 2>&1 | grep "members 14, 15, 16 can sign"'
+		on client 'echo host2:7400 >/etc/raftkit/members && raft-append after'
+		on client "raft-dump --tls= --cacert=/mnt/ca.pem --token-file=/mnt/token --raw | xargs | grep -x 'before after'"
+		on client 'for dir in gone old-member; do raft-append --tls=/mnt/$dir x; [ $? = 8 ] || exit; done'
+		on host1 'raft-setup -q restore --authority=/srv/authority.tar /var/lib/raftkit/1.old-* | grep "nothing to do"'
+	end
+}
+
+@test "setup: a restore refuses an authority that was saved without its revocations" {
+	on_hosts host1 <<-'end'
+		allow_setup host1
+		on host1 'raft-setup -q new && raft-snapshot save -o /srv/backup && raft-setup reset'
+		on host1 'cd /var/lib/raftkit/tls.old-* && tar -c ca.pem ca-key.pem issued >/srv/old.tar &&
+			tar -c . >/srv/whole.tar && cd /'
+		on host1 'raft-setup restore --authority=/srv/old.tar /srv/backup; [ $? = 7 ]'
+		on host1 'raft-setup restore --authority=/srv/backup /srv/backup; [ $? = 2 ]'
+		on host1 'raft-setup restore --authority=/srv/whole.tar /srv/backup && raft-append x'
+	end
+}
+
+@test "setup: without --share-key one host signs, and the status warns once that is removed" {
+	on_hosts host1 host2 host3 <<-'end'
+		allow_setup host1 host2 host3
+		on host1 'raft-setup -q new && raft-setup authority save >/mnt/authority.tar'
+		for name in host2 host3; do join $name; done
+		on host2 'until raft-status -v 2>&1 | grep "only member 1 can sign"; do sleep 0.1; done'
+		lose host1
+		on host2 'raft-setup remove 1; [ $? = 3 ]'
+		page='curl -s --unix-socket /run/raftkit/2.sock -H "Accept: text/html" localhost'
+		on host2 "raft-status --wait=leader && $page | grep 'raft-setup remove 1'"
+		on host2 'raft-member remove 1 && raft-status --wait=healthy'
+		on host2 'raft-status --plugin | grep "^RAFT WARNING.*no member can sign"'
+		on host2 "$page | grep 'raft-setup authority load &lt;'"
+		on host2 'raft-setup authority load </mnt/authority.tar && raft-status --plugin'
+	end
+}
+
+@test "setup: reset says what it costs, asks on a terminal, and can be undone" {
+	on_hosts host1 host2 host3 <<-'end'
+		set_up
+		on host3 'systemctl stop raftkit@3'
+		on host2 'echo no | script -qec "raft-setup reset" /mnt/asked; [ $? = 7 ]'
+		grep 'the cluster stops' mnt/asked
+		on host1 'raft-append one'
+		on host2 'raft-setup reset 2>/mnt/told && [ ! -L /run/raftkit/2.member ]'
+		on host2 "$(sed '1,/to undo this/d' mnt/told)"
+		on host1 'raft-append two'
+		on host2 'raft-setup new --address=other 2>&1 | grep "to move the member"'
+	end
+}
+
+@test "setup: a host that is installed again is told to remove its old member, and then works" {
+	on_hosts host1 host2 host3 <<-'end'
+		set_up
+		lose host3
+		on host1 'raft-setup invite >/mnt/invitation'
+		on host3 'RAFT_TIMEOUT=2s raft-setup join - </mnt/invitation 2>/mnt/told; [ $? = 5 ]'
+		grep "raft-setup remove 3" mnt/told
+		on host1 'raft-setup -q remove 3 && raft-status --wait=voter=4'
+		# The join that timed out has left nothing undone.
+		on host3 'systemctl stop raftkit@4 && raft-append x'
+	end
+}
+
+@test "setup: a member whose certificate has expired joins again with a new invitation" {
+	on_hosts host1 host2 <<-'end'
+		allow_setup host1 host2
+		on host1 'raft-setup -q new --for=15s'
+		join host2
+		on host2 'systemctl stop raftkit@2'
+		on host2 'while openssl x509 -checkend 0 -in /var/lib/raftkit/tls/cert.pem; do sleep 1; done; sleep 1'
+		join host2
+		on host1 'raft-append x && [ "$(raft-member list -J | wc -l)" = 2 ]'
+	end
+}
+
+@test "setup: members that are named by --address work with only IPv6" {
+	on_hosts host1 host2 <<-'end'
+		allow_setup host1 host2
+		for n in 2 3; do
+			on host$((n - 1)) "ip address flush dev eth0 && ip address add fd00::$n/64 dev eth0 nodad &&
+				sed -i 's/^10.9.0.$n /127.0.1.1 /; s/^10.9.0./fd00::/' /etc/hosts"
+		done
+		on host1 'raft-setup new 2>&1 | grep "Its addresses: fd00::2"'
+		on host1 'raft-setup -q new --address=host1'
+		join host2
+		on host2 'raft-append x'
+	end
+}
+
+@test "setup: it replaces a host of a cluster that was set up by hand" {
+	on_hosts host1 host2 host3 host4 <<-'end'
+		follow 'Set up by hand'
+		allow_setup host1 host2 host4
+		on host2 'raft-setup reset; [ $? = 7 ]'
+		on host1 'raft-setup authority save >/mnt/authority.tar'
+		lose host1
+		on host2 'raft-setup authority load </mnt/authority.tar && raft-setup -q remove 1'
+		# raft-member prints blanks, and a mail program wraps and quotes them.
+		on host2 'raft-member welcome -e localhost:7400 | fold -w 40 | sed "s/^/> /" >/mnt/invitation'
+		on host4 'raft-setup -q join - </mnt/invitation && raft-status --wait=healthy'
+		allow_setup host3
+		on host3 'raft-setup invite ann >/mnt/invitation'
+		on client 'raft-setup client - </mnt/invitation && raft-append x'
+	end
+}

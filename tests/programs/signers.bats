@@ -1,0 +1,221 @@
+#!/usr/bin/env bats
+#
+# Several members have the authority's key: who gets it, and what they tell one another.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	declare -ga at=()
+	at[1]=127.0.0.1:$(free_port)
+	export RAFT_ENDPOINTS=${at[1]} RAFT_TLS=$PWD/tls1
+	skewed -400 raft-cert -q new --for=1000d tls1 127.0.0.1
+	touch tls1/share-key
+	serve 1 --new-cluster
+	wait_for raft-status --wait=voter=1
+}
+
+teardown() {
+	kill_listed pids
+	[ -n "$BATS_TEST_COMPLETED" ] || tail ./*.trace
+}
+
+serve() { # ID OPTION...
+	raft-node serve -D "$1" --id="$1" --tls="tls$1" -l "${at[$1]}" --require-tls "${@:2}" \
+		2>>"$1.trace" 3>&- 4>&- &
+	echo $! | tee -a pids >"$1.pid"
+}
+
+# Run raft-member on the host of member ID.
+as() { # ID ARG...
+	raft-member --tls="tls$1" -e "only=${at[$1]}" "${@:2}"
+}
+
+add() { # ID [OPTION]
+	local role=--signer
+	[ "${2-}" != --witness ] || role=-q
+	at[$1]=127.0.0.1:$(free_port)
+	as 1 welcome | raft-cert -q join "$role" --address="${at[$1]}" "tls$1"
+	serve "$1" --join="${at[1]}" "${@:2}"
+	raft-status --wait="voter=$1" -t "${PATIENCE:-120}s"
+}
+
+owner() { # DIR
+	raft-cert owner -J "$1" | jq -r .name
+}
+
+lists() { # DIR NAME
+	raft-cert list "$1" | grep "^$2 "
+}
+
+says() { # TEXT
+	[[ $(raft-status) == *"$1"* ]]
+}
+
+is_refused_at() { # ID OPTION...
+	run raft-dump -e "only=${at[$1]}" --stale -n 1 "${@:2}"
+	[ "$status" -eq 8 ]
+}
+
+@test "signers: only a data member that a signer has invited gets the key" {
+	add 2
+	add 3 --witness
+	cmp tls1/ca-key.pem tls2/ca-key.pem
+	[ "$(stat -c %a tls2/ca-key.pem)" = 600 ]
+	as 2 welcome | raft-cert -q join --signer --address=a passed-on
+	cmp tls1/ca-key.pem passed-on/ca-key.pem
+
+	as 1 welcome --scope=admin ann | raft-cert -q join --signer client
+	as 1 invite 3 "${at[3]}" | raft-cert -q join --signer witness
+	raft-member --tls=tls3 welcome | raft-cert -q join --signer --address=b by-witness
+	# A witness cannot change its mind while its invitation lasts.
+	as 1 welcome >invitation
+	raft-cert -q join --address=c first <invitation
+	mkdir second
+	cp first/key.pem second/new-key.pem
+	raft-cert -q join --signer --address=c second <invitation
+	rm tls1/share-key
+	as 1 welcome | raft-cert -q join --signer --address=d unshared
+
+	raft-snapshot -q save -o backup
+	[ "$(grep -rlF "$(sed -n 2p tls1/ca-key.pem)" . | sort | xargs)" = \
+		'./passed-on/ca-key.pem ./tls1/ca-key.pem ./tls2/ca-key.pem' ]
+}
+
+@test "signers: the key is not sent in clear text" {
+	kill "$(<1.pid)"
+	wait "$(<1.pid)"
+	raft-node serve -D 1 --id=1 --tls=tls1 -l "${at[1]}" 2>>1.trace 3>&- 4>&- &
+	echo $! >>pids
+	wait_for raft-status --wait=voter=1
+	openssl req -new -key tls1/key.pem -subj /CN=x >request
+	jq -n --rawfile request request --arg secret "$(as 1 invite 2 two | cut -d ' ' -f 4)" \
+		'{$request, $secret, signer: true}' >body
+	curl -fsS --data-binary @body "http://${at[1]}/v1/join" | holds '.cert and (.authority_key | not)'
+}
+
+@test "signers: two of them never give out the same id" {
+	add 2
+	for guest in {1..6}; do
+		as $((1 + guest % 2)) welcome >"$guest.invitation"
+	done
+	for guest in {1..6}; do
+		raft-cert -q join --address="host$guest" "guest$guest" <"$guest.invitation" &
+		guests+=("$!")
+	done
+	for pid in "${guests[@]}"; do wait "$pid"; done
+	[ "$(for guest in guest?; do owner "$guest"; done | sort -u | wc -l)" -eq 6 ]
+}
+
+@test "signers: without a leader, a new member gets no id" {
+	add 2
+	as 2 welcome >invitation
+	kill -9 "$(<1.pid)"
+	wait_for fails raft-status --tls=tls2 -e "${at[2]}" --wait=leader -t 1s
+	run -5 raft-cert join --address=a guest <invitation
+	serve 1
+	wait_for raft-cert -q join --address=a guest <invitation
+}
+
+@test "signers: each lists all certificates, and none warns of one that another has renewed" {
+	skewed -350 raft-cert client tls1 web
+	touch -d yesterday tls1/web/cert.pem
+	add 2
+	add 3 --witness
+	wait_for lists tls2 web
+	wait_for says 'member 2: certificate of web expires'
+	raft-dump --tls=tls1/web -e "only=${at[2]}" -n 1
+	wait_for raft-status --plugin
+	[ "$(lists tls1 web | wc -l)" -eq 2 ]
+	[ "$(raft-cert list tls1)" = "$(raft-cert list tls2)" ]
+	[ ! -e tls3/issued ]
+	# A saved authority has the same certificate under another name.
+	cp tls2/issued/after-* tls1/issued
+	[ "$(lists tls1 web | wc -l)" -eq 2 ]
+}
+
+@test "signers: a certificate of another authority is not copied" {
+	add 2
+	raft-cert -q new other 127.0.0.1
+	raft-cert client other stranger
+	cp other/issued/* tls1/issued
+	as 1 welcome ann | raft-cert -q join ann
+	wait_for lists tls2 ann
+	fails lists tls2 stranger
+}
+
+@test "signers: revocations and tokens that two of them make at once hold at all members" {
+	add 2
+	add 3 --witness
+	for name in a b c d; do raft-cert client tls1 "$name"; done
+	wait_for lists tls2 d
+	raft-cert revoke tls1 a &
+	raft-cert revoke -e "${at[2]}" tls2 b
+	wait $!
+	for id in 1 2 3; do
+		is_refused_at "$id" --tls=tls1/a
+		is_refused_at "$id" --tls=tls1/b
+	done
+
+	# As on two sides of a broken link: no command is left to merge the lists.
+	raft-cert revoke --offline tls1 c
+	raft-cert revoke --offline tls2 d
+	raft-cert token --offline tls1 e >e.token
+	raft-cert token --offline tls2 f >f.token
+	kill -HUP "$(<1.pid)" "$(<2.pid)"
+	for id in 1 2 3; do
+		wait_for is_refused_at "$id" --tls=tls1/c
+		wait_for is_refused_at "$id" --tls=tls1/d
+		for token in e f; do
+			wait_for raft-dump -e "only=${at[id]}" --tls= --cacert=tls1/ca.pem \
+				--token-file="$token.token" -n 1
+		done
+	done
+}
+
+@test "signers: an invitation renews an expired member in place, but not a revoked or a foreign one" {
+	for id in 2 3; do skewed -380 raft-cert member tls1 "$id" 127.0.0.1; done
+	raft-cert -q revoke tls1 'member 3'
+	raft-cert -q new other 127.0.0.1
+	as 1 welcome >invitation
+	run -7 raft-cert join --renew --address=two tls1/member-3 <invitation
+	run -7 raft-cert join --renew --address=two other <invitation
+	as 1 welcome ann >client.invitation
+	run -2 raft-cert join --renew tls1/member-2 <client.invitation
+
+	key=$(cksum <tls1/member-2/key.pem)
+	raft-cert -q join --renew --address=two --name=two.example --name='no name' tls1/member-2 <invitation
+	[ "$(owner tls1/member-2)" = 'member 2' ]
+	[ "$(cksum <tls1/member-2/key.pem)" = "$key" ]
+	openssl x509 -noout -checkend 0 -in tls1/member-2/cert.pem
+	openssl x509 -noout -checkhost two.example -in tls1/member-2/cert.pem | grep 'does match'
+}
+
+@test "signers: a member without the key invites itself, but no other member that exists" {
+	rm tls1/share-key
+	add 2
+	raft-cert member tls1 3 127.0.0.1
+	for id in 1 3; do
+		run -8 raft-member --tls=tls2 invite "$id" host
+		[[ $output == *"member $id exists"* ]]
+	done
+	raft-member --tls=tls2 invite 2 host
+	raft-member --tls=tls2 invite 4 host | raft-cert -q join --name=other four
+	openssl x509 -noout -checkhost other -in four/cert.pem | grep 'does NOT match'
+	grep 'invited member 4 .* member 2 has asked' 1.trace
+}
+
+@test "signers: revoking a name that has only an invitation cancels that" {
+	as 1 welcome --scope=admin ann >invitation
+	run -3 raft-cert revoke tls1 ann
+	run -8 raft-cert join ann <invitation
+	as 1 welcome ann | tr ' ' , | raft-cert -q join ann
+	raft-append --tls=ann x
+}
+
+@test "signers: a dry run prints no invitation" {
+	run -2 --separate-stderr raft-member -n welcome ann
+	[ -z "$output" ]
+	run -2 --separate-stderr raft-member --dry-run invite 2 two
+	[ -z "$output" ]
+}
