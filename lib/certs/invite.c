@@ -13,7 +13,6 @@
 #include "base/mem.h"
 #include "certs/cert_warnings.h"
 #include "certs/invitations.h"
-#include "members/members.h"
 #include "node/parser.h"
 #include "node/reply.h"
 #include "tls/cert_dir.h"
@@ -162,7 +161,7 @@ static bool
 takes_other_id(const struct node *n, rk_id asker, rk_id id)
 {
 	return id != 0 && id != asker && asker != n->self.id &&
-	       (members_url(n, id) != NULL || id == n->self.id ||
+	       (addresses_find(&n->addresses, id) != NULL || id == n->self.id ||
 		cert_dir_has_valid(n->settings.tls, id, clock_wall_ms()));
 }
 
@@ -513,6 +512,8 @@ on_id(void *user, struct outbound_call *call,
 static void
 ask_for_id(struct node *n, struct inbound_request *r)
 {
+	const char *leader =
+		addresses_find(&n->addresses, core_leader(n->core));
 	struct id_call c = {.node = n, .request = r};
 	struct rk_error err;
 	char body[64];
@@ -524,13 +525,13 @@ ask_for_id(struct node *n, struct inbound_request *r)
 			    &err);
 	} else if (node_is_leader(n)) {
 		join(n, r, invitations_reserve_id(n, c.least));
-	} else if (members_leader_url(n) == NULL) {
+	} else if (leader == NULL) {
 		join_unreserved(n, r, c.least);
 	} else {
 		snprintf(body, sizeof body, "{\"least\":%" PRIu64 "}", c.least);
 		node_ask(n, (struct outbound_request){
 				    .method = "POST",
-				    .url = members_leader_url(n),
+				    .url = leader,
 				    .path = "/v1/ids",
 				    .lane = LANE_STATUS,
 				    .head = slice_of_text(body),

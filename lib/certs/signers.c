@@ -6,7 +6,6 @@
 #include "base/mem.h"
 #include "certs/cert_warnings.h"
 #include "core/configuration.h"
-#include "members/members.h"
 #include "node/reply.h"
 #include "tls/cert_dir.h"
 
@@ -118,12 +117,13 @@ on_listed(struct node *n, void *job, struct rk_error *err)
 	struct payload *body = payload_new_take(&j->text);
 
 	if (err->code || n->ending.is_closing ||
-	    members_url(n, j->source->id) == NULL)
+	    addresses_find(&n->addresses, j->source->id) == NULL)
 		end_asking(j->source, true);
 	else
 		node_ask(n, (struct outbound_request){
 				    .method = "POST",
-				    .url = members_url(n, j->source->id),
+				    .url = addresses_find(&n->addresses,
+							  j->source->id),
 				    .path = "/v1/issued",
 				    .lane = LANE_STATUS,
 				    .payload = body,

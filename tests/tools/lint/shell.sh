@@ -3,7 +3,8 @@
 set -eu
 
 # shellcheck disable=SC2046 # File names here hold no spaces.
-shellcheck -x -a $(git ls-files '*.sh' ':!cmd/setup' '.ci/run' '*/ports/shuf' '*/bin/kill')
+shellcheck $(git ls-files '*.sh' ':!cmd/*setup*' '.ci/run' '*/ports/shuf' '*/bin/kill')
+shellcheck --external-sources --check-sourced cmd/raft-setup.sh
 bats=$(git ls-files '*.bats' '*.bash')
 # shellcheck disable=SC2086 # A list of files.
 # SC2030, SC2031: each bats test is a subshell on purpose.
