@@ -14,8 +14,8 @@
 /* Whether `path` is a regular file of the effective user. */
 bool own_file_stat(const char *path, struct stat *st);
 
-/* Replace such a file atomically, and keep its mode and group. False: it is
- * unchanged. */
+/* Replace such a file atomically, and keep its mode, group and ACL. False: it
+ * is unchanged. */
 bool own_file_replace(const char *path, struct slice data);
 
 #endif /* BASE_OWN_FILE_H */

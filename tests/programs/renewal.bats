@@ -97,6 +97,15 @@ ask() { # DIR KEY-DIR
 	run -8 raft-dump --tls=old -n 1
 }
 
+@test "renewal: a certificate that is shared by an ACL stays so" {
+	issue 300 web
+	setfacl -m "g:$(id -g):r" tls/web/cert.pem || skip 'no ACL can be set here'
+	getfacl tls/web/cert.pem >before
+	raft-append --tls=tls/web one
+	[[ $(until_of tls/web) > "$(date -u -d '364 days' +%F)" ]]
+	getfacl tls/web/cert.pem | diff before -
+}
+
 @test "renewal: members refuse a chosen lifetime, a revoked, young or stolen certificate" {
 	issue 28 guest --for=30d
 	cp -a tls/guest before
