@@ -880,18 +880,23 @@ static enum rk_code
 unreachable(const struct client *c, const struct client_request *q,
 	    struct rk_error *err)
 {
+	const char *advice = "Is a member running there? Set the address with "
+			     "-e or RAFT_ENDPOINTS";
 	struct bytes text = {.data = NULL};
+	size_t i;
 
+	for (i = 0; i < c->endpoint_count; i++) {
+		if (c->endpoints[i].cause == CAUSE_NO_TLS)
+			advice = "Check the address, and the TLS settings of "
+				 "the server there";
+	}
 	describe_endpoints(c, &text);
 	error_set(err, RK_UNREACHABLE, "%s %.*s",
 		  c->endpoint_count == 1 ? "cannot reach"
 					 : "no endpoint reachable:",
 		  (int)text.len, (const char *)text.data);
 	bytes_close(&text);
-	return error_hint(err,
-			  "%s. Is a member running there? Set the address with "
-			  "-e or RAFT_ENDPOINTS",
-			  nothing_done(q));
+	return error_hint(err, "%s. %s", nothing_done(q), advice);
 }
 
 static enum rk_code

@@ -313,6 +313,10 @@ chain_fault(gnutls_session_t session, const char *host,
 		*cause = CAUSE_OTHER_NAMES;
 		return name_others(session, text);
 	}
+	if ((status & GNUTLS_CERT_INSECURE_ALGORITHM) != 0)
+		return "its certificate has a weak key or signature";
+	if ((status & GNUTLS_CERT_MISSING_OCSP_STATUS) != 0)
+		return "its certificate needs a stapled OCSP response";
 	return "its certificate is not valid";
 }
 

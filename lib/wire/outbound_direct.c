@@ -332,9 +332,10 @@ finish(struct outbound_link *l, bool has_ended)
 /* The state of a connection, after the bytes that have come. */
 enum input { INPUT_OPEN, INPUT_ENDED, INPUT_CUT };
 
-/* Use the bytes that were added to l->in. */
+/* Use the bytes that were added to l->in. `lost` is the message if the reply
+ * remains incomplete. */
 static void
-read_reply(struct outbound_link *l, enum input input)
+read_reply(struct outbound_link *l, enum input input, const char *lost)
 {
 	struct outbound_call *c = l->call;
 
@@ -350,12 +351,29 @@ read_reply(struct outbound_link *l, enum input input)
 		link_fail(l,
 			  c->too_long ? OUTBOUND_TOO_LONG : OUTBOUND_MALFORMED);
 	} else if (input != INPUT_OPEN) {
-		link_fail(l, OUTBOUND_LOST);
+		link_fail(l, lost);
 	}
 }
 
+/* The message `what`, with GnuTLS's reason or the server's alert if `why` is
+ * not NULL. It lasts as long as the call. */
+static const char *
+explain(struct outbound_call *c, const char *what, const char *why)
+{
+	size_t len;
+
+	if (why == NULL)
+		return what;
+	len = strlen(why);
+	if (len > 0 && why[len - 1] == '.')
+		len--;
+	snprintf(c->transfer.why, sizeof c->transfer.why, "%s (%.*s)", what,
+		 (int)len, why);
+	return c->transfer.why;
+}
+
 static void
-handshake_failed(struct outbound_link *l)
+handshake_failed(struct outbound_link *l, const char *why)
 {
 	const char *fault = tls_session_server_fault(direct(l)->tls);
 	struct outbound_call *c = l->call;
@@ -364,9 +382,12 @@ handshake_failed(struct outbound_link *l)
 	/* An earlier connection may have carried the request. */
 	if (fault != NULL && !c->was_sent)
 		link_call_end(c, OUTBOUND_DISTRUSTED, fault);
+	else if (fault != NULL)
+		link_call_unconnected(c, fault);
 	else
-		link_call_unconnected(c,
-				      fault != NULL ? fault : OUTBOUND_NO_TLS);
+		link_call_end(c,
+			      c->was_sent ? OUTBOUND_CUT : OUTBOUND_UNREACHABLE,
+			      explain(c, OUTBOUND_NO_TLS, why));
 	c->may_have_moved = true;
 	link_free(l);
 }
@@ -378,20 +399,22 @@ decrypt(struct outbound_link *l, struct slice cipher)
 {
 	struct direct_link *d = direct(l);
 	enum tls_result result = TLS_BAD;
-	const char *ignored;
+	const char *why = NULL;
 
 	if (cipher.len > 0)
 		result = tls_session_receive(d->tls, cipher, &l->in,
-					     &d->cipher_out, &ignored);
+					     &d->cipher_out, &why);
 	if (d->is_open) {
-		read_reply(l, result == TLS_OPEN  ? INPUT_OPEN
-			      : result == TLS_END ? INPUT_ENDED
-						  : INPUT_CUT);
+		read_reply(l,
+			   result == TLS_OPEN  ? INPUT_OPEN
+			   : result == TLS_END ? INPUT_ENDED
+					       : INPUT_CUT,
+			   explain(l->call, OUTBOUND_LOST, why));
 	} else if (result == TLS_OPEN || result == TLS_HANDSHAKE) {
 		d->is_open = result == TLS_OPEN;
 		send_some(l);
 	} else {
-		handshake_failed(l);
+		handshake_failed(l, why);
 	}
 }
 
@@ -414,10 +437,10 @@ receive_some(struct outbound_link *l)
 		decrypt(l, (struct slice){to->data, n > 0 ? (size_t)n : 0});
 	} else if (n > 0) {
 		l->in.len += (size_t)n;
-		read_reply(l, INPUT_OPEN);
+		read_reply(l, INPUT_OPEN, OUTBOUND_LOST);
 	} else {
-		read_reply(l,
-			   n == 0 && !d->was_reset ? INPUT_ENDED : INPUT_CUT);
+		read_reply(l, n == 0 && !d->was_reset ? INPUT_ENDED : INPUT_CUT,
+			   OUTBOUND_LOST);
 	}
 }
 

@@ -99,7 +99,31 @@ refuses() { # DIR HOST REASON
 	ask strong 127.0.0.1
 	rm seen
 	KEY=rsa:1024 issue weak subjectAltName=IP:127.0.0.1
-	refuses weak 127.0.0.1 ''
+	refuses weak 127.0.0.1 'has a weak key'
+}
+
+@test "trust: a certificate that must have a staple is refused without one" {
+	issue stapled subjectAltName=IP:127.0.0.1 tlsfeature=status_request
+	refuses stapled 127.0.0.1 'needs a stapled OCSP response'
+}
+
+@test "trust: a failed handshake has its reason" {
+	KEY=rsa:2048 issue unsigning subjectAltName=IP:127.0.0.1 keyUsage=keyEncipherment
+	run -4 ask unsigning 127.0.0.1
+	[[ $output == *'no TLS connection (Key usage violation'*'detected)'* ]]
+	FLAW=name run -4 ask tls localhost
+	[[ $output == *'no TLS connection ('*'name'*'not recognized)'* ]]
+	FLAW=protocol run -4 ask tls 127.0.0.1
+	[[ $output == *'no TLS connection ('*version* ]]
+	FLAW=cipher run -4 ask tls 127.0.0.1
+	[[ $output == *'no TLS connection (Handshake failed)'* ]]
+	[[ $output == *'TLS settings of the server'* ]]
+}
+
+# With TLS 1.3 the client has finished its handshake before the server decides.
+@test "trust: an alert after the handshake is reported" {
+	FLAW=client run -4 ask tls 127.0.0.1
+	[[ $output == *'lost connection (CA is unknown)'* ]]
 }
 
 @test "trust: a reply that ends without close_notify is cut" {
