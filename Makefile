@@ -61,7 +61,7 @@ endif
 B ?= build/$(KIND)
 
 DEPS = libcurl jansson gnutls libzstd
-DEPS_LEAST = libcurl >= 7.87 jansson >= 2.13 gnutls >= 3.7 libzstd >= 1.4
+DEPS_LEAST = libcurl >= 7.81 jansson >= 2.13 gnutls >= 3.7 libzstd >= 1.4
 DEPS_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(DEPS) 2>/dev/null)
 DEPS_LIBS := $(shell $(PKG_CONFIG) --libs $(DEPS) 2>/dev/null)
 # The others are loaded when they are used; see lib/base/lazy.h.
@@ -153,10 +153,11 @@ always:
 
 # An empty library that is linked with what lazy.c loads. It tells that file the
 # sonames, which differ between libcurl's flavours, and dpkg-shlibdeps the packages.
+# The functions tell it their versions, and are those that lazy.c looks for.
 $B/needed.so: | libraries
 	$(call begin,LINK)
 	$Q$(CC) $(LDFLAGS) -shared -o $@ -Wl,--no-as-needed $(DEPS_LIBS) \
-		-Wl,-u,curl_easy_header,-u,gnutls_priority_init2,-u,ZSTD_compressStream2
+		-Wl,-u,curl_url_strerror,-u,gnutls_priority_init2,-u,ZSTD_compressStream2
 soname = $$($(READELF) -d $B/needed.so | grep -o -m 1 'lib$1[-a-z]*\.so[.0-9]*')
 $B/lib/base/lazy.o: OUR_CPPFLAGS += -DRK_CURL_FILE=\"$(call soname,curl)\" \
 	-DRK_GNUTLS_FILE=\"$(call soname,gnutls)\"

@@ -14,9 +14,9 @@ _Static_assert(sizeof RK_CURL_FILE > 1 && sizeof RK_GNUTLS_FILE > 1,
 	       "the build needs readelf, and a shared libcurl and GnuTLS");
 static const struct {
 	const char *file;
-	const char *newest; /* Of the functions that are used. */
+	const char *newest; /* A function that too old versions lack. */
 } libraries[] = {
-	[LAZY_CURL] = {RK_CURL_FILE, "curl_easy_header"},
+	[LAZY_CURL] = {RK_CURL_FILE, "curl_url_strerror"},
 	[LAZY_GNUTLS] = {RK_GNUTLS_FILE, "gnutls_priority_init2"},
 	[LAZY_ZSTD] = {"libzstd.so.1", "ZSTD_compressStream2"},
 };

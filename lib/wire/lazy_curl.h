@@ -20,7 +20,6 @@
 /* clang-format off */
 #define curl_easy_cleanup LAZY(LAZY_CURL, curl_easy_cleanup)
 #define curl_easy_getinfo LAZY(LAZY_CURL, curl_easy_getinfo)
-#define curl_easy_header LAZY(LAZY_CURL, curl_easy_header)
 #define curl_easy_init LAZY(LAZY_CURL, curl_easy_init)
 #define curl_easy_pause LAZY(LAZY_CURL, curl_easy_pause)
 #define curl_easy_recv LAZY(LAZY_CURL, curl_easy_recv)

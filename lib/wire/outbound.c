@@ -38,9 +38,14 @@
  * below it, and both OpenSSL and GnuTLS accept it as an empty directory. */
 #define NO_AUTHORITIES "/dev/null"
 
-/* libcurl 7.87 has CURLOPT_CA_CACHE_TIMEOUT. The Makefile checks the same. */
-#define CURL_LEAST      0x075700
-#define CURL_LEAST_TEXT "7.87"
+/* The oldest version that is tested. Before 7.80, nothing keeps libcurl from
+ * sending a request twice; see on_send(). The Makefile checks the same. */
+#define CURL_LEAST      0x075100
+#define CURL_LEAST_TEXT "7.81"
+
+/* CURLOPT_CA_CACHE_TIMEOUT, which came with that cache in version 7.87. The
+ * library may be newer than the headers were. */
+#define CA_CACHE_TIMEOUT ((CURLoption)321)
 
 /* For a multi handle. All versions have these options, so only a lack of memory
  * makes a call fail, and that aborts. */
@@ -83,7 +88,7 @@ transfer_require(struct transfer *t, CURLcode result, const char *option)
 static void
 turn_off(struct transfer *t, CURLcode result, const char *option)
 {
-	if (result != CURLE_NOT_BUILT_IN)
+	if (result != CURLE_NOT_BUILT_IN && result != CURLE_UNKNOWN_OPTION)
 		transfer_require(t, result, option);
 }
 
@@ -99,7 +104,6 @@ transfer_init(struct transfer *t, struct outbound_lane *lane,
 	*t = (struct transfer){.lane = lane, .easy = e, .end = end};
 	TRANSFER_SET(t, CURLOPT_PRIVATE, t);
 	TRANSFER_SET(t, CURLOPT_ERRORBUFFER, t->why);
-	TRANSFER_SET(t, CURLOPT_PROTOCOLS_STR, "http");
 	TRANSFER_SET(t, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	TRANSFER_SET(t, CURLOPT_PROXY, "");
 	TRANSFER_SET(t, CURLOPT_NOPROXY, "*");
@@ -120,10 +124,8 @@ set_tls(struct transfer *t, const struct outbound_tls *tls)
 	const struct tls_files *f = &tls->files;
 	CURL *e = t->easy;
 
-	/* Plain HTTP remains for the migration to TLS. */
-	TRANSFER_SET(t, CURLOPT_PROTOCOLS_STR, "http,https");
 	/* Otherwise libcurl would not read a changed file again. */
-	turn_off(t, curl_easy_setopt(e, CURLOPT_CA_CACHE_TIMEOUT, 0L),
+	turn_off(t, curl_easy_setopt(e, CA_CACHE_TIMEOUT, 0L),
 		 "CURLOPT_CA_CACHE_TIMEOUT");
 	TRANSFER_SET(t, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 	TRANSFER_SET(t, CURLOPT_CAINFO, f->authority);
@@ -196,6 +198,7 @@ transfer_set_url(struct transfer *t)
 
 	t->is_clear =
 		!tls->is_on || (tls->is_clear_allowed && !host_requires_tls(t));
+	/* Whatever scheme t->url has, libcurl gets no other protocol. */
 	bytes_append_text(&url, t->is_clear ? "http://" : "https://");
 	bytes_append_text(&url, outbound_host(&t->url));
 	bytes_append_char(&url, '\0');
@@ -337,6 +340,7 @@ transfer_explain(struct transfer *t, CURLcode result)
 	else if (result == CURLE_OPERATION_TIMEDOUT)
 		text = OUTBOUND_CONNECT_LATE;
 	else if (result == CURLE_SSL_CONNECT_ERROR)
+		/* Without a reason: released clients compare this text. */
 		text = OUTBOUND_NO_TLS;
 	else if (t->why[0] == '\0')
 		text = curl_easy_strerror(result);

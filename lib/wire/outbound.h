@@ -119,7 +119,8 @@ struct outbound_request {
 
 /* ---- for a member ---- */
 
-/* RK_FAILED if libcurl cannot be loaded, or is too old. */
+/* RK_FAILED if libcurl cannot be loaded, or is too old. The thread must block
+ * SIGPIPE, as a member's threads do: older versions let OpenSSL raise it. */
 RK_CHECKED enum rk_code outbound_open(struct outbound **out,
 				      struct rk_error *err);
 

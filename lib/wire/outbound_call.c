@@ -268,12 +268,13 @@ on_write(char *from, size_t size, size_t count, void *user)
 static size_t
 on_header(char *from, size_t size, size_t count, void *user)
 {
+	const struct slice line = {(uint8_t *)from, size * count};
 	struct outbound_call *c = user;
 
 	if (c->header != NULL)
-		c->header(c->user,
-			  (struct slice){(uint8_t *)from, size * count});
-	return size * count;
+		c->header(c->user, line);
+	c->too_long = !direct_keep_line(&c->direct, line);
+	return c->too_long ? 0 : line.len;
 }
 
 /* ---- the end of a call ---- */
@@ -288,6 +289,7 @@ reset(struct outbound_call *c)
 	payload_unref(c->payload);
 	c->payload = NULL;
 	c->transfer.url.len = c->head.len = c->reply.len = c->sent = 0;
+	c->direct.fields.len = 0;
 	c->was_sent = false;
 	c->transfer.host = NULL;
 }
@@ -639,13 +641,5 @@ outbound_was_sent(const struct outbound_call *call)
 const char *
 outbound_reply_header(const struct outbound_call *call, const char *name)
 {
-	CURL *e = call->transfer.easy;
-	struct curl_header *header;
-
-	if (call->transfer.lane->out->is_client)
-		return direct_header(&call->direct, name);
-	if (e == NULL || curl_easy_header(e, name, 0, CURLH_HEADER, -1,
-					  &header) != CURLHE_OK)
-		return NULL;
-	return header->value;
+	return direct_header(&call->direct, name);
 }

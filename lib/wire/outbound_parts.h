@@ -172,6 +172,10 @@ struct direct_reply {
 /* Continue c->direct with the bytes of `in`, and remove those that it used. */
 void direct_read(struct outbound_call *c, struct bytes *in);
 
+/* For a call through libcurl: keep a line of the head for direct_header().
+ * False: the head is too long. */
+bool direct_keep_line(struct direct_reply *r, struct slice line);
+
 const char *direct_header(const struct direct_reply *r, const char *name);
 
 /* ---- outbound_call.c: one request and its reply ---- */
@@ -218,9 +222,9 @@ struct outbound_call {
 	void (*header)(void *user, struct slice line);
 	/* The socket that it goes to, if that may offer to relay; or "". */
 	char socket[LIMIT_URL_BYTES];
+	struct direct_reply direct; /* Through libcurl: only its `fields`. */
 	/* The rest is only for calls on links: to peers, and direct ones. */
 	unsigned first_address; /* As in the request. */
-	struct direct_reply direct;
 	struct {
 		uint64_t until_ms; /* For all attempts together. */
 		size_t addresses;  /* How many the host's name has. */

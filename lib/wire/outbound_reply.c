@@ -38,6 +38,20 @@ direct_header(const struct direct_reply *r, const char *name)
 	return NULL;
 }
 
+bool
+direct_keep_line(struct direct_reply *r, struct slice line)
+{
+	while (line.len > 0 &&
+	       memchr("\r\n \t", line.data[line.len - 1], 4) != NULL)
+		line.len--;
+	/* An interim reply may have come before. */
+	if (line.len >= 5 && memcmp(line.data, "HTTP/", 5) == 0)
+		r->fields.len = 0;
+	bytes_append(&r->fields, line.data, line.len);
+	bytes_append_char(&r->fields, '\0');
+	return r->fields.len <= HEAD_BYTES;
+}
+
 static enum direct_stage
 read_status(struct direct_reply *r, const char *line)
 {

@@ -185,6 +185,42 @@ head_of_the_reply_comes_line_by_line(void **state)
 	end(&t);
 }
 
+/* Answers with the body of the request, and then ends the head. */
+static enum fake_action
+head_as_asked(void *user, const struct fake_request *r, struct bytes *out)
+{
+	(void)user;
+	bytes_append(out, r->body.data, r->body.len);
+	bytes_append_text(out, "Content-Length: 0\r\n\r\n");
+	return FAKE_REPLY;
+}
+
+static void
+headers_are_those_of_the_final_reply(void **state)
+{
+	static const char *const cases[][2] = {
+		{"HTTP/1.1 200 OK\r\nRAFT-INDEX: \t7 \r\n", "7"},
+		{"HTTP/1.1 200 OK\r\nRaft-Index-Of: 7\r\n", ""},
+		{"HTTP/1.1 103 Early\r\nRaft-Index: 7\r\n\r\n"
+		 "HTTP/1.1 200 OK\r\nRaft-Index: 8\r\n",
+		 "8"},
+		{"no HTTP\r\n", ""},
+	};
+	struct talk t;
+	size_t i;
+
+	begin(&t, state, head_as_asked);
+	for (i = 0; i < LEN(cases); i++) {
+		renew(&t);
+		t.q.method = "POST";
+		t.q.head = (struct slice){(const uint8_t *)cases[i][0],
+					  strlen(cases[i][0])};
+		ask(&t);
+		assert_string_equal(t.r.header, cases[i][1]);
+	}
+	end(&t);
+}
+
 static void
 reply_comes_with_status_headers_and_body(void **state)
 {
@@ -815,6 +851,8 @@ main(void)
 		cmocka_unit_test(transfer_stalls_only_after_its_last_byte),
 		cmocka_unit_test(reply_comes_with_status_headers_and_body),
 		DIRECT(reply_comes_with_status_headers_and_body),
+		cmocka_unit_test(headers_are_those_of_the_final_reply),
+		DIRECT(headers_are_those_of_the_final_reply),
 		cmocka_unit_test(head_of_the_reply_comes_line_by_line),
 		TO_MEMBER(head_of_the_reply_comes_line_by_line),
 		cmocka_unit_test(body_of_any_size_is_head_then_payload),

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "fake_server.h"
@@ -63,6 +64,9 @@ struct result {
 	enum outbound_outcome outcome;
 };
 
+/* Replies wait for this. libcurl watches no socket whose reply is there. */
+static atomic_bool has_run;
+
 /* What a server has seen: a bit a path. */
 static enum fake_action
 serve(void *user, const struct fake_request *r, struct bytes *out)
@@ -70,6 +74,8 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 	atomic_uint *seen = user;
 
 	*seen |= 1U << atoi(r->path + 1);
+	while (!has_run)
+		usleep(100);
 	fake_reply(out, 200, "", "ok");
 	return FAKE_REPLY;
 }
@@ -94,6 +100,7 @@ call(struct outbound *out, const char *url, bool is_peer, unsigned from,
 	char path[8];
 	unsigned i;
 
+	has_run = false;
 	for (i = 0; i < count; i++) {
 		results[i] = (struct result){.ended = 0};
 		snprintf(path, sizeof path, "/%u", from + i);
@@ -108,6 +115,8 @@ call(struct outbound *out, const char *url, bool is_peer, unsigned from,
 					    .user = &results[i],
 					    .done = on_done});
 	}
+	outbound_wait(out, 0);
+	has_run = true;
 	for (i = 0; i < count; i++) {
 		while (results[i].ended == 0)
 			outbound_wait(out, DEADLINE_MS);

@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <curl/curl.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -121,7 +122,8 @@ refused_option_fails_the_call_unless_it_turns_off_what_is_missing(void **state)
 				 0);
 		assert_int_equal(t.reply.outcome, OUTBOUND_UNREACHABLE);
 		assert_string_equal(t.why, "libcurl refuses CURLOPT_CAINFO");
-		refused = CURLOPT_CA_CACHE_TIMEOUT;
+		refused = (CURLoption)321; /* CURLOPT_CA_CACHE_TIMEOUT */
+		refusal = is_peer ? CURLE_NOT_BUILT_IN : CURLE_UNKNOWN_OPTION;
 		assert_int_equal(talk_ask_with(&t, "/read",
 					       (struct slice){NULL, 0},
 					       is_peer),
@@ -300,5 +302,6 @@ main(void)
 			handshake_with_old_certificates_is_not_waited_for),
 	};
 
+	signal(SIGPIPE, SIG_IGN); /* See outbound_open(). */
 	return unit_run("outbound_tls", tests, LEN(tests));
 }
