@@ -11,8 +11,8 @@
 #   make check-sim, check-bugs, check-crash, check-net, check-work, check-damage,
 #        check-spec, check-fuzz, check-page, check-alerts, check-install,
 #        check-distro, check-arm, check-sanitize, check-memory, check-threads,
-#        check-library, check-musl, check-containers, coverage, soak:
-#        see tests/README.md
+#        check-library, check-musl, check-oldest, check-containers, coverage,
+#        soak: see tests/README.md
 #   make rows            situations, and the tests that hold them
 #   make bench           measure it; see tests/bench/suite.mk
 #   make SANITIZE=address,undefined check    a tree of its own
@@ -74,6 +74,8 @@ COMMIT := $(shell cut -d ' ' -f 1 .commit 2>/dev/null || \
 
 MACHINE := $(shell $(CC) -dumpmachine 2>/dev/null)
 IS_GCC := $(shell $(CC) --version 2>/dev/null | grep -qi '^gcc\|Free Software' && echo 1)
+# Some of the hardening needs gcc 12.
+IS_OLD_GCC := $(if $(IS_GCC),$(filter 10 10.% 11 11.%,$(shell $(CC) -dumpversion)))
 
 # Files over 2 GiB on 32-bit systems. time_t stays as the system has it, as it is part
 # of the interface of GnuTLS.
@@ -92,7 +94,7 @@ OUR_CFLAGS = -std=c11 -O2 -g -MMD -MP -pthread -fvisibility=hidden -fPIC \
 OUR_LDFLAGS = -pthread -Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack \
 	-Wl,--as-needed -Wl,--no-copy-dt-needed-entries
 ifeq ($(SANITIZE),)
-OUR_CFLAGS += -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3 \
+OUR_CFLAGS += -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=$(if $(IS_OLD_GCC),2,3) \
 	-fstack-clash-protection \
 	$(if $(filter x86_64-%,$(MACHINE)),-fcf-protection=full)
 else
@@ -101,8 +103,8 @@ OUR_CFLAGS += -fsanitize=$(SANITIZE) -fno-sanitize-recover=all \
 OUR_LDFLAGS += -fsanitize=$(SANITIZE)
 endif
 ifeq ($(IS_GCC),1)
-OUR_CFLAGS += -ftrivial-auto-var-init=zero -Wduplicated-cond -Wlogical-op \
-	-Wtrampolines -Wbidi-chars=any
+OUR_CFLAGS += -Wduplicated-cond -Wlogical-op -Wtrampolines \
+	$(if $(IS_OLD_GCC),,-ftrivial-auto-var-init=zero -Wbidi-chars=any)
 endif
 ifeq ($(WERROR),1)
 OUR_CFLAGS += -Werror
