@@ -160,6 +160,10 @@ $B/needed.so: | libraries
 	$(call begin,LINK)
 	$Q$(CC) $(LDFLAGS) -shared -o $@ -Wl,--no-as-needed $(DEPS_LIBS) \
 		-Wl,-u,curl_url_strerror,-u,gnutls_priority_init2,-u,ZSTD_compressStream2
+	@! $(READELF) -d $@ | grep -q libcurl-gnutls || \
+		$(PKG_CONFIG) --atleast-version=7.83.1 libcurl || { \
+		echo 'libcurl with GnuTLS is too old: install libcurl4-openssl-dev' >&2; \
+		rm $@; exit 1; }
 soname = $$($(READELF) -d $B/needed.so | grep -o -m 1 'lib$1[-a-z]*\.so[.0-9]*')
 $B/lib/base/lazy.o: OUR_CPPFLAGS += -DRK_CURL_FILE=\"$(call soname,curl)\" \
 	-DRK_GNUTLS_FILE=\"$(call soname,gnutls)\"

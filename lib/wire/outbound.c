@@ -41,7 +41,11 @@
 /* The oldest version that is tested. Before 7.80, nothing keeps libcurl from
  * sending a request twice; see on_send(). The Makefile checks the same. */
 #define CURL_LEAST      0x075100
-#define CURL_LEAST_TEXT "7.81"
+#define CURL_LEAST_TEXT "7.81 with OpenSSL, or 7.83.1"
+
+/* Before that, CURLOPT_CERTINFO with GnuTLS fails for most elliptic keys. So
+ * the first revocation would cut the members off from one another. */
+#define CURL_GNUTLS_LEAST 0x075301
 
 /* CURLOPT_CA_CACHE_TIMEOUT, which came with that cache in version 7.87. The
  * library may be newer than the headers were. */
@@ -472,6 +476,7 @@ static enum rk_code
 load_curl(struct rk_error *err)
 {
 	const curl_version_info_data *version;
+	bool has_gnutls;
 
 	/* libcurl reads it even then, and unsetenv() is not thread-safe. */
 	if (getauxval(AT_SECURE) != 0 && getenv("SSLKEYLOGFILE") != NULL)
@@ -483,7 +488,10 @@ load_curl(struct rk_error *err)
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		return error_set(err, RK_FAILED, "initialise libcurl");
 	version = curl_version_info(CURLVERSION_FIRST);
-	if (version->version_num >= CURL_LEAST)
+	has_gnutls = version->ssl_version != NULL &&
+		     strstr(version->ssl_version, "GnuTLS") != NULL;
+	if (version->version_num >=
+	    (has_gnutls ? CURL_GNUTLS_LEAST : CURL_LEAST))
 		return RK_OK;
 	error_set(err, RK_FAILED,
 		  "libcurl %s is too old; a member needs " CURL_LEAST_TEXT,

@@ -49,6 +49,15 @@ with_built_in(CURL *easy, CURLoption option, ...)
 	return real(easy, option, value);
 }
 
+/* What libcurl says of itself; a version of 0: the truth. */
+static curl_version_info_data claimed;
+
+static curl_version_info_data *
+claim_version(CURLversion age)
+{
+	return claimed.version_num != 0 ? &claimed : curl_version_info(age);
+}
+
 void *__real_lazy_find(enum lazy_library library, const char *name);
 void *__wrap_lazy_find(enum lazy_library library, const char *name);
 
@@ -57,7 +66,34 @@ __wrap_lazy_find(enum lazy_library library, const char *name)
 {
 	if (strcmp(name, "curl_easy_setopt") == 0)
 		return (void *)(uintptr_t)with_built_in;
+	if (strcmp(name, "curl_version_info") == 0)
+		return (void *)(uintptr_t)claim_version;
 	return __real_lazy_find(library, name);
+}
+
+static enum rk_code
+open_with(unsigned version, const char *tls)
+{
+	struct outbound *out = NULL;
+	struct rk_error err;
+	enum rk_code rc;
+
+	claimed = (curl_version_info_data){
+		.version = "7", .version_num = version, .ssl_version = tls};
+	rc = outbound_open(&out, &err);
+	claimed.version_num = 0;
+	outbound_close(out);
+	return rc;
+}
+
+static void
+libcurl_that_cannot_check_revocations_is_refused(void **state)
+{
+	(void)state;
+	assert_int_equal(open_with(0x075000, "OpenSSL/3.0.2"), RK_FAILED);
+	assert_int_equal(open_with(0x075100, "OpenSSL/3.0.2"), RK_OK);
+	assert_int_equal(open_with(0x075300, "GnuTLS/3.7.3"), RK_FAILED);
+	assert_int_equal(open_with(0x075301, "GnuTLS/3.7.3"), RK_OK);
 }
 
 static void
@@ -288,6 +324,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			libcurl_that_cannot_check_revocations_is_refused),
 		cmocka_unit_test(
 			refused_option_fails_the_call_unless_it_turns_off_what_is_missing),
 		cmocka_unit_test(
