@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/own_file.h"
 #include "certs/cert_warnings.h"
 #include "entry/line.h"
 #include "tls/authority.h"
@@ -65,12 +66,18 @@ renew_check_soon(struct node *n)
 static enum rk_code
 store_certificate(const struct node *n, struct slice cert, struct rk_error *err)
 {
-	char why[TLS_WHY_BYTES];
+	char why[TLS_WHY_BYTES], *path;
+	bool has_kept_access;
 
 	if (!trust_accepts(n->trust, cert, why))
 		return error_set(err, RK_FAILED, "received an invalid one: %s",
 				 why);
-	return file_replace(n->settings.tls, TLS_CERT, cert, err);
+	path = file_path(n->settings.tls, TLS_CERT);
+	has_kept_access = own_file_replace(path, cert);
+	mem_free(path);
+	return has_kept_access
+		       ? RK_OK
+		       : file_replace(n->settings.tls, TLS_CERT, cert, err);
 }
 
 static void

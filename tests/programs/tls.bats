@@ -399,8 +399,10 @@ follows_until_expiry() {
 	raft-cert new -q certs
 	skewed 300 raft-cert member -q certs 1 localhost 127.0.0.1
 	cp certs/member-1/*.pem certs
+	chmod 640 certs/cert.pem
 	serve
 	RAFT_TLS=certs raft-append x
+	[ "$(stat -c %a certs/cert.pem)" = 640 ]
 }
 
 @test "tls: a certificate that is not valid yet stays if no earlier one is valid" {

@@ -49,6 +49,9 @@ if [ -n "$absent" ] && ! has_apt; then
 	exit 1
 fi
 [ -n "$missing" ] || exit 0
+# Ubuntu 22.04 has a libcurl for GnuTLS that is too old.
+! grep -qs '^UBUNTU_CODENAME=jammy' /etc/os-release ||
+	missing=$(echo "$missing" | sed s/libcurl4-gnutls/libcurl4-openssl/)
 
 as_root=
 [ "$(id -u)" -eq 0 ] || as_root=sudo
