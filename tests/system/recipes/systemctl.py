@@ -2,7 +2,8 @@
 """systemctl.py - run units as systemd would, on a host in namespaces
 
 Verbs: start, stop, restart, reload, try-reload-or-restart, reload-or-restart, enable and
-disable [--now], is-active, daemon-reload, reboot; and boot, which starts what is enabled.
+disable [--now], is-active, is-enabled, daemon-reload, reboot; and boot, which starts what
+is enabled. They answer by their exit status alone, so -q changes nothing.
 It knows templates, drop-ins, and the settings of [Service] that are named below. It
 ignores all others, and dependencies. Timers never fire: the test starts their service.
 Units in /etc/systemd/system must pass `systemd-analyze verify' without a remark.
@@ -199,6 +200,9 @@ class Unit:
     def is_active(self):
         return os.path.exists(self.state)
 
+    def is_enabled(self):
+        return os.path.exists(ENABLED + self.name)
+
     def stop(self):
         if self.is_active():
             os.kill(int(read(self.state)), signal.SIGTERM)
@@ -226,13 +230,20 @@ class Unit:
         return "--now" not in sys.argv or self.start(wait)
 
     def disable(self):
-        os.remove(ENABLED + self.name)
+        if self.is_enabled():
+            os.remove(ENABLED + self.name)
         return "--now" not in sys.argv or self.stop()
 
 
 def active(pattern):
     return [n for n in fnmatch.filter(listed(RUN), pattern) if not n.endswith(".main")]
 
+
+# A unit must not keep what the caller has open, such as the lock of raft-setup.
+for descriptor in map(int, os.listdir("/proc/self/fd")):
+    if descriptor > 2:
+        with contextlib.suppress(OSError):  # That of the listing is closed already.
+            os.close(descriptor)
 
 verb, *names = [word for word in sys.argv[1:] if word[0] != "-"]
 wait = "--no-block" not in sys.argv
