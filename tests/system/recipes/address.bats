@@ -21,7 +21,9 @@ moves_from() { # HOST
 # busy machine the address may move again meanwhile.
 answers_instead_of() { # HOST
 	moves_from "$1" &&
-		on host4 'curl -fsS -m 2 192.0.2.100:7400/v1/status' |
+		on host4 'cd /etc/raftkit/tls
+			curl -fsS -m 2 --cacert ca.pem --cert cert.pem --key key.pem \
+				--connect-to ::192.0.2.100: https://localhost:7400/v1/status' |
 		holds ".id == ${owner#host}"
 }
 

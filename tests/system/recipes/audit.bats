@@ -2,12 +2,12 @@
 # The audit trail of raftkit-recipes(7).
 
 load hosts
-export RECIPE='An audit trail with daily export' SAFE=1
+export RECIPE='An audit trail with daily export'
 
 record() { # LINE...
 	printf 'alice: %s\n' "$@" >>"$MNT/expected"
 	printf '%s\n' "$@" |
-		on host2 'raft-append --tls=/mnt/alice --print=none -k audit/login'
+		as_user host2 alice 'raft-append --print=none -k audit/login'
 }
 
 is_exported() {
@@ -25,10 +25,9 @@ is_forgotten() { # TEXT
 	put_file /usr/local/bin/save-audit host{1,2,3}
 	put_file /etc/cron.d/audit host{1,2,3}
 	follow 'keep = '
-	on host1 'raft-cert client /var/lib/raftkit/tls alice
-		cp -r /var/lib/raftkit/tls/alice /mnt'
-	[[ $(follow 'release 1.4') == *'Z [member 1] release 1.4' ]]
-	echo 'member 1: release 1.4' >"$MNT/expected"
+	client_user host2 alice
+	[[ $(follow 'release 1.4') == *"Z [root@$(name_of host1)] release 1.4" ]]
+	echo "root@$(name_of host1): release 1.4" >"$MNT/expected"
 	record first{1..20} 'Köln "quoted" \ %s'
 	on host2 'raft-append -k other "no record"'
 	[[ $(cron_runs host2 /etc/cron.d/audit --check) == *CRITICAL* ]]

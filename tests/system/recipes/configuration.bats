@@ -2,7 +2,7 @@
 # The configuration file of raftkit-recipes(7).
 
 load hosts
-export RECIPE='A configuration file with history' SAFE=1
+export RECIPE='A configuration file with history'
 
 # Whether the service of each HOST was reloaded with this number.
 workers_are() { # NUMBER HOST...
@@ -38,18 +38,17 @@ is_forgotten_on() { # HOST
 	host_boot host1
 	wait_for workers_are 4 host1
 
-	on host1 'raft-cert client /var/lib/raftkit/tls ann
-		cp -r /var/lib/raftkit/tls/ann /mnt'
-	on host2 "echo '{\"workers\": 8}' >new; RAFT_TLS=/mnt/ann appconf put new 'two
+	client_user host2 ann
+	as_user host2 ann "echo '{\"workers\": 8}' >new; appconf put new 'two
 lines'"
 	wait_for workers_are 8 host{1,2,3}
 	run -1 on host2 'echo "{" >bad; appconf put bad typo'
 	run ! on host2 'appconf back 1'
 	history=$(on host1 'appconf log') first=${history%% *}
 	diff <(cut -d ' ' -f 3- <<<"$history") - <<-end
-		[member 1] first version
-		[member 2] more workers
-		[member 3] back to $first
+		[root@$(name_of host1)] first version
+		[root@$(name_of host2)] more workers
+		[root@$(name_of host3)] back to $first
 		[ann] two lines
 	end
 

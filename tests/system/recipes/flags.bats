@@ -14,9 +14,9 @@ is_off() { # FLAG
 }
 
 @test "recipe: feature flags reach curl and Python after a host has died" {
-	SAFE=1 hosts_start
-	follow 'raft-cert client'
-	cp -a "$HOSTS/host1/var/lib/raftkit/tls/flags" "$HOSTS/host3/etc/flags-tls"
+	hosts_start
+	follow 'raft-setup invite'
+	renewal_job_works host3 /etc/flags-tls
 	put_file /usr/local/bin/flag host3
 	put_file /etc/cron.d/cleanup host3
 	put_file /srv/app/flags.py host3

@@ -70,8 +70,9 @@ has_instances() { # COUNT
 		192.0.2.256:8080 192.0.2.5:65536 192.0.2.08:8080 '$(touch /srv/forged)' '' \
 		192.0.2.1:8080; do
 		n=$((n + 1))
-		printf %s "$value" | on host1 "curl -fsS -X PUT --data-binary @- --retry 20 \
-			'localhost:7400/v1/keys/@lock/web/bad%20$n?reserved=1'"
+		printf %s "$value" | on host1 "cd /var/lib/raftkit/tls
+			curl -fsS --cacert ca.pem --cert cert.pem --key key.pem -X PUT --data-binary @- \
+			--retry 20 'https://localhost:7400/v1/keys/@lock/web/bad%20$n?reserved=1'"
 	done
 
 	install_haproxy host1

@@ -5,15 +5,18 @@
 #
 #   needs_program NAME [PACKAGE]  before hosts_start: give the hosts this program, from
 #                                 PATH, build/debian, or PACKAGE of conda-forge; or skip
-#   hosts_start [COUNT]           boot host1 to hostCOUNT (3, at most 5). The first three
-#                                 run raftkit@N; with SAFE=1 it has certificates
+#   hosts_start [COUNT]           boot host1 to hostCOUNT (3, at most 5). raft-setup makes
+#                                 the first three members 1 to 3, and the others clients
 #   on HOST COMMAND               run it in a new bash -e there; output and status are its
 #   block TEXT                    print the first block of the recipe that contains TEXT
 #   follow TEXT [HOST]            run that block's commands where their prompts say
-#                                 (host1#, all#), or all of them on HOST
+#                                 (host1#, member#, all#), or all of them on HOST
 #   put_file PATH HOST...         install the block that comes after `.Pa PATH'
 #   cron_runs HOST FILE [TEXT]    run the (first) job of a file in /etc/cron.d that
 #                                 contains TEXT, as cron does
+#   renewal_job_works HOST DIR    install the page's renewal job, and run it
+#   client_user HOST NAME         make NAME a client there, as a user other than root
+#   as_user HOST NAME COMMAND     run it as that user
 #   hold HOST PROGRAM [after]     make PROGRAM wait there, before or after its work, and
 #                                 create $MNT/HOST.held; until `release HOST PROGRAM'
 #   host_kill HOST                cut its power: no packet tells the others
@@ -22,6 +25,7 @@
 #   host_cut HOST, host_join HOST pull its network cable, and plug it in
 #   is_private PATH               whether only the owner has access to it, and below it
 #   name_of HOST                  print its real name
+#   address_of HOST               print its IP address
 #   host_named NAME               print the HOST that has this real name
 #
 # HOST is host1, host2, ..., as on the page. The real names are different, and replace
@@ -41,6 +45,10 @@ NAMES=(- oak elm-b fir.example.net ash7 yew)
 
 name_of() { # HOST
 	printf '%s\n' "${NAMES[${1#host}]}"
+}
+
+address_of() { # HOST
+	printf '192.0.2.%s\n' "${1#host}"
 }
 
 host_named() { # NAME
@@ -79,12 +87,13 @@ needs_program() { # NAME [PACKAGE]
 hosts_start() { # [COUNT]
 	local n
 	needs_namespaces
-	mkdir -p "$MNT" "$HOSTS"/local/{bin,sbin,lib/systemd/system}
+	mkdir -p "$MNT" "$HOSTS"/local/{bin,sbin}
 	ln -s "$RAFTKIT_BIN"/* "$HOSTS/local/bin"
 	ln -s "$RECIPES_DIR/systemctl.py" "$HOSTS/local/bin/systemctl"
-	cp -r "$SOURCES/cmd/files/share" "$HOSTS/local"
-	printf '%s\n' '[Service]' 'ExecStart=raft-node serve --config=/etc/raftkit/%i.conf' \
-		>"$HOSTS/local/lib/systemd/system/raftkit@.service"
+	cp -r "$SOURCES"/cmd/files/{lib,share} "$HOSTS/local"
+	# The user raftkit is root here, and nobody may drop groups.
+	printf '%s\n' '#!/bin/sh' 'shift 3' 'exec "$@"' |
+		install /dev/stdin "$HOSTS/local/bin/setpriv"
 
 	mkfifo "$HOSTS/ready"
 	# shellcheck disable=SC2016 # For that shell.
@@ -100,11 +109,11 @@ hosts_start() { # [COUNT]
 		host_install "$n"
 		host_boot "host$n"
 	done
-	members_start
+	cluster_set_up
 }
 
 host_install() { # N
-	local disk=$HOSTS/host$1 n
+	local disk=$HOSTS/host$1 n user
 	mkdir -p "$disk"/{srv,usr,var/{backups,cache,lib/raftkit,lib/root,log,spool}}
 	cp -a "$HOSTS/local" "$disk/usr"
 	cp -dR /etc "$disk" 2>/dev/null || true # Not what only root can read.
@@ -115,42 +124,28 @@ host_install() { # N
 		echo '127.0.0.1 localhost'
 		for n in 1 2 3 4 5; do echo "192.0.2.$n ${NAMES[n]}"; done
 	} >"$disk/etc/hosts"
-	cat >"$disk/etc/raftkit/client.conf" <<-end
-		endpoints = ${NAMES[1]}:7400,${NAMES[2]}:7400,${NAMES[3]}:7400
-		timeout = $RAFT_TIMEOUT
-		${SAFE:+tls = /var/lib/raftkit/tls}
-	end
+	# These namespaces have only one user, so the others are names for root.
+	for user in raftkit prometheus www-data; do
+		sed -i "/^$user:/d" "$disk"/etc/{passwd,group}
+		echo "$user:x:0:0::/:/bin/false" >>"$disk/etc/passwd"
+		echo "$user:x:0:" >>"$disk/etc/group"
+	done
 }
 
-members_start() {
-	local n access='insecure = yes' tls=/var/lib/raftkit/tls
-	[ -z "${SAFE:-}" ] || access="tls = $tls"$'\nrequire-tls = yes'
-	for n in 1 2 3; do
-		cat >"$HOSTS/host$n/etc/raftkit/$n.conf" <<-end
-			id = $n
-			data-dir = /var/lib/raftkit/$n
-			listen = 0.0.0.0:7400
-			cluster = 1=${NAMES[1]}:7400,2=${NAMES[2]}:7400,3=${NAMES[3]}:7400
-			$access
-		end
-		case ${SAFE:+safe}$n in
-		safe1) on host1 "raft-cert new $tls" ;;
-		safe*)
-			on host1 "raft-status --wait=members=1
-				raft-member invite $n ${NAMES[n]}:7400 >/mnt/invitation"
-			on "host$n" "raft-cert join $tls </mnt/invitation && rm /mnt/invitation"
-			;;
-		esac
-		on "host$n" "systemctl enable --now raftkit@$n"
+# The commands of README. Each member's last line of output is the next one's command.
+cluster_set_up() {
+	local host said='raft-setup new --share-key' patience="export RAFT_TIMEOUT=$RAFT_TIMEOUT"
+	for host in "${ALL[@]::3}"; do
+		said=$(on "$host" "$patience; ${said##*$'\n'}")
 	done
-	on host1 'raft-status --wait=healthy'
-	for ((n = 4; n <= ${#ALL[@]}; n++)); do
-		[ -z "${SAFE:-}" ] || {
-			on host1 "raft-cert client $tls host$n"
-			cp -r "$HOSTS/host1$tls/host$n" "$HOSTS/host$n$tls"
-		}
+	for host in "${ALL[@]:3}"; do
+		said=$(on host1 "raft-setup invite $host")
+		on "$host" 'raft-setup client -' <<<"$said" >/dev/null
 	done
-} >/dev/null
+	for host in "${ALL[@]}"; do
+		echo "timeout = $RAFT_TIMEOUT" >>"$HOSTS/$host/etc/raftkit/client.conf"
+	done
+}
 
 at_switch() { # COMMAND [ARG...]
 	nsenter --preserve-credentials -U -n -t "$(<"$HOSTS/switch")" "$@"
@@ -202,6 +197,16 @@ on() { # HOST COMMAND
 		bash --norc -ec "$2" 3>&-
 }
 
+as_user() { # HOST NAME COMMAND
+	on "$1" "mkdir -p /srv/$2; cd /srv/$2
+		HOME=/srv/$2 exec unshare --map-user=1000 --map-group=1000 bash --norc -ec ${3@Q}"
+}
+
+client_user() { # HOST NAME
+	on "$1" "raft-setup invite $2" | as_user "$1" "$2" "raft-setup client - >/dev/null
+		echo timeout = $RAFT_TIMEOUT >>.config/raftkit/client.conf"
+}
+
 hold() { # HOST PROGRAM [after]
 	local work="PATH=/usr/bin:/bin $2 \"\$@\" || exit" first='' last=''
 	if [ "${3:-}" = after ]; then first=$work; else last=$work; fi
@@ -235,9 +240,9 @@ teardown() {
 
 # Print a block as the reader of the installed page would type it.
 page_block() { # TEXT PATH
-	TEXT=$1 awk -v section=".Ss $RECIPE" -v path="$2" -v names="${NAMES[*]:1}" '
+	TEXT=$1 awk -v section="$RECIPE" -v path="$2" -v names="${NAMES[*]:1}" '
 		BEGIN { split(names, name) }
-		/^\.S[sh]/ { sub(/\\&/, ""); in_section = $0 == section }
+		/^\.S[sh]/ { sub(/\\&/, ""); in_section = substr($0, 5) == section }
 		!in_section { next }
 		/^\.Pa \// { last_path = $2 }
 		/^\.Bd/ { in_block = 1; text = ""; next }
@@ -279,7 +284,7 @@ follow() { # TEXT [HOST]
 	local text line prompt='' commands=''
 	text=$(block "$1") || return
 	while IFS= read -r line; do
-		if [[ $line =~ ^(all|host[1-5])#\ (.*) ]]; then
+		if [[ $line =~ ^(all|member|host[1-5])#\ (.*) ]]; then
 			line=${BASH_REMATCH[2]}
 			set -- "$1" "${2:-}" "${2:-${BASH_REMATCH[1]}}"
 			if [ "$3" != "${prompt:=$3}" ]; then
@@ -295,7 +300,9 @@ follow() { # TEXT [HOST]
 at_prompt() { # PROMPT COMMANDS
 	local host
 	for host in "${ALL[@]}"; do
-		[[ $1 != all && $1 != "$host" ]] || on "$host" "$2" </dev/null || return
+		case $1:$host in
+		all:* | member:host[1-3] | "$host:$host") on "$host" "$2" </dev/null || return ;;
+		esac
 	done
 }
 
@@ -311,4 +318,15 @@ cron_runs() { # HOST FILE [TEXT]
 	job=${job//\\%/%}
 	on "$1" "exec env -i HOME=\$HOME LOGNAME=root SHELL=/bin/sh PATH=/usr/bin:/bin \
 		$variables sh -c ${job@Q}" </dev/null
+}
+
+# Cron would mail any output.
+renewal_job_works() { # HOST DIR
+	local job
+	job=$(RECIPE=DESCRIPTION block OWNER) || return
+	job=${job/OWNER/root}
+	echo "${job/DIR/$2}" >"$HOSTS/$1/etc/cron.d/renewal"
+	job=$(cron_runs "$1" /etc/cron.d/renewal 2>&1) && [ -z "$job" ] && return
+	printf 'the renewal job has failed, or said: %s\n' "$job" >&2
+	return 1
 }

@@ -85,14 +85,13 @@ never_two_primaries() {
 
 @test "postgresql: a primary that dies or is cut off is replaced, with its data and never twice" {
 	local host primary old
-	SAFE=1 hosts_start 4
+	hosts_start 4
 	for host in "${ALL[@]}"; do packages_install "$host"; done
-	follow 'raft-cert client'
 	for host in host1 host2 host3; do
-		cp -r "$HOSTS/host1/var/lib/raftkit/tls/patroni" "$HOSTS/$host/etc/patroni/tls"
 		on "$host" 'systemctl enable --now probe'
 		follow config.yml "$host"
 	done
+	renewal_job_works host1 /etc/patroni/tls
 	wait_for is_complete
 	wait_for follow PGPASSWORD
 	store 1

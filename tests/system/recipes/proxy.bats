@@ -16,6 +16,17 @@ start() {
 	client_has "endpoints = 192.0.2.4:7401,192.0.2.4:7402,192.0.2.4:7403"
 }
 
+# A proxy with default settings speaks no TLS, nor do the examples of raft-http(5).
+allow_clear_text() {
+	at_prompt member "sed -i 's/^require-tls.*/insecure = yes/' /etc/raftkit/[0-9]*.conf
+		systemctl restart 'raftkit@*'"
+	on host1 'raft-status --wait=healthy'
+}
+
+kill_member() { # HOST
+	on "$1" 'kill -KILL "$(ss -Hltnp "sport = :7400" | sed "s/.*pid=//; s/,.*//")"'
+}
+
 client_has() { # SETTING...
 	printf '%s\n' "timeout = $RAFT_TIMEOUT" "$@" >"$HOSTS/host5/etc/raftkit/client.conf"
 }
@@ -85,6 +96,7 @@ examples_work() {
 @test "proxy: programs and curl work behind nginx with default settings" {
 	local n status=0
 	start
+	allow_clear_text
 	for n in 1 2 3; do
 		echo "server { listen 740$n; location / { proxy_pass http://192.0.2.$n:7400; } }"
 	done | on host4 'install -D /dev/stdin /etc/nginx/conf.d/raftkit.conf'
@@ -94,7 +106,7 @@ examples_work() {
 
 	on host4 'curl -sN "localhost:7401/v1/log?follow=1&key=news"' >"$MNT/followed" &
 	wait_for grep two "$MNT/followed"
-	on host1 'kill -KILL "$(ss -Hltnp "sport = :7400" | sed "s/.*pid=//; s/,.*//")"'
+	kill_member host1
 	wait $! || status=$?
 	[ "$status" -eq 18 ]
 }
@@ -102,6 +114,7 @@ examples_work() {
 @test "proxy: programs and curl work behind HAProxy with default settings" {
 	local n
 	start
+	allow_clear_text
 	for n in 1 2 3; do
 		printf '%s\n' "listen m$n" 'mode http' "bind :740$n" 'option httpchk /livez' \
 			"server m 192.0.2.$n:7400 check"
@@ -113,17 +126,14 @@ examples_work() {
 }
 
 @test "recipe: programs with a token work through each proxy, also after a host has died" {
-	local n
-	SAFE=1 start
-	on host4 "raft-cert new -q /srv/web $(name_of host4); cp /srv/web/ca.pem /mnt/proxy-ca.pem
-		cat /srv/web/cert.pem /srv/web/key.pem >/etc/ssl/proxy.pem
-		cp /var/lib/raftkit/tls/ca.pem /etc/ssl/raftkit.pem"
-	on host1 'raft-cert token --scope=append /var/lib/raftkit/tls far >/mnt/token
+	start
+	follow allow-host
+	on host1 'cp token /mnt
 		raft-cert token --scope=admin /var/lib/raftkit/tls boss >/mnt/boss
 		cp -r /var/lib/raftkit/tls /mnt/authority'
-	for n in 1 2 3; do
-		on "host$n" "$(block allow-host | sed "s/^host1# //; s/1\.conf/$n.conf/; s/@1/@$n/")"
-	done
+	on host4 "raft-cert new -q /srv/web $(name_of host4); cp /srv/web/ca.pem /mnt/proxy-ca.pem
+		cat /srv/web/cert.pem /srv/web/key.pem >/etc/ssl/proxy.pem
+		cp /mnt/authority/ca.pem /etc/ssl/raftkit.pem"
 	on host5 'cp /mnt/proxy-ca.pem /mnt/token .'
 	client_has
 	put_file /etc/nginx/conf.d/raftkit.conf host4

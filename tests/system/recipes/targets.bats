@@ -22,8 +22,9 @@ served_by() { # HOST...
 	local host
 	needs_program prometheus
 	needs_program traefik traefik
-	SAFE=1 hosts_start
-	follow 'raft-cert client'
+	hosts_start
+	follow 'raft-setup invite'
+	renewal_job_works host3 /etc/targets-tls
 	follow 'raft-append -k prometheus/node'
 	for host in "${ALL[@]}"; do
 		on "$host" "echo $host >/srv/index.html
