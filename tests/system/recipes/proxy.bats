@@ -126,6 +126,7 @@ examples_work() {
 }
 
 @test "recipe: programs with a token work through each proxy, also after a host has died" {
+	local host status=0
 	start
 	follow allow-host
 	on host1 'cp token /mnt
@@ -148,6 +149,16 @@ examples_work() {
 	start_nginx
 	programs_work
 	revoking_works
+
+	# nginx must not pass a stream that was cut off as complete, whoever has sent it.
+	on host5 "curl -sN --cacert proxy-ca.pem --oauth2-bearer \$(<token) \
+		'https://$(name_of host4):7400/v1/log?follow=1&key=news'" >"$MNT/followed" &
+	wait_for grep two "$MNT/followed"
+	for host in host{1,2,3}; do kill_member "$host"; done
+	wait $! || status=$?
+	[ "$status" -eq 18 ]
+	on host1 'raft-status --wait=healthy'
+
 	host_kill host1
 	on host5 'raft-append -k last word'
 	[ "$(on host5 'raft-dump --latest -k last --raw')" = word ]
