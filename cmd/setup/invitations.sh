@@ -40,14 +40,24 @@ redeem() { # RUNNER DIR PURPOSE [OPTION...]
 	[ -e "$target/cert.pem" ] || echo "$invitation" | raft-cert -q join "$@" "$target"
 }
 
-# Print one word, which needs no quotes. Only an invitation that a signer has asked of
-# itself carries the authority's key.
-invite() { # ARG...
-	if [ ! -e "$tls/ca-key.pem" ] ||
-		! text=$(raft-member --tls="$tls" -e "only=$(own_endpoint)" welcome "$@" 2>/dev/null); then
-		text=$(ask raft-member welcome "$@") || return
-	fi
+# Print one word, which needs no quotes.
+invite() { # ASKER ARG...
+	asker=$1
+	shift
+	text=$($asker raft-member welcome "$@") || return
 	echo "$text" | tr ' ' ,
+}
+
+# Only an invitation that a signer has asked of itself carries the authority's key.
+invite_member() {
+	if [ ! -e "$tls/share-key" ]; then
+		invite ask
+	elif [ -e "$tls/ca-key.pem" ]; then
+		invite ask_own
+	else
+		fail 3 "this host lacks the authority's key, which the next one is to get" \
+			"run \`raft-setup invite' on a host that has it; \`raft-status -v' names them"
+	fi
 }
 
 invite_next_host() {
@@ -55,11 +65,15 @@ invite_next_host() {
 	[ -z "$quiet" ] && [ "$(count_members '"kind":"voter"')" -lt 3 ] || return 0
 	note 'only three members survive the loss of a host. Within an hour, run on the next:'
 	# The work is done, even if the member that can sign is down.
-	! word=$(invite) || echo "raft-setup join $word"
+	! word=$(invite_member) || echo "raft-setup join $word"
 }
 
 do_invite() { # [CLIENT]
 	need_member
 	[ ! -f /dev/stdout ] || [ -s /dev/stdout ] || chmod 600 /dev/stdout
-	invite ${scope:+"--scope=$scope"} ${keys:+"--keys=$keys"} -- "$@"
+	if [ $# -eq 0 ] && [ -z "$scope$keys" ]; then
+		invite_member
+	else
+		invite ask ${scope:+"--scope=$scope"} ${keys:+"--keys=$keys"} -- "$@"
+	fi
 }

@@ -62,7 +62,8 @@ do_reset() {
 	fi
 	set_aside "$state"/[0-9] "$state"/[0-9][0-9] ${id:+"$state/$id"} "$tls"
 	[ ! -e "$tls.old-$now/ca-key.pem" ] ||
-		note "this member had the authority's key. In place of \`authority save':
+		note "$tls.old-$now has the authority's key; delete it when you need it no more.
+  In place of \`authority save':
   tar -c -C $tls.old-$now ."
 	for file in ${id:+$etc/client.conf "$conf"}; do
 		if [ -e "$file" ] && is_ours "$file"; then

@@ -134,6 +134,13 @@ ask() { # PROGRAM ARG...
 	"$program" --tls="$tls" -e "$(own_endpoint)${others:+,$others}" "$@"
 }
 
+# The same, but ask no other member.
+ask_own() { # PROGRAM ARG...
+	program=$1
+	shift
+	"$program" --tls="$tls" -e "only=$(own_endpoint)" "$@"
+}
+
 ids_of_lines() {
 	sed -n 's/^{"id":\([0-9]*\),.*/\1/p'
 }
@@ -154,18 +161,16 @@ start_member() {
 	changed "member $id runs at $address"
 }
 
-# Put a key and a certificate for this host into $tls.new. A member that cannot sign
-# invites itself.
+# The member invites itself, to get a certificate for the new address in $tls.new.
 certify_address() {
 	if [ -e "$tls/ca-key.pem" ]; then
-		sign_own "$tls"
-		discard "$tls.new"
-		as_member mv -T "$tls/member-$id" "$tls.new"
+		invitation=$(ask_own raft-member invite "$id" "$address")
+		invitation="http://$(own_endpoint) ${invitation#* }" # Its old address may be gone.
 	else
 		invitation=$(ask raft-member invite "$id" "$address")
-		# shellcheck disable=SC2046 # Options without blanks.
-		redeem as_member "$tls.new" '' $(name_options)
 	fi
+	# shellcheck disable=SC2046 # Options without blanks.
+	redeem as_member "$tls.new" '' $(name_options)
 	echo "$address" | as_member tee "$tls.new/address" >/dev/null
 }
 

@@ -5,10 +5,10 @@
 find_origin() { # [BACKUP]
 	origin='# It began empty.'
 	if [ -d "${1-}" ]; then
-		contents=$(as_member raft-snapshot inspect -J -- "$1")
+		as_member raft-snapshot inspect -- "$1" >/dev/null
 		origin="# It began with the directory $(realpath "$1" | cksum)."
 	elif [ $# -eq 1 ]; then
-		contents=$(raft-snapshot inspect -J --verify -- "$1")
+		raft-snapshot inspect --verify -- "$1" >/dev/null
 		origin="# It began with the backup $(cksum <"$1")."
 	elif [ "$address" ] && [ "$id" ] && [ -e "$state/$id/log" ] && grep -q '^# It began with' "$conf"; then
 		origin=$(grep '^# It began with' "$conf") # A restored member moves.
@@ -44,7 +44,8 @@ unpack_for_restore() {
 
 # Set $id, and make $tls.new from the saved authority. All old members are revoked, as they
 # could pose as the new ones. That includes ten ids which may be newer than both files.
-continue_authority() {
+continue_authority() { # BACKUP
+	contents=$(raft-snapshot inspect -J -- "$1")
 	listed=$(raft-cert list "$saved")
 	ids=$(
 		echo "$listed" | awk '$1 == "member" && $3 == "member" { print $2 }'
@@ -56,17 +57,19 @@ continue_authority() {
 	for old in $({ echo "$ids" && seq $((id - 1)) -1 1 | head -n 100; } | sort -nu); do
 		said=$(raft-cert -q revoke --offline "$saved" "member $old" 2>&1) || [ $? -eq 3 ] || fail 1 "$said"
 	done
-	sign_own "$saved"
+	as_member rm -rf "$saved/member-$id"
+	# shellcheck disable=SC2046 # Names without blanks.
+	raft-cert member ${life:+"--for=$life"} "$saved" $id "$(host_of "$address")" $(own_names) >/dev/null
 	as_member mv "$saved/member-$id/key.pem" "$saved/member-$id/cert.pem" "$saved"
 	as_member rm -r "$saved/member-$id"
 	as_member mv -T "$saved" "$tls.new"
 }
 
-set_up_first_member() {
+set_up_first_member() { # [BACKUP]
 	earlier=$id
 	discard "$tls.new"
 	if [ "$authority" ]; then
-		continue_authority
+		continue_authority "$1"
 	else
 		id=1
 		# shellcheck disable=SC2046 # Names without blanks.
@@ -102,9 +105,12 @@ do_new() { # [BACKUP]
 	[ -z "$authority" ] || unpack_for_restore
 	choose_address
 	if [ "$id" ]; then check_own_member "$@"; else need_empty_host; fi
-	has_begun || set_up_first_member
+	has_begun || set_up_first_member "$@"
 	[ -e "$tls" ] || refuse_to_keep "member $id has lost $tls"
-	[ -z "$shares" ] || [ ! -e "$tls/ca-key.pem" ] || share_key
+	if [ "$shares" ] && [ ! -e "$tls/share-key" ]; then
+		[ -e "$tls/ca-key.pem" ] || fail 3 "--share-key: this host lacks the authority's key"
+		share_key
+	fi
 	[ $# -eq 0 ] || [ -e "$state/$id" ] || [ "$(setting "$conf" join)" ] || restore_log "$1"
 	run_member
 	# With this line, an empty directory never begins a second cluster.
@@ -112,7 +118,7 @@ do_new() { # [BACKUP]
 		set_line "$conf" join "$address"
 		[ -e "$tls/share-key" ] ||
 			note "only this host will have the authority's key, unless you repeat this with --share-key"
-		note "keep a copy of the authority with your backups: raft-setup authority save >FILE"
+		note "keep a new copy of the authority in a safe place: raft-setup authority save >FILE"
 	fi
 	invite_next_host
 }

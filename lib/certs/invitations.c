@@ -5,10 +5,8 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/json.h"
 #include "base/mem.h"
 #include "certs/cert_warnings.h"
-#include "node/reply.h"
 
 #define INVITATIONS_MOST 1000
 #define INVITATION_MS    3600000 /* An hour. */
@@ -17,7 +15,7 @@
 struct invitations {
 	struct invitation *all;
 	size_t count, cap;
-	rk_id reserved; /* The highest id that it has given out as the leader.
+	rk_id reserved; /* The highest id, for any signer.
 			 */
 };
 
@@ -124,7 +122,7 @@ invitations_free_id(struct node *n, rk_id *id, struct rk_error *err)
 		return error_set(err, RK_REJECTED,
 				 "the issued certificates are not read yet; "
 				 "see raft-status");
-	*id = next_id(n, *id);
+	*id = next_id(n, higher(*id, n->invitations->reserved));
 	return *id <= LIMIT_NUMBER
 		       ? RK_OK
 		       : error_set(
@@ -133,33 +131,12 @@ invitations_free_id(struct node *n, rk_id *id, struct rk_error *err)
 }
 
 rk_id
-invitations_reserve_id(struct node *n, rk_id least)
+invitations_reserve_id(struct node *n, rk_id id)
 {
 	struct invitations *v = n->invitations;
+	const rk_id next = next_id(n, higher(v->reserved, id - 1));
 
-	return v->reserved = next_id(n, higher(v->reserved, least - 1));
-}
-
-void
-invitations_id_handle(struct node *n, struct inbound_request *r)
-{
-	struct rk_error err;
-	json_t *body = NULL;
-	rk_id least;
-
-	if (n->trust == NULL || !node_is_leader(n))
-		reply_problem(n, r, PROBLEM_CONFLICT, NULL,
-			      "member %" PRIu64
-			      " is no leader with certificates",
-			      n->self.id);
-	else if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body,
-			   &err) ||
-		 json_get_u64(body, "least", LIMIT_NUMBER, &least, &err))
-		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
-	else
-		reply_json(n, r,
-			   json_pack("{s:I}", "id",
-				     (json_int_t)invitations_reserve_id(
-					     n, higher(least, 1))));
-	json_decref(body);
+	if (next == id)
+		v->reserved = id;
+	return next;
 }

@@ -40,11 +40,8 @@ struct invitation *invitations_find(struct node *n, const char *secret);
 RK_CHECKED enum rk_code invitations_free_id(struct node *n, rk_id *id,
 					    struct rk_error *err);
 
-/* On the leader: reserve `least`, or a higher id if that may be in use. Several
- * signers would otherwise give out the same. */
-rk_id invitations_reserve_id(struct node *n, rk_id least);
-
-/* POST /v1/ids: the same for another member. */
-void invitations_id_handle(struct node *n, struct inbound_request *r);
+/* Reserve `id`, unless this member knows of it or of a higher one. Returns the
+ * lowest id that it would have reserved, which is `id` on success. */
+rk_id invitations_reserve_id(struct node *n, rk_id id);
 
 #endif /* CERTS_INVITATIONS_H */

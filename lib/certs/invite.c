@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "certs/cert_warnings.h"
 #include "certs/invitations.h"
+#include "certs/new_ids.h"
 #include "node/parser.h"
 #include "node/reply.h"
 #include "tls/cert_dir.h"
@@ -24,9 +25,6 @@
 
 /* The names of a member besides that in its address. */
 #define NAMES_MOST 32
-
-/* For the leader's answer; less than a guest waits. */
-#define ASK_MS 1500
 
 /* If revocations and tokens have more bytes, a thread puts them into an
  * answer. */
@@ -323,6 +321,9 @@ sign(struct node *n, struct inbound_request *r, struct slice request,
 				gives_key ? ", with the authority's key" : "");
 		json_put_text(&a->body, "cert", (const char *)cert->data,
 			      cert->len);
+		if (is_new && a->is_for_member &&
+		    cert_dir_has_file(n->settings.tls, TLS_SHARE_KEY))
+			json_put_bool(&a->body, "shares_key", true);
 		certificates_look_soon(n);
 	}
 	if (is_new && !a->error.code) {
@@ -444,9 +445,9 @@ admit(struct node *n, struct inbound_request *r, struct invitation *i,
 				 .is_renewable = !is_member};
 
 	add_names(i, body, hosts);
-	/* Unless a certain member was invited, the guest gets the lifetime with
-	 * which the cluster was set up. */
-	if (i->guest.member == 0)
+	/* Unless a member has invited a certain other one, the guest gets the
+	 * lifetime with which the cluster was set up. */
+	if (!i->is_bound)
 		spec.valid_ms =
 			1000 *
 			(uint64_t)cert_life_s(
@@ -463,83 +464,6 @@ admit(struct node *n, struct inbound_request *r, struct invitation *i,
 }
 
 static void join(struct node *n, struct inbound_request *r, rk_id reserved);
-
-/* A guest that waits for its id. */
-struct id_call {
-	struct node *node;
-	struct inbound_request *request;
-	rk_id least;
-};
-
-/* The leader has reserved no id. A sole signer needs none. */
-static void
-join_unreserved(struct node *n, struct inbound_request *r, rk_id least)
-{
-	if (n->ending.is_closing ||
-	    cert_dir_has_file(n->settings.tls, TLS_SHARE_KEY))
-		reply_problem(n, r, PROBLEM_NO_LEADER, NULL,
-			      "no leader has given the new member an id");
-	else
-		join(n, r, least);
-}
-
-static void
-on_id(void *user, struct outbound_call *call,
-      const struct outbound_reply *reply)
-{
-	const struct id_call c = *(struct id_call *)user;
-	const bool is_answered =
-		reply->outcome == OUTBOUND_OK && !c.node->ending.is_closing;
-	struct rk_error ignored;
-	json_t *body = NULL;
-	rk_id id;
-
-	(void)call;
-	mem_free(user);
-	if (is_answered && reply->status == 404) /* An older version. */
-		join(c.node, c.request, c.least);
-	else if (is_answered && reply->status == 200 &&
-		 !json_read(reply->body, LIMIT_JSON_BYTES, &body, &ignored) &&
-		 !json_get_u64(body, "id", LIMIT_NUMBER, &id, &ignored) &&
-		 id >= c.least)
-		join(c.node, c.request, id);
-	else
-		join_unreserved(c.node, c.request, c.least);
-	json_decref(body);
-}
-
-/* Have the leader reserve an id, and then call join() again. */
-static void
-ask_for_id(struct node *n, struct inbound_request *r)
-{
-	const char *leader =
-		addresses_find(&n->addresses, core_leader(n->core));
-	struct id_call c = {.node = n, .request = r};
-	struct rk_error err;
-	char body[64];
-
-	if (invitations_free_id(n, &c.least, &err)) {
-		reply_error(n, r,
-			    err.code == RK_USAGE ? PROBLEM_BAD_REQUEST
-						 : PROBLEM_BUSY,
-			    &err);
-	} else if (node_is_leader(n)) {
-		join(n, r, invitations_reserve_id(n, c.least));
-	} else if (leader == NULL) {
-		join_unreserved(n, r, c.least);
-	} else {
-		snprintf(body, sizeof body, "{\"least\":%" PRIu64 "}", c.least);
-		node_ask(n, (struct outbound_request){
-				    .method = "POST",
-				    .url = leader,
-				    .path = "/v1/ids",
-				    .lane = LANE_STATUS,
-				    .head = slice_of_text(body),
-				    .deadline_ms = ASK_MS,
-				    .user = mem_dup(&c, sizeof c),
-				    .done = on_id});
-	}
-}
 
 static void
 redeem(struct node *n, struct inbound_request *r, struct invitation *i,
@@ -563,7 +487,7 @@ redeem(struct node *n, struct inbound_request *r, struct invitation *i,
 						 : PROBLEM_CONFLICT,
 			    &err);
 	else if (i->guest.scope == SCOPE_MEMBER && id == 0)
-		ask_for_id(n, r);
+		new_ids_ask(n, r, join);
 	else
 		admit(n, r, i, body, host, id);
 }

@@ -180,7 +180,7 @@ on_offered(struct node *n, void *job, struct rk_error *err)
 
 	for (; j->lacks && s < n->signers->of + LEN(n->signers->of); s++) {
 		if (s->id == j->asker)
-			s->asked_ns = s->retry_ms = 0;
+			s->asked_ns = 0;
 	}
 	if (err->code)
 		reply_error(n, j->request,

@@ -421,6 +421,7 @@ ask_inviter(const struct invitation *i, json_t *body, struct rk_client **client,
 	texts->tokens = json_string_value(json_object_get(reply, "tokens"));
 	texts->authority_key =
 		json_string_value(json_object_get(reply, "authority_key"));
+	texts->shares_key = json_is_true(json_object_get(reply, "shares_key"));
 	if (json_get_text(reply, "cert", &texts->cert, err))
 		return err->code;
 	return json_get_text(reply, "authority", &texts->authority, err);

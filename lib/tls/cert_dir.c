@@ -518,7 +518,7 @@ cert_dir_keep(const char *dir, struct joining *j,
 		rc = write_text(dir, TLS_REVOKED, texts->revoked, err);
 	if (!rc)
 		rc = write_text(dir, TLS_TOKENS, texts->tokens, err);
-	if (!rc && texts->authority_key != NULL)
+	if (!rc && texts->shares_key)
 		rc = write_text(dir, TLS_SHARE_KEY, "", err);
 	if (!rc)
 		rc = write_text(dir, TLS_AUTHORITY_KEY, texts->authority_key,

@@ -65,6 +65,7 @@ struct cert_texts {
 	const char *revoked;
 	const char *tokens;
 	const char *authority_key;
+	bool shares_key; /* The cluster does, even if not with this member. */
 };
 /* Write `texts` and the key to a directory. */
 RK_CHECKED enum rk_code cert_dir_keep(const char *dir, struct joining *j,

@@ -243,7 +243,8 @@ pasted_invitation(struct slice text, char invitation[RK_INVITATION],
 		return RK_OK;
 	error_set(err, RK_USAGE,
 		  "this is not an invitation, or only a part of one");
-	return error_hint(err, "`raft-member invite' prints one");
+	return error_hint(
+		err, "`raft-setup invite' or `raft-member invite' prints one");
 }
 
 enum rk_code

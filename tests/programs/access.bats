@@ -67,6 +67,8 @@ requests() {
 		POST /v1/invitations = member no 400
 		POST /v1/join = none yes 400
 		POST /v1/certificate = member no 400
+		POST /v1/ids = member no 400
+		POST /v1/issued = member no 400
 		POST /v1/renewal = read yes 400
 		GET /livez = none yes 200
 		GET /readyz = none yes 200

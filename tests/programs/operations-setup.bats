@@ -57,6 +57,7 @@ load ../system/operations/on_hosts
 			tar -c . >/srv/whole.tar && cd /'
 		on host1 'raft-setup restore --authority=/srv/old.tar /srv/backup; [ $? = 7 ]'
 		on host1 'raft-setup restore --authority=/srv/backup /srv/backup; [ $? = 2 ]'
+		on host1 'raft-setup restore /srv/old.tar 2>&1 | grep "^raft-snapshot: "'
 		on host1 'raft-setup restore --authority=/srv/whole.tar /srv/backup && raft-append x'
 	end
 }
@@ -75,6 +76,19 @@ load ../system/operations/on_hosts
 		on host2 'raft-status --plugin | grep "^RAFT WARNING.*no member can sign"'
 		on host2 "$page | grep 'raft-setup authority load &lt;'"
 		on host2 'raft-setup authority load </mnt/authority.tar && raft-status --plugin'
+	end
+}
+
+@test "setup: a witness invites no member, and a signer that moves keeps its lifetime" {
+	on_hosts host1 host2 <<-'end'
+		allow_setup host1 host2
+		on host1 'raft-setup -q new --share-key --for=30d && raft-setup invite >/mnt/invitation'
+		on host2 'raft-setup join --witness - </mnt/invitation >/mnt/said'
+		! grep 'raft-setup join' mnt/said || exit
+		on host2 'raft-setup invite; [ $? = 3 ] && [ ! -e /var/lib/raftkit/tls/ca-key.pem ]'
+		on host2 'raft-setup invite ann'
+		on host1 'raft-setup -q new --address=host1:7500'
+		on host1 '! openssl x509 -checkend $((31 * 86400)) -in /var/lib/raftkit/tls/cert.pem'
 	end
 }
 

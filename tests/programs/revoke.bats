@@ -250,9 +250,7 @@ has_certificate_error() { # 0|1
 		answers 403 "$RAFT_TLS/$name" 1
 	done
 	run -3 raft-cert revoke copy raft-cert
-	[[ $output == *"make a certificate of that name first"* ]]
-	raft-cert client -q copy raft-cert
-	raft-cert revoke copy raft-cert
+	[[ $output == *"it is revoked anyway"* ]]
 	answers 403 "$RAFT_TLS/raft-cert" 1
 	raft-cert send copy
 	rm -r copy/alice

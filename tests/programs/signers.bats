@@ -107,13 +107,15 @@ is_refused_at() { # ID OPTION...
 	[ "$(for guest in guest?; do owner "$guest"; done | sort -u | wc -l)" -eq 6 ]
 }
 
-@test "signers: without a leader, a new member gets no id" {
+@test "signers: one that reaches no majority gives out no id, though it has just led" {
+	rm tls1/share-key
 	add 2
-	as 2 welcome >invitation
-	kill -9 "$(<1.pid)"
-	wait_for fails raft-status --tls=tls2 -e "${at[2]}" --wait=leader -t 1s
+	lead_by 1
+	as 1 welcome >invitation
+	kill -STOP "$(<2.pid)"
 	run -5 raft-cert join --address=a guest <invitation
-	serve 1
+	[ ! -e guest ]
+	kill -CONT "$(<2.pid)"
 	wait_for raft-cert -q join --address=a guest <invitation
 }
 

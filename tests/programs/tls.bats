@@ -188,7 +188,7 @@ follows_until_expiry() {
 				"https://$RAFT_ENDPOINTS$path")
 			echo "$method $path $as: $status"
 			case $as$path in
-			*/v1/peer/* | */v1/certificate) [ "$status" = '403 ' ] ;;
+			*/v1/peer/* | */v1/certificate | */v1/ids | */v1/issued) [ "$status" = '403 ' ] ;;
 			with-nothing*) [ "$status" = '401 Bearer realm="raftkit"' ] ;;
 			*) [ "$status" = '403 ' ] ;;
 			esac

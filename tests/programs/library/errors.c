@@ -248,7 +248,8 @@ administer(struct rk_client *c)
 	KEPT(rk_cert_join("invited", invitation, e));
 	KEPT(rk_client_invite_any(c, invitation, e));
 	KEPT(rk_cert_join_at("any", invitation, "127.0.0.1:2", e));
-	KEPT(rk_cert_join_member("any", invitation, "127.0.0.1:2", NULL,
+	KEPT(rk_client_invite_any(c, invitation, e));
+	KEPT(rk_cert_join_member("other", invitation, "127.0.0.1:2", NULL,
 				 RK_CERT_SIGNER, e));
 	KEPT(rk_client_invite_client(c, "eve", RK_SCOPE_READ, NULL, invitation,
 				     e));

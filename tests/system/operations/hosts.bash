@@ -106,8 +106,7 @@ follow() { # SECTION [INSTEAD [N]]
 	run_commands "${2:-host1}"
 }
 
-# Let raft-setup run there. These namespaces have only one user, and the stand-in for
-# systemctl knows neither -q nor is-enabled.
+# Let raft-setup run there. These namespaces have only one user.
 allow_setup() { # NAME...
 	local name
 	cat >mnt/setpriv <<-'end'
@@ -115,16 +114,7 @@ allow_setup() { # NAME...
 		shift 3
 		exec "$@"
 	end
-	cat >mnt/systemctl <<-'end'
-		#!/bin/sh
-		[ "$1" != -q ] || shift
-		[ "$1" != is-enabled ] || set -- is-active "$2"
-		exec systemctl.py "$@" 9<&-
-	end
-	for name; do
-		on "$name" 'mv /usr/local/bin/systemctl{,.py} &&
-			install /mnt/{setpriv,systemctl} /usr/local/bin'
-	done
+	for name; do on "$name" 'install /mnt/setpriv /usr/local/bin'; done
 }
 
 # Let INVITATION be what the command before has printed.

@@ -342,6 +342,13 @@ class Settings(unittest.TestCase):
                 found = ["refused"]
             self.assertEqual(",".join(found), expected, text)
 
+    def test_a_file_of_members_stands_for_its_lines(self) -> None:
+        path = pathlib.Path("members").absolute()
+        text = f"unix:/run/raftkit/,one:7400,file:{path}"
+        self.assertEqual(raftkit.parse_endpoints(text, True), ["one:7400"])
+        path.write_text("one:7400\ntwo:7400\n")
+        self.assertEqual(raftkit.parse_endpoints(text, True), ["one:7400", "two:7400"])
+
     def test_tokens_are_read_as_the_library_reads_them(self) -> None:
         half = uuid.NAMESPACE_DNS.hex
         for expected, text in rows_of("tokens.inc"):

@@ -7,6 +7,7 @@
 #                                 PATH, build/debian, or PACKAGE of conda-forge; or skip
 #   hosts_start [COUNT]           boot host1 to hostCOUNT (3, at most 5). raft-setup makes
 #                                 the first three members 1 to 3, and the others clients
+#   hosts_boot [COUNT]            the same without raft-setup
 #   on HOST COMMAND               run it in a new bash -e there; output and status are its
 #   block TEXT                    print the first block of the recipe that contains TEXT
 #   follow TEXT [HOST]            run that block's commands where their prompts say
@@ -85,6 +86,11 @@ needs_program() { # NAME [PACKAGE]
 # The hosts
 
 hosts_start() { # [COUNT]
+	hosts_boot "$@"
+	cluster_set_up
+}
+
+hosts_boot() { # [COUNT]
 	local n
 	needs_namespaces
 	mkdir -p "$MNT" "$HOSTS"/local/{bin,sbin}
@@ -109,7 +115,6 @@ hosts_start() { # [COUNT]
 		host_install "$n"
 		host_boot "host$n"
 	done
-	cluster_set_up
 }
 
 host_install() { # N

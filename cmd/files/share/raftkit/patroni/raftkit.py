@@ -215,7 +215,19 @@ def parse_endpoints(text: str, has_tls: bool) -> list[str]:
     if len(parts) > 1 and re.fullmatch("unix:.*/", parts[0].strip()):
         del parts[0]
     return list(dict.fromkeys(
-        parse_endpoint(part.strip(), has_tls) for part in parts))
+        parse_endpoint(address, has_tls)
+        for part in parts for address in expand_file(part.strip())))
+
+
+def expand_file(part: str) -> list[str]:
+    """raftkit's programs keep the members in a file, which may not exist yet."""
+    if not part.startswith("file:/"):
+        return [part]
+    try:
+        with open(part.removeprefix("file:"), encoding="utf-8") as file:
+            return file.read().split()
+    except FileNotFoundError:
+        return []
 
 
 # ---- HTTP ----
