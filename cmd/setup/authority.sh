@@ -11,6 +11,13 @@ signer_ids() {
 	ask raft-status -J | grep '"can_sign":true' | ids_of_lines
 }
 
+# Make DIR/member-$id with the authority in DIR.
+sign_own() { # DIR
+	as_member rm -rf "$1/member-$id"
+	# shellcheck disable=SC2046 # Names without blanks.
+	raft-cert member ${life:+"--for=$life"} "$1" "$id" "$(host_of "$address")" $(own_names) >/dev/null
+}
+
 share_key() {
 	[ ! -e "$tls/share-key" ] || return 0
 	as_member touch "$tls/share-key"

@@ -20,16 +20,16 @@ warn_if_apart() {
 	done
 }
 
-has_expired() {
-	end=$(raft-cert owner -J "$tls" | sed -n 's/.*"until":"\([^"]*\)".*/\1/p')
-	[ "$(date -d "$end" +%s)" -lt "$(date +%s)" ]
+seconds_left() { # DIR
+	end=$(raft-cert owner -J "$1" | sed -n 's/.*"until":"\([^"]*\)".*/\1/p')
+	echo $(($(date -d "$end" +%s) - $(date +%s)))
 }
 
 # The invitation must be of this member's cluster. An address is no proof, as the cluster
 # there may have been restored. If the certificate has expired, the invitation renews it.
 check_inviter() {
 	status=0
-	if has_expired; then
+	if [ "$(seconds_left "$tls")" -lt 0 ]; then
 		# shellcheck disable=SC2046 # Options without blanks.
 		echo "$invitation" | raft-cert -q join --renew "--address=$address" $(name_options) "$tls" || status=$?
 		case $status in
@@ -65,7 +65,9 @@ do_join() { # INVITATION
 		owner=$(raft-cert owner "$tls.new")
 		id=$(echo "$owner" | awk '{ print $2 }')
 		put $etc/members "$inviter"
-		write_member_conf "$origin" "join = $inviter" ${witness:+'witness = yes'}
+		days=$((($(seconds_left "$tls.new") + 43200) / 86400))
+		write_member_conf "$origin" "# Certificates last $((days > 0 ? days : 1))d." \
+			"join = $inviter" ${witness:+'witness = yes'}
 	fi
 	if [ ! -e "$tls" ]; then
 		[ -e "$tls.new/cert.pem" ] || refuse_to_keep "member $id has lost $tls"

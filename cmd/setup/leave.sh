@@ -60,7 +60,7 @@ do_reset() {
 		# Programs would look for that member's socket.
 		rm -f "/run/raftkit/$id.member"
 	fi
-	set_aside "$state"/[0-9] "$state"/[0-9][0-9] ${id:+"$state/$id"} "$tls"
+	set_aside "$state"/[0-9] "$state"/[0-9][0-9] "$state"/[0-9][0-9][0-9] ${id:+"$state/$id"} "$tls"
 	[ ! -e "$tls.old-$now/ca-key.pem" ] ||
 		note "$tls.old-$now has the authority's key; delete it when you need it no more.
   In place of \`authority save':

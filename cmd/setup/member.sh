@@ -47,7 +47,7 @@ refuse_to_keep() { # WHY
 }
 
 need_empty_host() {
-	for file in "$tls" "$state"/[0-9] "$state"/[0-9][0-9]; do
+	for file in "$tls" "$state"/[0-9] "$state"/[0-9][0-9] "$state"/[0-9][0-9][0-9]; do
 		[ ! -e "$file" ] || refuse_member "$file belongs to an earlier member" \
 			"\`raft-setup reset' sets that member aside"
 	done
@@ -161,16 +161,19 @@ start_member() {
 	changed "member $id runs at $address"
 }
 
-# The member invites itself, to get a certificate for the new address in $tls.new.
+# Put a key and a certificate for the new address into $tls.new. A signer need not run for
+# that; any other member invites itself.
 certify_address() {
 	if [ -e "$tls/ca-key.pem" ]; then
-		invitation=$(ask_own raft-member invite "$id" "$address")
-		invitation="http://$(own_endpoint) ${invitation#* }" # Its old address may be gone.
+		life=$(sed -n 's/^# Certificates last \(.*\)\.$/\1/p' "$conf")
+		sign_own "$tls"
+		discard "$tls.new"
+		as_member mv -T "$tls/member-$id" "$tls.new"
 	else
 		invitation=$(ask raft-member invite "$id" "$address")
+		# shellcheck disable=SC2046 # Options without blanks.
+		redeem as_member "$tls.new" '' $(name_options)
 	fi
-	# shellcheck disable=SC2046 # Options without blanks.
-	redeem as_member "$tls.new" '' $(name_options)
 	echo "$address" | as_member tee "$tls.new/address" >/dev/null
 }
 

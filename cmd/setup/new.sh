@@ -57,9 +57,7 @@ continue_authority() { # BACKUP
 	for old in $({ echo "$ids" && seq $((id - 1)) -1 1 | head -n 100; } | sort -nu); do
 		said=$(raft-cert -q revoke --offline "$saved" "member $old" 2>&1) || [ $? -eq 3 ] || fail 1 "$said"
 	done
-	as_member rm -rf "$saved/member-$id"
-	# shellcheck disable=SC2046 # Names without blanks.
-	raft-cert member ${life:+"--for=$life"} "$saved" $id "$(host_of "$address")" $(own_names) >/dev/null
+	sign_own "$saved"
 	as_member mv "$saved/member-$id/key.pem" "$saved/member-$id/cert.pem" "$saved"
 	as_member rm -r "$saved/member-$id"
 	as_member mv -T "$saved" "$tls.new"

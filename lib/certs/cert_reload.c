@@ -76,7 +76,7 @@ store_certificate(const struct node *n, struct slice cert, struct rk_error *err)
 	has_kept_access = own_file_replace(path, cert);
 	mem_free(path);
 	return has_kept_access
-		       ? RK_OK
+		       ? file_sync_dir(n->settings.tls, err)
 		       : file_replace(n->settings.tls, TLS_CERT, cert, err);
 }
 

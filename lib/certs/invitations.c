@@ -2,21 +2,23 @@
 
 #include "certs/invitations.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/mem.h"
 #include "certs/cert_warnings.h"
+#include "tls/cert_dir.h"
 
 #define INVITATIONS_MOST 1000
 #define INVITATION_MS    3600000 /* An hour. */
+#define ID_TEXT_BYTES    24
 
 /* Oldest first. */
 struct invitations {
 	struct invitation *all;
 	size_t count, cap;
-	rk_id reserved; /* The highest id, for any signer.
-			 */
+	rk_id reserved; /* As in TLS_RESERVED_ID, which may be read-only. */
 };
 
 void
@@ -115,6 +117,24 @@ next_id(const struct node *n, rk_id last)
 	return last;
 }
 
+static rk_id
+last_reserved(const struct node *n)
+{
+	char *path = file_path(n->settings.tls, TLS_RESERVED_ID);
+	struct bytes text = {0};
+	struct rk_error ignored;
+	rk_id id;
+
+	if (file_read_whole(path, ID_TEXT_BYTES, &text, &ignored) ||
+	    text.len == 0 ||
+	    !bytes_parse_u64((const char *)text.data, text.len - 1,
+			     LIMIT_NUMBER, &id))
+		id = 0;
+	bytes_close(&text);
+	mem_free(path);
+	return higher(id, n->invitations->reserved);
+}
+
 enum rk_code
 invitations_free_id(struct node *n, rk_id *id, struct rk_error *err)
 {
@@ -122,7 +142,7 @@ invitations_free_id(struct node *n, rk_id *id, struct rk_error *err)
 		return error_set(err, RK_REJECTED,
 				 "the issued certificates are not read yet; "
 				 "see raft-status");
-	*id = next_id(n, higher(*id, n->invitations->reserved));
+	*id = next_id(n, higher(*id, last_reserved(n)));
 	return *id <= LIMIT_NUMBER
 		       ? RK_OK
 		       : error_set(
@@ -133,10 +153,18 @@ invitations_free_id(struct node *n, rk_id *id, struct rk_error *err)
 rk_id
 invitations_reserve_id(struct node *n, rk_id id)
 {
-	struct invitations *v = n->invitations;
-	const rk_id next = next_id(n, higher(v->reserved, id - 1));
+	char text[ID_TEXT_BYTES];
+	struct rk_error ignored;
+	rk_id next;
 
-	if (next == id)
-		v->reserved = id;
-	return next;
+	(void)certificates_last_id(n, &next);
+	next = next_id(
+		n, higher(higher(next, last_reserved(n)), id > 0 ? id - 1 : 0));
+	if (next != id)
+		return next;
+	n->invitations->reserved = id;
+	snprintf(text, sizeof text, "%" PRIu64 "\n", id);
+	(void)!file_replace(n->settings.tls, TLS_RESERVED_ID, slice_of(text),
+			    &ignored);
+	return id;
 }

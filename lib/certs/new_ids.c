@@ -15,17 +15,20 @@
 
 #define ROUNDS_MOST 16
 
+enum { ANSWERED = 1, GRANTED };
+
 /* An attempt to reserve one id. */
 struct round {
 	struct node *node;
 	struct inbound_request *request; /* NULL: it has been passed on. */
 	void (*done)(struct node *n, struct inbound_request *r, rk_id id);
 	unsigned number;
-	rk_id id;
+	rk_id id;       /* 0 in the first round. */
 	rk_id next;     /* If it is above `id`, a member has refused. */
 	size_t waiting; /* Members that have not answered. */
-	struct quorum_value granted[LIMIT_MEMBERS * 2 + 1];
-	size_t granted_count;
+	/* The value is ANSWERED or GRANTED. */
+	struct quorum_value answers[LIMIT_MEMBERS * 2 + 1];
+	size_t answer_count;
 };
 
 struct id_call {
@@ -43,7 +46,8 @@ try_again(struct round w)
 	const struct addresses *all = &w.node->addresses;
 	size_t rank = 0;
 
-	while (rank < all->count && all->members[rank].id != w.node->self.id)
+	while (w.id != 0 && rank < all->count &&
+	       all->members[rank].id != w.node->self.id)
 		rank++;
 	begin((struct round){.node = w.node,
 			     .request = w.request,
@@ -57,22 +61,24 @@ static void
 note_answer(struct round *w, rk_id member, rk_id next)
 {
 	struct node *n = w->node;
+	uint64_t majority = 0;
 
-	if (next == w->id)
-		w->granted[w->granted_count++] =
-			(struct quorum_value){member, 1};
+	if (next != 0)
+		w->answers[w->answer_count++] = (struct quorum_value){
+			member, next == w->id ? GRANTED : ANSWERED};
 	if (next > w->next)
 		w->next = next;
-	if (w->request != NULL && !n->ending.is_closing &&
-	    quorum_reached(&core_configuration(n->core)->configuration,
-			   w->granted, w->granted_count) != 0) {
+	if (w->request != NULL && !n->ending.is_closing)
+		majority = quorum_reached(
+			&core_configuration(n->core)->configuration, w->answers,
+			w->answer_count);
+	if (majority == GRANTED) {
 		w->done(n, w->request, w->id);
 		w->request = NULL;
 	}
 	if (--w->waiting != 0)
 		return;
-	if (w->request != NULL && !n->ending.is_closing && w->next > w->id &&
-	    w->number < ROUNDS_MOST)
+	if (majority == ANSWERED && w->number < ROUNDS_MOST)
 		try_again(*w);
 	else if (w->request != NULL)
 		reply_problem(
@@ -88,7 +94,8 @@ on_answer(void *user, struct outbound_call *call,
 	const struct id_call asked = *(struct id_call *)user;
 	const int status = reply->outcome == OUTBOUND_OK ? reply->status : 0;
 	/* An older version reserves nothing, and has no objection. */
-	rk_id next = status == 404 ? asked.round->id : 0;
+	rk_id next =
+		status == 404 ? asked.round->id + (asked.round->id == 0) : 0;
 	struct rk_error ignored;
 	json_t *body = NULL;
 
@@ -141,7 +148,7 @@ new_ids_ask(struct node *n, struct inbound_request *r,
 	struct round first = {.node = n, .request = r, .done = done};
 	struct rk_error err;
 
-	if (invitations_free_id(n, &first.id, &err))
+	if (invitations_free_id(n, &first.next, &err))
 		reply_error(n, r,
 			    err.code == RK_USAGE ? PROBLEM_BAD_REQUEST
 						 : PROBLEM_BUSY,
@@ -165,9 +172,9 @@ new_ids_handle(struct node *n, struct inbound_request *r)
 		 json_get_u64(body, "id", LIMIT_NUMBER, &id, &err))
 		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
 	else
-		reply_json(n, r,
-			   json_pack("{s:I}", "next",
-				     (json_int_t)invitations_reserve_id(
-					     n, id != 0 ? id : 1)));
+		reply_json(
+			n, r,
+			json_pack("{s:I}", "next",
+				  (json_int_t)invitations_reserve_id(n, id)));
 	json_decref(body);
 }

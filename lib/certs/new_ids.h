@@ -1,8 +1,8 @@
 /* new_ids.h - find an id for a new member that no other signer gives out.
  *
  * A majority of the voters must reserve the id. Each reserves an id only once,
- * and none below one that it has reserved. It remembers that until it stops; by
- * then the signers have copied the certificate. */
+ * and none below one that it has reserved. A first round only asks all members
+ * for their next id, so attempts without a majority use up none. */
 
 #ifndef CERTS_NEW_IDS_H
 #define CERTS_NEW_IDS_H

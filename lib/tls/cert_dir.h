@@ -14,6 +14,10 @@
  */
 #define TLS_SHARE_KEY "share-key"
 
+/* The highest id that this member has reserved for a new one (certs/new_ids.h).
+ */
+#define TLS_RESERVED_ID "reserved-id"
+
 /* raft-setup notes in this file what it has made the directory for. */
 #define TLS_SETUP "for"
 

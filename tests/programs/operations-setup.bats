@@ -79,7 +79,7 @@ load ../system/operations/on_hosts
 	end
 }
 
-@test "setup: a witness invites no member, and a signer that moves keeps its lifetime" {
+@test "setup: a witness invites no member, and a stopped signer that moves keeps its lifetime" {
 	on_hosts host1 host2 <<-'end'
 		allow_setup host1 host2
 		on host1 'raft-setup -q new --share-key --for=30d && raft-setup invite >/mnt/invitation'
@@ -87,7 +87,7 @@ load ../system/operations/on_hosts
 		! grep 'raft-setup join' mnt/said || exit
 		on host2 'raft-setup invite; [ $? = 3 ] && [ ! -e /var/lib/raftkit/tls/ca-key.pem ]'
 		on host2 'raft-setup invite ann'
-		on host1 'raft-setup -q new --address=host1:7500'
+		on host1 'systemctl stop raftkit@1 && raft-setup -q new --address=host1:7500'
 		on host1 '! openssl x509 -checkend $((31 * 86400)) -in /var/lib/raftkit/tls/cert.pem'
 	end
 }

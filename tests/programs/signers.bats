@@ -117,6 +117,33 @@ is_refused_at() { # ID OPTION...
 	[ ! -e guest ]
 	kill -CONT "$(<2.pid)"
 	wait_for raft-cert -q join --address=a guest <invitation
+	# The failed attempts have used up no id.
+	[ "$(owner guest)" = 'member 3' ]
+}
+
+@test "signers: an id stays reserved while one is down and a witness restarts" {
+	add 2
+	add 3 --witness
+	kill "$(<2.pid)"
+	wait "$(<2.pid)"
+	as 1 welcome >invitation
+	raft-cert -q join --address=a first <invitation
+	kill "$(<1.pid)" "$(<3.pid)"
+	wait "$(<1.pid)" "$(<3.pid)"
+	serve 2
+	serve 3 --witness
+	wait_for as 2 welcome
+	as 2 welcome >invitation
+	wait_for raft-cert -q join --address=b second <invitation
+	[ "$(owner first), $(owner second)" = 'member 4, member 5' ]
+}
+
+@test "signers: none gives out an id that another has invited by its number" {
+	add 2
+	add 3 --witness
+	as 1 invite 4 a >invitation
+	as 2 welcome | raft-cert -q join --address=b guest
+	[ "$(owner guest)" = 'member 5' ]
 }
 
 @test "signers: each lists all certificates, and none warns of one that another has renewed" {
