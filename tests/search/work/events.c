@@ -15,9 +15,9 @@
 #define LINE_BYTES 256
 
 static const char *const names[EVENT_KINDS] = {
-	"adding", "added", "healed", "halted",  "start",  "exit",
-	"begin",  "step",  "end",    "cleaned", "locked", "told",
-	"aside",  "wrote", "back",   "came",
+	"adding", "added", "healed", "halted", "calm",    "start",
+	"exit",   "begin", "step",   "end",    "cleaned", "locked",
+	"told",   "aside", "wrote",  "back",   "came",
 };
 
 int

@@ -18,6 +18,7 @@ enum what {
 	EVENT_ADDED,  /* ... and is. */
 	EVENT_HEALED, /* No more faults. */
 	EVENT_HALTED, /* The host is lost or frozen. */
+	EVENT_CALM, /* No fault or pause, and the cluster has just answered. */
 	/* Of a host. */
 	EVENT_START, /* The program. */
 	EVENT_EXIT,  /* It has ended, with `status`; `run`: see below. */

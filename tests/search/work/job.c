@@ -9,6 +9,7 @@
  *   writes     write to the log at the end
  *   stubborn   ignore SIGTERM
  *   poison     kill the worker for some entries
+ *   uneven     take long for one entry, and fail for some
  *   apart      do all this in a process of another session
  *   after      be the command of --after: only tell that
  *   MS         take so long; with entries, up to that
@@ -42,6 +43,7 @@ struct job {
 	int events;
 	uint64_t most_ms;
 	bool has_entries, writes, is_stubborn, is_apart, has_poison, is_cleanup;
+	bool is_uneven;
 };
 
 static uint64_t
@@ -150,6 +152,8 @@ work(struct job *j)
 	const struct timespec nap = {0, STEP_MS * 1000000};
 	int status = 0;
 
+	if (j->is_uneven && job_is_long(j->jobs[0].job))
+		end_us = UINT64_MAX;
 	tell(j, EVENT_BEGIN, 0);
 	take_poison(j);
 	do {
@@ -157,7 +161,8 @@ work(struct job *j)
 		nanosleep(&nap, NULL);
 	} while (clock_now_us() < end_us &&
 		 access(getenv("WORK_HEALED"), F_OK) < 0);
-	if ((j->writes && !write_run(j)) || chance % 11 == 0)
+	if ((j->writes && !write_run(j)) || chance % 11 == 0 ||
+	    (j->is_uneven && job_is_bad(j->jobs[0].job)))
 		status = 1;
 	if (status == 0 && chance % 23 == 0)
 		status = 128 + (chance % 2 == 0 ? SIGKILL : SIGTERM);
@@ -194,6 +199,7 @@ main(int argc, char **argv)
 		j.writes |= strcmp(argv[i], "writes") == 0;
 		j.is_stubborn |= strcmp(argv[i], "stubborn") == 0;
 		j.has_poison |= strcmp(argv[i], "poison") == 0;
+		j.is_uneven |= strcmp(argv[i], "uneven") == 0;
 		j.is_apart |= strcmp(argv[i], "apart") == 0;
 		j.is_cleanup |= strcmp(argv[i], "after") == 0;
 		if (argv[i][0] >= '0' && argv[i][0] <= '9')

@@ -54,6 +54,10 @@ struct judge {
 		size_t since;
 	} alone[WORKS];
 	size_t healed;
+	/* The newest EVENT_CALM since the last fault, as a ring. */
+	size_t calms[IDLE_CALMS], calm_count;
+	/* Of each work and host: its last event; SIZE_MAX: reported as idle. */
+	size_t active[WORKS][HOSTS];
 };
 
 static void __attribute__((format(printf, 4, 5)))
@@ -541,6 +545,75 @@ on_exit(struct judge *j, const struct event *e)
 		report(j, VIOLATION_STATUS, e, "status 0 without --drain");
 }
 
+/* ---- what nobody does ---- */
+
+static bool
+has_begun(const struct judge *j, uint64_t work, uint64_t job)
+{
+	const struct run *r;
+
+	for (r = j->runs; r < j->runs + j->run_count; r++) {
+		if (r->begin.work == work && r->begin.job == job)
+			return true;
+	}
+	return false;
+}
+
+/* A job that has waited for its first run since that event; 0: none. The events
+ * do not tell when a delayed job or a further try is due. */
+static uint64_t
+waiting_since(const struct judge *j, const struct work *w, size_t since)
+{
+	struct event about = {.work = w->number};
+
+	for (about.job = 1; about.job < j->job_count; about.job++) {
+		if (work_has(w, about.job) && !job_is_delayed(about.job) &&
+		    j->added[about.job] > 0 && j->added[about.job] <= since &&
+		    !has_begun(j, w->number, about.job) &&
+		    !is_set_aside(j, &about))
+			return about.job;
+	}
+	return 0;
+}
+
+/* No host is idle from the event `since` until `now` while one job waits. Every
+ * host is sound, and starts a worker again that has ended. A claim is no
+ * excuse: a busy worker must return the jobs that it has not started. This is
+ * about hosts, not workers, as those of a failing host take turns. */
+static void
+check_idle(struct judge *j, const struct work *w, size_t since, size_t now)
+{
+	const struct event *rows = j->events->rows;
+	struct event e = {.work = w->number, .ms = rows[now].ms};
+	uint64_t job = waiting_since(j, w, since);
+
+	for (e.host = 1; job > 0 && e.host <= w->hosts; e.host++) {
+		size_t *active = &j->active[w->number - 1][e.host - 1];
+
+		if (*active > since)
+			continue;
+		*active = SIZE_MAX;
+		report(j, VIOLATION_IDLE, &e,
+		       "it has run nothing for %" PRIu64
+		       " ms, while job %" PRIu64 " waits",
+		       e.ms - rows[since].ms, job);
+	}
+}
+
+static void
+on_calm(struct judge *j, size_t now)
+{
+	size_t *oldest = &j->calms[j->calm_count % IDLE_CALMS];
+	const struct work *w;
+
+	for (w = j->works; w < j->works + WORKS; w++) {
+		if (w->kind == WORK_EACH && j->calm_count >= IDLE_CALMS)
+			check_idle(j, w, *oldest, now);
+	}
+	*oldest = now;
+	j->calm_count++;
+}
+
 /* ---- what the log says ---- */
 
 static bool
@@ -832,6 +905,12 @@ look_at(struct judge *j, size_t i)
 		if (alone->fence != e->fence)
 			*alone = (struct alone){e->fence, i + 1};
 	}
+	if (e->what >= EVENT_START && e->what < EVENT_LOCKED)
+		j->active[e->work - 1][e->host - 1] = i;
+	if (e->what == EVENT_HEALED)
+		j->calm_count = 0;
+	if (e->what == EVENT_CALM)
+		on_calm(j, i);
 	if (e->what == EVENT_BEGIN)
 		on_begin(j, e);
 	if (e->what == EVENT_STEP)
@@ -881,6 +960,7 @@ violation_name(enum violation v)
 		[VIOLATION_TRIES] = "too few tries",
 		[VIOLATION_UNDONE] = "never done",
 		[VIOLATION_CLEANUP] = "wrong cleanup",
+		[VIOLATION_IDLE] = "idle worker",
 	};
 
 	return names[v];

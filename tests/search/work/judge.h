@@ -15,6 +15,12 @@
 /* So many steps a command may take after it has lost its lock. */
 #define STEPS_MOST 10
 
+/* A host may run nothing beside a waiting job for so many EVENT_CALM in a row.
+ * They are at least 400 ms apart, so that is 12 s or more: the longest lease
+ * and the longest pause of a failing host are 5 s each. They come less often if
+ * the machine is busy, and not at all while the cluster does not answer. */
+#define IDLE_CALMS 30
+
 enum violation {
 	VIOLATION_TOGETHER, /* Two at a time. */
 	VIOLATION_WROTE,    /* After another had its lock. */
@@ -28,6 +34,7 @@ enum violation {
 	VIOLATION_TRIES,    /* Set aside before it was tried so often. */
 	VIOLATION_UNDONE,   /* Never done, and not set aside. */
 	VIOLATION_CLEANUP,  /* --after ran early, late, twice or never. */
+	VIOLATION_IDLE,     /* A host runs nothing beside a waiting job. */
 	VIOLATION_COUNT
 };
 

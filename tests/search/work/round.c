@@ -8,6 +8,10 @@
  * latest; one of `faults` or of the nemeses of tests/search/net; and those of
  * with.c.
  *
+ * Every eighth seed is uneven, unless a fault or another kind than each is
+ * given: one group gets a long job and a few bad ones, and a time without
+ * faults replaces all strikes but the last. An idle worker has no excuse then.
+ *
  * Each host is also a member of the cluster. To be run as the first process of
  * namespaces of its own (network, mounts, processes);
  * tests/search/net/history.sh does that.
@@ -38,6 +42,13 @@
 
 #define STRIKES 3
 
+/* One seed in so many is uneven: one in each run of run.sh. */
+#define UNEVEN_SEEDS 8
+
+/* Its calm has so many feeds more than a host may idle, for workers to start.
+ */
+#define START_FEEDS 8
+
 /* Jobs are added so often, up to so many at once. */
 #define FEED_MS   400
 #define FEED_MOST 4
@@ -56,6 +67,7 @@ struct round {
 	struct prng prng;
 	const char *keep; /* Where to copy all files to if it fails; or NULL. */
 	const char *fault; /* The only one; NULL: any. */
+	bool is_uneven;
 	uint64_t patience_ms;
 	int events, verdicts;
 	FILE *deleter, *asker; /* The output of delete.sh and ask.sh. */
@@ -201,12 +213,22 @@ extend_trail(struct round *r)
 					      &done, &there, &err);
 }
 
+static void
+feed_some(struct round *r)
+{
+	uint64_t count = r->job % FEED_MOST + 1;
+
+	while (count > 0 && feed(r, r->cluster.quick))
+		count--;
+	extend_trail(r);
+	r->fed_ms = clock_now_ms();
+}
+
 /* Let time pass, in which jobs come and the nemesis goes on. */
 static void
 pass(struct round *r, struct strike *s, uint64_t ms)
 {
 	uint64_t end_ms = clock_now_ms() + ms;
-	uint64_t count;
 
 	while (clock_now_ms() < end_ms) {
 		nap_ms(AGAIN_MS);
@@ -214,13 +236,22 @@ pass(struct round *r, struct strike *s, uint64_t ms)
 			s->step++;
 			s->kind->again(s);
 		}
-		if (clock_now_ms() < r->fed_ms + FEED_MS)
-			continue;
-		count = r->job % FEED_MOST + 1;
-		while (count > 0 && feed(r, r->cluster.quick))
-			count--;
-		extend_trail(r);
-		r->fed_ms = clock_now_ms();
+		if (clock_now_ms() >= r->fed_ms + FEED_MS)
+			feed_some(r);
+	}
+}
+
+/* Let jobs come without faults, for long enough to find an idle host. */
+static void
+stay_calm(struct round *r)
+{
+	unsigned feeds;
+
+	for (feeds = 0; feeds < START_FEEDS + IDLE_CALMS; feeds++) {
+		nap_ms(FEED_MS);
+		feed_some(r);
+		if (r->is_fed)
+			tell(r, EVENT_CALM, 0);
 	}
 }
 
@@ -701,6 +732,8 @@ finish(struct round *r)
 		began_ms = clock_now_ms();
 		nap_ms(FEED_MS);
 		now = look(r);
+		if (now < SIZE_MAX)
+			tell(r, EVENT_CALM, 0);
 		waited_ms +=
 			now < SIZE_MAX ? FEED_MS : clock_now_ms() - began_ms;
 		if (now < undone)
@@ -785,9 +818,13 @@ run(struct round *r)
 	}
 	r->deleter = start_script(r, r->site.as_client, "delete.sh");
 	r->asker = start_script(r, r->site.as_client, "ask.sh");
+	if (r->is_uneven) {
+		setup_upgrade(&r->cluster, &r->site);
+		stay_calm(r);
+	}
 	setup_set_clock(&r->cluster, &r->site, true);
 	pass(r, NULL, prng_range(&r->prng, 0, 2000));
-	for (n = 0; n < STRIKES; n++) {
+	for (n = r->is_uneven ? STRIKES - 1 : 0; n < STRIKES; n++) {
 		strike(r, n);
 		setup_upgrade(&r->cluster, &r->site);
 	}
@@ -879,6 +916,10 @@ main(int argc, char **argv)
 			r.cluster.is_verbose = true;
 	}
 	works_draw(r.site.works, r.site.seed, kind);
+	r.is_uneven = r.site.seed % UNEVEN_SEEDS == 0 && r.fault == NULL &&
+		      (kind == NULL || strcmp(kind, "each") == 0);
+	if (r.is_uneven)
+		work_make_uneven(&r.site.works[WORKS - 1]);
 	if (!with_draw(&r.site.with, r.site.seed, with))
 		cluster_fail(&r.cluster, "no round can be with %s", with);
 	else if (r.site.dir == NULL || !prepare(&r))

@@ -672,6 +672,119 @@ drain_that_leaves_an_old_version_is_found(void **state)
 	expect(f, VIOLATION_DRAINED);
 }
 
+/* ---- idle workers ---- */
+
+/* The group is on two hosts, whose workers have these fences. */
+enum { BUSY = 12, OTHER = 13 };
+
+static void
+begin_long_job(struct fixture *f)
+{
+	f->works[2].hosts = 2;
+	add_jobs(f, 1, 1);
+	tell(f, EVENT_START, EACH, OTHER, 0, 0);
+	tell(f, EVENT_BEGIN, EACH, BUSY, 1, 0);
+}
+
+/* Time passes, and the long job goes on. */
+static void
+stay_calm(struct fixture *f, unsigned calms)
+{
+	while (calms-- > 0) {
+		tell(f, EVENT_STEP, EACH, BUSY, 1, 0);
+		add(f, (struct event){.what = EVENT_CALM});
+	}
+}
+
+static void
+host_that_idles_beside_a_waiting_job_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	begin_long_job(f);
+	add_jobs(f, 2, 3);
+	run(f, EACH, OTHER, 2, 1);
+	stay_calm(f, IDLE_CALMS);
+	assert_int_equal(count_found(f, VIOLATION_IDLE), 0);
+	stay_calm(f, 1);
+	assert_int_equal(count_found(f, VIOLATION_IDLE), 1);
+	/* It is reported once, and a late run does not make up for it. */
+	stay_calm(f, IDLE_CALMS);
+	run(f, EACH, OTHER, 3, 0);
+	assert_int_equal(count_found(f, VIOLATION_IDLE), 1);
+}
+
+static void
+host_may_idle_while_others_keep_up(void **state)
+{
+	struct fixture *f = *state;
+
+	begin_long_job(f);
+	for (uint64_t job = 2; job < 2 * IDLE_CALMS; job++) {
+		add_jobs(f, job, job);
+		stay_calm(f, 2);
+		run(f, EACH, BUSY, job, 0);
+	}
+	assert_int_equal(count_found(f, VIOLATION_IDLE), 0);
+}
+
+static void
+host_that_runs_a_long_job_is_not_idle(void **state)
+{
+	struct fixture *f = *state;
+
+	add_jobs(f, 1, 2);
+	tell(f, EVENT_BEGIN, EACH, BUSY, 1, 0);
+	stay_calm(f, 2 * IDLE_CALMS);
+	assert_int_equal(count_found(f, VIOLATION_IDLE), 0);
+}
+
+static void
+failing_host_may_pause_between_jobs(void **state)
+{
+	struct fixture *f = *state;
+
+	begin_long_job(f);
+	add_jobs(f, 2, 6);
+	for (uint64_t job = 2; job < 6; job++) {
+		run(f, EACH, OTHER, job, 1);
+		stay_calm(f, IDLE_CALMS / 2);
+	}
+	assert_int_equal(count_found(f, VIOLATION_IDLE), 0);
+}
+
+static void
+host_may_idle_during_faults(void **state)
+{
+	struct fixture *f = *state;
+
+	begin_long_job(f);
+	add_jobs(f, 2, 2);
+	stay_calm(f, IDLE_CALMS);
+	add(f, (struct event){.what = EVENT_HEALED, .ms = 60000});
+	stay_calm(f, IDLE_CALMS);
+	assert_int_equal(count_found(f, VIOLATION_IDLE), 0);
+	stay_calm(f, 1);
+	assert_int_equal(count_found(f, VIOLATION_IDLE), 1);
+}
+
+static void
+host_may_idle_beside_jobs_that_are_not_due(void **state)
+{
+	struct fixture *f = *state;
+
+	/* One has failed, one is set aside, one may not be in the log, and one
+	 * is delayed. */
+	begin_long_job(f);
+	add_jobs(f, 2, 3);
+	run(f, EACH, OTHER, 2, 1);
+	add(f, (struct event){.what = EVENT_ASIDE, .work = EACH, .job = 3});
+	add(f, (struct event){.what = EVENT_ADDING, .job = 4});
+	add_jobs(f, 9, 9);
+	stay_calm(f, 2 * IDLE_CALMS);
+	assert_int_equal(count_found(f, VIOLATION_IDLE), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -718,6 +831,12 @@ main(void)
 		TEST(success_of_an_append_that_the_log_lacks_is_found),
 		TEST(no_wait_that_leaves_the_job_to_nobody_is_found),
 		TEST(drain_that_leaves_an_old_version_is_found),
+		TEST(host_that_idles_beside_a_waiting_job_is_found),
+		TEST(host_may_idle_while_others_keep_up),
+		TEST(host_that_runs_a_long_job_is_not_idle),
+		TEST(failing_host_may_pause_between_jobs),
+		TEST(host_may_idle_during_faults),
+		TEST(host_may_idle_beside_jobs_that_are_not_due),
 	};
 
 	return unit_run("judge", tests, LEN(tests));

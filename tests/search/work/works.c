@@ -180,6 +180,19 @@ works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 	}
 }
 
+void
+work_make_uneven(struct work *w)
+{
+	*w = (struct work){.kind = WORK_EACH,
+			   .number = w->number,
+			   .hosts = HOSTS,
+			   .copies = 1,
+			   .tries = 1,
+			   .key = JOB_KEYS};
+	add(w->options, " --ttl=5s -g w%" PRIu64 " -k jobs/*", w->number);
+	add(w->command, " entries 200 uneven");
+}
+
 bool
 work_has(const struct work *w, uint64_t job)
 {

@@ -33,6 +33,21 @@ job_is_poison(uint64_t job)
 	return job % 50 == 7;
 }
 
+/* If work-job has the option `uneven`, this one runs until all faults are over,
+ * ... */
+static inline bool
+job_is_long(uint64_t job)
+{
+	return job == 1;
+}
+
+/* ... and these fail, so the other workers begin with a failure. */
+static inline bool
+job_is_bad(uint64_t job)
+{
+	return job >= 2 && job <= 5;
+}
+
 /* A period of raft-once. */
 #define PERIOD_MS 6000
 
@@ -69,6 +84,9 @@ struct work {
 
 /* All of one kind, `lock`, `once`, `each` or `latest`; NULL: of any. */
 void works_draw(struct work works[WORKS], uint64_t seed, const char *kind);
+
+/* Replace a work by a group on all hosts that has a long job and bad ones. */
+void work_make_uneven(struct work *w);
 
 /* Whether the entry of this job is for it. */
 bool work_has(const struct work *w, uint64_t job);
