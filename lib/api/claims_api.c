@@ -211,7 +211,7 @@ claims_api_handle(struct node *n, struct inbound_request *r)
 	struct claim_request *q;
 
 	if (!read_order(r, &order)) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, "see raft-http(5)",
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, "use raft-each(1)",
 			      "this is not the step of a worker");
 		return;
 	}

@@ -6,6 +6,13 @@
  * lock, and the release for the last write. It uses the program's own rules
  * (records/run_due.h).
  *
+ *   job=EVERY-GRACE-TRIES  With if=0, in the write of @once/@running/NAME.
+ *       Times are in milliseconds, or 0. If a run is due, the leader also
+ *       records its start; otherwise the reply is 412. Raft-Job has the
+ *       cluster's time, and the record's index, time and text.
+ *   job=end  In a write of @once/NAME whose condition names that lock: also
+ *       delete the lock. Raft-Job is then `released`.
+ *
  * The leader may always ignore the parameter, as older ones do, and does so in
  * each unusual case. Only a reply with Raft-Job shows that more was done. */
 

@@ -3,7 +3,11 @@
  * Changes get to the leader through proxy.h. But a witness has no entries to
  * read. And a local user has no certificate, and so can reach only the member
  * on its host, while some reads are for one member: its status, or its
- * snapshot. A relayed request has the scope read, and its client's keys. */
+ * snapshot. A relayed request has the scope read, and its client's keys.
+ *
+ * Replies on the local socket have `Raft-Relay: 1`. There, Raft-Relay-To has
+ * the URL of the member that is to answer a read. A failure is 503, with
+ * Raft-Relay-Failed and Raft-Relay-Cause. */
 
 #ifndef API_RELAY_H
 #define API_RELAY_H

@@ -23,7 +23,10 @@ void access_lists_tick(struct node *n);
 /* Why the lists in use are not stored; NULL: they are. */
 const char *access_lists_error(const struct node *n);
 
-/* POST /v1/access */
+/* POST /v1/access: offer `revoked` and `tokens` in base64. The member adopts
+ * each list that the authority has signed and that extends its own. It returns
+ * the lists in use, and `by_name`: whether it enforces revoked names. 500: they
+ * are in use, but not stored. 404: the cluster has no certificates. */
 void access_lists_handle(struct node *n, struct inbound_request *r);
 /* GET /v1/revoked */
 void access_revoked_handle(struct node *n, struct inbound_request *r);

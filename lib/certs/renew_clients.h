@@ -8,7 +8,8 @@
 
 #include "node/node.h"
 
-/* POST /v1/renewal */
+/* POST /v1/renewal: renew a client's `cert` after half its lifetime, given a
+ * `request` with the same key. */
 void renew_clients_handle(struct node *n, struct inbound_request *r);
 
 #endif /* CERTS_RENEW_CLIENTS_H */

@@ -117,7 +117,7 @@ RK_CALL rk_lock_release(struct rk_client *c, struct rk_lock *lock,
  * Accepts NULL. */
 RK_API void rk_lock_close(struct rk_lock *lock);
 
-/* For raft-once(1): give the parameter `job` of raft-http(5) to each later
+/* For raft-once(1): give the internal parameter `job` to each later
  * append with a key, including that of a lock. The reply's header Raft-Job goes
  * to `answer`, which is "" without one. Neither is copied. NULL for `job` ends
  * this. */

@@ -50,7 +50,7 @@ void run_begin(struct run_record *r, struct run_call *call, uint64_t now_ms,
 /* The run has ended now. The caller has set `state` and `status`. */
 void run_end(struct run_record *r, uint64_t now_ms);
 
-/* ---- the parameter `job`, and the header Raft-Job: raft-http(5) ---- */
+/* ---- the parameter `job`, and the header Raft-Job: api/job_runs.h ---- */
 
 #define RUN_PARAMETER "job"
 #define RUN_HEADER    "Raft-Job"

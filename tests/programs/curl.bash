@@ -1,15 +1,22 @@
-# curl.bash - the examples of raft-http(5), which ask localhost:7401 to 7403
+# curl.bash - the examples of raft-http(5)
 
-# Print them as a script for bash. The endless one ends after an entry.
-curl_examples() {
+# Print the examples from the heading FROM up to the heading TO, as the page does.
+examples_between() { # FROM TO
+	sed -n "/^\.S[hs] $1\$/,/^\.S[hs] $2\$/p" \
+		"${BASH_SOURCE[0]%/*}/../../man/raft-http.5" |
+		sed -n '/^\.Bd/,/^\.Ed/{/^\./d;s/\\e/\\/g;p;}'
+}
+
+# Print all but the endless worker as a script for bash. The endless read ends after an
+# entry. With ADDRESS they go there, instead of to a cluster that they start.
+curl_examples() { # [ADDRESS]
 	# shellcheck disable=SC2016 # For that script.
 	echo 'set -e -o pipefail; curl() { command curl -f "${@/follow=1/follow=1\&limit=1}"; }'
-	sed -n -e '/^\.Ss Routes/,/^\.Sh EXAMPLES/d' \
-		-e '/^\.Bd/,/^\.Ed/{/^\./d;s/\\e/\\/g;p;}' \
-		"${BASH_SOURCE[0]%/*}/../../man/raft-http.5"
+	examples_between DESCRIPTION Routes | sed "${1:+/raft-cluster up/c RAFT_ENDPOINTS=$1}"
+	examples_between EXAMPLES 'SEE ALSO' | sed '/^raft-each/,+1d'
 }
 
 # Whether TEXT is what they print for a new cluster.
 examples_printed() { # TEXT
-	[[ $1 == *'"data":"set a 1"'*'"data":"set a 1"}'*blue*mine* ]]
+	[[ $1 == *'"data":"set a 1"'*'blue"'[flw]*'"data":"set a 1"}'* ]]
 }

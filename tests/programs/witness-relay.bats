@@ -27,7 +27,7 @@ gets() { # STATUS PATH [CURL-OPTION...]
 @test "witness: a token has the same rights there as at a data member" {
 	SAFE=1 WITNESSED=1 cluster_start 3 "$STEADY"
 	use_token writer --scope=append
-	run -0 bash -c "$(curl_examples)"
+	run -0 bash -c "$(curl_examples localhost:7401)"
 	examples_printed "$output"
 	gets 200 /v1/snapshots -X POST
 	gets 200 /v1/snapshots/latest -H "Raft-Cluster: $(curl -s localhost/v1/status | jq -r .cluster)"

@@ -88,9 +88,12 @@ is_followed() { # TEXT
 }
 
 examples_work() {
+	local n
 	wait_for on host4 'curl -f localhost:7401/readyz localhost:7402/readyz localhost:7403/readyz'
-	run -0 on host4 "$(curl_examples)"
-	examples_printed "$output"
+	for n in 1 2 3; do
+		run -0 on host4 "$(curl_examples "localhost:740$n")"
+		examples_printed "$output"
+	done
 }
 
 @test "proxy: programs and curl work behind nginx with default settings" {
