@@ -24,6 +24,7 @@ enum metric {
 	QUEUE_LOST,
 	QUEUE_WORKERS,
 	QUEUE_STALLED,
+	QUEUE_PAUSED,
 	LOCK_HELD,
 };
 
@@ -49,6 +50,8 @@ static const struct {
 			   "Workers of the group."},
 	[QUEUE_STALLED] = {RK_WORK_QUEUE, "queue_stalled_seconds",
 			   "How long entries have waited without progress."},
+	[QUEUE_PAUSED] = {RK_WORK_QUEUE, "queue_paused",
+			  "1 if the group is paused."},
 	[LOCK_HELD] = {RK_WORK_LOCK, "lock_held_seconds",
 		       "How long the lock has been held."},
 };
@@ -100,6 +103,8 @@ value_of(enum metric metric, const struct work_row *row, uint64_t now_ms)
 		return row->is.worker_count;
 	case QUEUE_STALLED:
 		return stalled_seconds(&row->is, now_ms);
+	case QUEUE_PAUSED:
+		return row->is_paused;
 	case LOCK_HELD:
 		break;
 	}

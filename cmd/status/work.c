@@ -186,6 +186,7 @@ keep(void *user, const struct rk_work_row *r)
 				.state = printed(print_state, r),
 				.where = printed(print_where, r),
 				.is_running = strcmp(r->state, "running") == 0,
+				.is_paused = rk_work_is_paused(r),
 				.has_failed = has_failed(r)};
 	w->rows = reallocarray(w->rows, w->count + 1, sizeof row);
 	if (w->rows == NULL || row.name == NULL || row.json == NULL)

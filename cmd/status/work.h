@@ -12,6 +12,7 @@ struct work {
 		struct rk_work_row is; /* Only its numbers are valid. */
 		char *name, *json, *state, *where;
 		bool is_running; /* A job. */
+		bool is_paused;  /* A queue. */
 		bool has_failed; /* A job; or a queue with lost jobs. */
 	} * rows;
 	size_t count;

@@ -203,6 +203,15 @@ RK_CHECKED enum rk_code client_copy(struct rk_client *client,
  * a callback begin another one. */
 void client_swap_session(struct rk_client *client, struct own_session *session);
 
+/* Like rk_client_fetch() without a wait, but the data of each entry are their
+ * line_digest_text(), unless the member is an older one. Of a table with more
+ * than `most` keys, any may be left out. */
+RK_CHECKED enum rk_code
+client_fetch_digests(struct rk_client *client, const struct rk_read *what,
+		     const struct rk_key_read *keys, uint64_t most,
+		     bool (*entry)(void *user, const struct rk_entry *entry),
+		     void *user, rk_index *next, struct rk_error *err);
+
 /* An index that the member of the last reply had applied; 1 without a reply. */
 rk_index client_applied(struct rk_client *client);
 

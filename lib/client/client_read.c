@@ -54,10 +54,11 @@ struct reader {
 	char session[LIMIT_SESSION_ID + 1];
 	uint64_t most;    /* Maximum number of entries; 0: all. */
 	uint64_t wait_ms; /* How long to wait for the first one. */
-	bool is_stopped;  /* A callback returned false. */
-	bool has_ended;   /* END_LINE has come. */
-	bool has_more;    /* MORE_LINE has come. */
-	bool is_bad;      /* The member sent a line that is not canonical. */
+	bool wants_digests;
+	bool is_stopped; /* A callback returned false. */
+	bool has_ended;  /* END_LINE has come. */
+	bool has_more;   /* MORE_LINE has come. */
+	bool is_bad;     /* The member sent a line that is not canonical. */
 };
 
 static unsigned
@@ -289,6 +290,8 @@ path_encode(const struct reader *r, struct bytes *path)
 	by_encode(r->by, path);
 	if (r->what->repeats)
 		bytes_append_text(path, "&all=1");
+	if (r->wants_digests)
+		bytes_append_text(path, "&digest=1");
 	if (r->what->follow)
 		bytes_append_text(path, "&follow=1");
 	if (r->most > 0)
@@ -550,6 +553,10 @@ get_table(struct reader *r, struct bytes *table, struct rk_error *err)
 								   : "");
 	keys_put_text(&path, r->keys->key);
 	by_encode(r->by, &path);
+	if (r->wants_digests)
+		bytes_append_text(&path, "&digest=1");
+	if (r->wants_digests && r->most > 0)
+		bytes_printf(&path, "&limit=%llu", (unsigned long long)r->most);
 	bytes_append_char(&path, '\0');
 	request.path = (const char *)path.data;
 	do {
@@ -767,39 +774,66 @@ fetch_log(struct reader *r, uint64_t wait_ms, struct rk_error *err)
 	return RK_OK;
 }
 
+/* `r` has the caller's arguments. */
+static enum rk_code
+fetch(struct rk_client *client, struct reader r, uint64_t wait_ms,
+      rk_index *next, struct rk_error *err)
+{
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	const bool latest = r.keys != NULL && r.keys->latest;
+	const struct rk_key_read all = {.key = "*", .latest = true};
+	struct rk_read what = *r.what;
+	enum rk_code rc;
+
+	*next = r.next = (rk_index)what.from;
+	if (c == NULL)
+		return err->code;
+	if (what.from < 0)
+		return error_set(err, RK_USAGE, "`from` must not be negative");
+	if (latest && what.types == 0)
+		what.types = 1U << RK_ENTRY_DATA | 1U << RK_ENTRY_DELETE;
+	if (latest && r.keys->key == NULL)
+		r.keys = &all;
+	r.c = c;
+	r.what = &what;
+	r.to = what.to;
+	/* Without `wait`, a long reply is streamed. */
+	r.wait_ms = wait_ms > 0 ? wait_ms : 1;
+	rc = latest && what.from == 0 ? fetch_table(&r, err)
+				      : fetch_log(&r, wait_ms, err);
+	*next = r.next;
+	bytes_close(&r.line);
+	bytes_close(&r.data);
+	return rc;
+}
+
 enum rk_code
 rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 		const struct rk_key_read *keys, uint64_t most, uint64_t wait_ms,
 		bool (*entry)(void *user, const struct rk_entry *entry),
 		void *user, rk_index *next, struct rk_error *err)
 {
-	CLIENT_HELD struct client *c = client_begin(client, err);
-	bool latest = keys != NULL && keys->latest;
-	const struct rk_key_read all = {.key = "*", .latest = true};
-	struct rk_read own = *what;
-	struct reader r = {.c = c,
-			   .what = &own,
-			   .keys = latest && keys->key == NULL ? &all : keys,
-			   .next = (rk_index)what->from,
-			   .to = what->to,
-			   .most = most,
-			   /* Without `wait`, a long reply is streamed. */
-			   .wait_ms = wait_ms > 0 ? wait_ms : 1,
-			   .entry = entry,
-			   .user = user};
-	enum rk_code rc;
+	const struct reader r = {.what = what,
+				 .keys = keys,
+				 .most = most,
+				 .entry = entry,
+				 .user = user};
 
-	*next = r.next;
-	if (c == NULL)
-		return err->code;
-	if (what->from < 0)
-		return error_set(err, RK_USAGE, "`from` must not be negative");
-	if (latest && own.types == 0)
-		own.types = 1U << RK_ENTRY_DATA | 1U << RK_ENTRY_DELETE;
-	rc = latest && what->from == 0 ? fetch_table(&r, err)
-				       : fetch_log(&r, wait_ms, err);
-	*next = r.next;
-	bytes_close(&r.line);
-	bytes_close(&r.data);
-	return rc;
+	return fetch(client, r, wait_ms, next, err);
+}
+
+enum rk_code
+client_fetch_digests(struct rk_client *client, const struct rk_read *what,
+		     const struct rk_key_read *keys, uint64_t most,
+		     bool (*entry)(void *user, const struct rk_entry *entry),
+		     void *user, rk_index *next, struct rk_error *err)
+{
+	const struct reader r = {.what = what,
+				 .keys = keys,
+				 .most = most,
+				 .wants_digests = true,
+				 .entry = entry,
+				 .user = user};
+
+	return fetch(client, r, 0, next, err);
 }

@@ -116,6 +116,20 @@ bool line_is_reserved(const struct line *line);
  * Returns its length. */
 size_t line_key(const struct line *line, char key[LIMIT_KEY_BYTES + 1]);
 
+/* A checksum of the line's data. It tells accidental changes, not forged ones.
+ */
+uint64_t line_digest(const struct line *line);
+
+/* The digest in hex. The result points to `text`. */
+#define LINE_DIGEST_BYTES 17
+struct slice line_digest_text(const struct line *line,
+			      char text[LINE_DIGEST_BYTES]);
+
+/* Append a copy of the line at `text`, with that digest in place of its data.
+ */
+void line_put_digest(const uint8_t *text, const struct line *line,
+		     struct bytes *out);
+
 /* Append the decoded data to `out`. */
 void line_decode_data(const struct line *line, struct bytes *out);
 

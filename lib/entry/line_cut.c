@@ -2,7 +2,11 @@
 
 #include "entry/line.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
+
+#include "base/crc32c.h"
 
 /* Where the key and its attributes are in the line: `,"key":"..."` up to the
  * data. */
@@ -80,4 +84,32 @@ line_may_repeat(struct slice lines)
 	return memmem(lines.data, lines.len, session, sizeof session - 1) !=
 		       NULL ||
 	       memmem(lines.data, lines.len, was, sizeof was - 1) != NULL;
+}
+
+uint64_t
+line_digest(const struct line *line)
+{
+	return (uint64_t)line->data.len << 32 |
+	       crc32c(line->base64, line->data.data, line->data.len);
+}
+
+struct slice
+line_digest_text(const struct line *line, char text[LINE_DIGEST_BYTES])
+{
+	snprintf(text, LINE_DIGEST_BYTES, "%016" PRIx64, line_digest(line));
+	return slice_of(text);
+}
+
+void
+line_put_digest(const uint8_t *text, const struct line *line, struct bytes *out)
+{
+	const size_t begin = (size_t)(line->data.data - text);
+	const size_t end = begin + line->data.len;
+	char digest[LINE_DIGEST_BYTES];
+
+	line_digest_text(line, digest);
+	bytes_append(out, text,
+		     begin - strlen(line->base64 ? "_base64\":\"" : "\":\""));
+	bytes_printf(out, "\":\"%s", digest);
+	bytes_append(out, text + end, line->len - end);
 }

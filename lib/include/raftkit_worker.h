@@ -44,8 +44,8 @@ struct rk_worker_options {
 	 * `backoff_ms` this worker makes all tries, after 0.1 to 10 s. */
 	uint64_t backoff_ms, backoff_most_ms;
 	uint64_t ttl_ms; /* Of the worker's lease; 0: 10 s. */
-	/* A random number that the workers of one program share. They do not
-	 * leave jobs to one another if these fail. 0: this one is alone. */
+	/* A number that workers share if they break together. They do not
+	 * leave jobs to one another if these fail. 0: the host's name. */
 	uint64_t team;
 	bool drain;   /* End when the group has no jobs left. */
 	bool skip;    /* Continue after jobs that were forgotten. */
@@ -131,7 +131,7 @@ RK_CALL rk_worker_close(struct rk_client *c, struct rk_worker *worker,
 /* A job that was set aside. Text that is not known is "". */
 struct rk_failed_job {
 	rk_index index;
-	uint64_t time_ms; /* When it was set aside. */
+	uint64_t time_ms; /* When it was set aside; if it waits, is due. */
 	const char *key;
 	const void *data; /* NULL: they were erased. */
 	size_t len;
@@ -144,7 +144,8 @@ struct rk_failed_job {
 
 /* Which failed jobs are meant. A zeroed structure means all. */
 struct rk_failed_jobs {
-	/* RK_ABSENT: one of them is not a failed job; nothing was changed. */
+	/* These may also be of jobs that wait for a try. RK_ABSENT: there is
+	 * no such job; nothing was changed. */
 	const rk_index *indexes;
 	size_t count;
 	bool with_keys; /* Read their entries, to give each job its `key`. */
@@ -168,6 +169,14 @@ RK_CALL rk_group_retry(struct rk_client *c, const char *group,
 RK_CALL rk_group_drop(struct rk_client *c, const char *group,
 		      const struct rk_failed_jobs *which, uint64_t *count,
 		      struct rk_error *err);
+
+enum rk_waiting { RK_WAITING_LIST, RK_WAITING_RETRY, RK_WAITING_DROP };
+
+/* The same three for the jobs that wait for a try. `count` may be NULL. */
+RK_CALL rk_group_waiting(struct rk_client *c, const char *group,
+			 enum rk_waiting action,
+			 const struct rk_failed_jobs *which, uint64_t *count,
+			 struct rk_error *err);
 
 /* While a group is paused, its workers claim no jobs. RK_FAILED: it is paused,
  * but has workers of an older version, which ignore that. */

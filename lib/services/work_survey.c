@@ -50,6 +50,7 @@ static enum rk_code
 read_record(struct node *n, struct work_record *r, struct rk_error *err)
 {
 	struct line_cursor cursor = {.at = 0};
+	char key[LIMIT_KEY_BYTES + 1];
 	struct bytes data = {0};
 	const uint8_t *ignored;
 	struct line line;
@@ -60,6 +61,10 @@ read_record(struct node *n, struct work_record *r, struct rk_error *err)
 	r->is_read = !rc;
 	if (!rc)
 		r->time_ms = line.time_ms;
+	if (!rc && r->name == NULL && line.key.len != 0) {
+		line_key(&line, key);
+		r->name = mem_strdup(key);
+	}
 	if (!rc && line.type == RK_ENTRY_DATA && !line.base64) {
 		line_decode_data(&line, &data);
 		if (data.len > TEXT_BYTES)
@@ -157,6 +162,25 @@ count_claimed(struct node *n, struct queue *q, struct rk_error *err)
 	return RK_OK;
 }
 
+/* Find the record of the oldest job with a retry key. False: it must be read.
+ */
+static bool
+has_tries(const struct keys *keys, struct queue *q)
+{
+	const char *retry = q->retried.shown.name;
+	struct key_entry entry;
+
+	if (retry == NULL || keys == NULL ||
+	    strncmp(retry, KEY_RETRIES, strlen(KEY_RETRIES)) != 0 ||
+	    !keys_find_in(keys, KEY_ATTEMPTS, retry + strlen(KEY_RETRIES),
+			  &entry))
+		entry = (struct key_entry){.index = 0};
+	if (entry.index == 0 || entry.index != q->tries.entry.index)
+		work_record_clear(&q->tries);
+	q->tries.entry = entry;
+	return entry.index == 0 || q->tries.is_read;
+}
+
 /* Do the next step for a queue. */
 static enum rk_code
 count_queue(struct node *n, struct queue *q, bool *is_done,
@@ -167,6 +191,8 @@ count_queue(struct node *n, struct queue *q, bool *is_done,
 		return read_record(n, &q->failed.shown, err);
 	if (q->retried.count > 0 && !q->retried.shown.is_read)
 		return read_record(n, &q->retried.shown, err);
+	if (!has_tries(key_table(n), q))
+		return read_record(n, &q->tries, err);
 	if (q->counted_selection != index_of(q->selection_record))
 		read_selection(q);
 	if (q->counted_position != index_of(q->position))

@@ -21,8 +21,8 @@
 
 /* ---- records and folders ---- */
 
-static void
-clear_record(struct work_record *r)
+void
+work_record_clear(struct work_record *r)
 {
 	mem_free(r->name);
 	mem_free(r->text);
@@ -33,7 +33,7 @@ static void
 folder_close(struct folder *s)
 {
 	while (s->count > 0)
-		clear_record(&s->records[--s->count]);
+		work_record_clear(&s->records[--s->count]);
 	mem_free(s->records);
 	*s = (struct folder){.count = 0};
 }
@@ -77,7 +77,7 @@ folder_trim(struct folder *s)
 		return;
 	qsort(s->records, s->count, sizeof *s->records, compare_newest_first);
 	while (s->count > LIMIT_WORK_RECORDS)
-		clear_record(&s->records[--s->count]);
+		work_record_clear(&s->records[--s->count]);
 	s->is_truncated = true;
 }
 
@@ -93,7 +93,7 @@ folder_sort(struct folder *s)
 	for (i = 0; i < s->count; i++) {
 		if (count > 0 && compare_records(&s->records[count - 1],
 						 &s->records[i]) == 0)
-			clear_record(&s->records[i]);
+			work_record_clear(&s->records[i]);
 		else
 			s->records[count++] = s->records[i];
 	}
@@ -271,8 +271,9 @@ queues_close(struct queue *queues, size_t count)
 
 	for (i = 0; i < count; i++) {
 		mem_free(queues[i].name);
-		clear_record(&queues[i].failed.shown);
-		clear_record(&queues[i].retried.shown);
+		work_record_clear(&queues[i].failed.shown);
+		work_record_clear(&queues[i].retried.shown);
+		work_record_clear(&queues[i].tries);
 	}
 	mem_free(queues);
 }
@@ -378,7 +379,7 @@ count_keys(struct listing *l, const struct keys *keys, const char *folder,
 
 		if (version == g->version)
 			return true;
-		clear_record(&g->shown);
+		work_record_clear(&g->shown);
 		*g = (struct group_keys){.version = version};
 	}
 	while (walk(l, keys, folder, &key, &entry)) {

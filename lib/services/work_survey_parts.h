@@ -30,6 +30,8 @@ work_record_data(const struct work_record *r)
 	return (struct rk_data){r->text, r->text != NULL ? strlen(r->text) : 0};
 }
 
+void work_record_clear(struct work_record *r);
+
 /* The records of a folder (machine/keys.h), sorted by name. */
 struct folder {
 	struct work_record *records;
@@ -51,6 +53,7 @@ struct queue {
 	const struct work_record *position,
 		*selection_record; /* NULL: there is none. */
 	struct group_keys failed, retried;
+	struct work_record tries; /* The record of `retried.shown`. */
 	bool is_paused;
 	/* These follow from the entries with the indexes `counted_*`. */
 	rk_index counted_position, counted_selection;

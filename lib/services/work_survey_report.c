@@ -11,6 +11,7 @@
 #include "records/age.h"
 #include "records/selection_text.h"
 #include "services/work_survey_parts.h"
+#include "worker/job_record.h"
 
 #define UNKNOWN UINT64_MAX
 
@@ -167,8 +168,25 @@ left_of(const struct queue *q)
 	return q->claimed + q->rest.count + q->retried.count;
 }
 
+/* Since when the oldest job with a retry key could have run. One that is not
+ * due has not been kept waiting. */
 static uint64_t
-oldest_ms(const struct queue *q)
+due_ms(const struct report *p, const struct queue *q)
+{
+	const struct rk_data text = work_record_data(&q->tries);
+	const struct rk_key_value value = {.data = text.data, .len = text.len};
+	struct job_record r;
+
+	job_record_parse(&r, &value);
+	if (r.wait_ms == 0)
+		return q->retried.shown.time_ms;
+	return q->tries.time_ms + r.wait_ms < p->now_ms
+		       ? q->tries.time_ms + r.wait_ms
+		       : p->now_ms;
+}
+
+static uint64_t
+oldest_ms(const struct report *p, const struct queue *q)
 {
 	uint64_t time_ms = UNKNOWN;
 
@@ -178,8 +196,8 @@ oldest_ms(const struct queue *q)
 		time_ms = q->claimed_ms;
 	else if (q->rest.count > 0)
 		time_ms = q->rest.oldest_ms;
-	if (q->retried.count > 0 && q->retried.shown.time_ms < time_ms)
-		time_ms = q->retried.shown.time_ms;
+	if (q->retried.count > 0 && due_ms(p, q) < time_ms)
+		time_ms = due_ms(p, q);
 	return time_ms;
 }
 
@@ -271,7 +289,7 @@ put_queue(const struct report *p, size_t i)
 	put_number(out, "failed", q->failed.count);
 	put_time(out, "last_failure",
 		 q->failed.count > 0 ? q->failed.shown.time_ms : UNKNOWN);
-	put_time(out, "oldest", oldest_ms(q));
+	put_time(out, "oldest", oldest_ms(p, q));
 	put_time(out, "moved",
 		 q->position != NULL ? q->position->time_ms : UNKNOWN);
 	json_put_bool(out, "paused", q->is_paused);

@@ -1,4 +1,4 @@
-/* failed_list.c - the jobs that a group has set aside, read with few requests.
+/* failed_list.c - the jobs that a group has set aside, or that wait for a try.
  */
 
 #include "worker/failed_list.h"
@@ -30,11 +30,18 @@ keep_data(struct failed_row *row, const void *data, size_t len)
 	row->is_read = true;
 }
 
+static void
+add_row(struct failed_list *list, struct failed_row row)
+{
+	list->rows =
+		mem_grow(list->rows, &list->cap, list->count + 1, sizeof row);
+	list->rows[list->count++] = row;
+}
+
 static bool
 on_key(void *user, const struct rk_entry *entry)
 {
 	struct loading *l = user;
-	struct failed_list *list = l->list;
 	struct failed_row row = {
 		.job = key_calls_job(entry, l->tree),
 		.value = {.index = entry->index, .time_ms = entry->time_ms},
@@ -46,9 +53,7 @@ on_key(void *user, const struct rk_entry *entry)
 		keep_data(&row, entry->data, entry->len);
 		l->room -= entry->len;
 	}
-	list->rows =
-		mem_grow(list->rows, &list->cap, list->count + 1, sizeof row);
-	list->rows[list->count++] = row;
+	add_row(l->list, row);
 	return true;
 }
 
@@ -60,6 +65,13 @@ compare(const void *a, const void *b)
 	return (p->job > q->job) - (p->job < q->job);
 }
 
+static void
+sort(struct failed_list *list)
+{
+	if (list->count > 0)
+		qsort(list->rows, list->count, sizeof *list->rows, compare);
+}
+
 enum rk_code
 failed_list_load(struct rk_client *client, const char *tree, bool with_data,
 		 struct failed_list *list, struct rk_error *err)
@@ -68,8 +80,7 @@ failed_list_load(struct rk_client *client, const char *tree, bool with_data,
 
 	if (key_calls_list(client, tree, on_key, &l, err))
 		return err->code;
-	if (list->count > 0)
-		qsort(list->rows, list->count, sizeof *list->rows, compare);
+	sort(list);
 	return RK_OK;
 }
 
@@ -136,9 +147,10 @@ failed_list_check_group(struct rk_client *client, const struct group_state *g,
 
 /* Keep only the jobs of `which`. */
 static enum rk_code
-keep_only(struct failed_list *list, const char *group,
-	  const struct rk_failed_jobs *which, struct rk_error *err)
+keep_only(struct failed_choice *c, struct rk_error *err)
 {
+	const struct rk_failed_jobs *which = c->which;
+	struct failed_list *list = &c->jobs;
 	bool *is_wanted = mem_alloc(list->count + 1, sizeof *is_wanted);
 	const struct failed_row *row;
 	size_t kept = 0, i;
@@ -148,10 +160,12 @@ keep_only(struct failed_list *list, const char *group,
 		if (row == NULL) {
 			mem_free(is_wanted);
 			error_set(err, RK_ABSENT,
-				  "the group %s has no failed job %" PRIu64,
-				  group, which->indexes[i]);
-			return error_hint(err,
-					  "nothing was changed; see --failed");
+				  "the group %s has no %s job %" PRIu64,
+				  c->group.name,
+				  c->is_waiting ? "waiting" : "failed",
+				  which->indexes[i]);
+			return error_hint(err, "nothing was changed; see --%s",
+					  c->is_waiting ? "waiting" : "failed");
 		}
 		is_wanted[row - list->rows] = true;
 	}
@@ -167,17 +181,102 @@ keep_only(struct failed_list *list, const char *group,
 }
 
 enum rk_code
-failed_list_select(struct rk_client *client, const struct group_state *g,
-		   const struct rk_failed_jobs *which, bool with_data,
-		   struct failed_list *list, struct rk_error *err)
+failed_list_records(struct failed_choice *c, struct rk_error *err)
 {
 	char tree[KEY_CALLS_BYTES];
 
-	snprintf(tree, sizeof tree, JOB_FAILED_TREE, g->name);
-	/* An empty list must not hide a typo in the name. */
-	if (error_check_spare(which->spare, "rk_failed_jobs", err) ||
-	    failed_list_load(client, tree, with_data, list, err) ||
-	    (list->count == 0 && failed_list_check_group(client, g, err)))
+	snprintf(tree, sizeof tree, JOB_RECORD_TREE, c->group.name);
+	return c->records.count > 0 ? RK_OK
+				    : failed_list_load(c->client, tree, true,
+						       &c->records, err);
+}
+
+enum rk_code
+failed_list_record(struct failed_choice *c, rk_index job, struct job_record *r,
+		   struct rk_error *err)
+{
+	struct failed_row *row = failed_list_find(&c->records, job);
+	struct job_keys k;
+
+	*r = (struct job_record){.index = 0};
+	if (row == NULL)
+		return RK_OK;
+	job_keys_init(&k, c->group.name, job);
+	if (failed_list_read(c->client, k.record, row, err))
 		return err->code;
-	return which->count > 0 ? keep_only(list, g->name, which, err) : RK_OK;
+	job_record_parse(r, &row->value);
+	return RK_OK;
+}
+
+/* Move the rows of `keys` whose jobs wait to `c->jobs`. */
+static enum rk_code
+take_waiting(struct failed_choice *c, struct failed_list *keys,
+	     struct rk_error *err)
+{
+	struct failed_list *list = &c->jobs;
+	struct job_record r;
+	size_t i;
+
+	for (i = 0; i < keys->count; i++) {
+		struct failed_row *row = &keys->rows[i];
+
+		if (failed_list_record(c, row->job, &r, err))
+			return err->code;
+		if (r.wait_ms != 0 && r.worker[0] == '\0' &&
+		    (r.retry == 0 || r.retry == row->value.index) &&
+		    failed_list_find(list, row->job) == NULL)
+			row->record = r.index;
+		row->value.time_ms = r.written_ms + r.wait_ms;
+	}
+	for (i = 0; i < keys->count; i++) {
+		if (keys->rows[i].record == 0)
+			continue;
+		add_row(list, keys->rows[i]);
+		keys->rows[i].value.data = NULL;
+	}
+	sort(list);
+	return RK_OK;
+}
+
+static enum rk_code
+add_waiting(struct failed_choice *c, bool with_data, struct rk_error *err)
+{
+	struct failed_list keys = {.count = 0};
+	char tree[KEY_CALLS_BYTES];
+	enum rk_code rc;
+
+	snprintf(tree, sizeof tree, JOB_RETRY_TREE, c->group.name);
+	rc = failed_list_load(c->client, tree, with_data, &keys, err);
+	if (!rc && keys.count > 0)
+		rc = failed_list_records(c, err);
+	if (!rc)
+		rc = take_waiting(c, &keys, err);
+	failed_list_close(&keys);
+	return rc;
+}
+
+enum rk_code
+failed_list_select(struct failed_choice *c, bool with_data,
+		   struct rk_error *err)
+{
+	const struct rk_failed_jobs *which = c->which;
+	char tree[KEY_CALLS_BYTES];
+	size_t i = 0;
+
+	snprintf(tree, sizeof tree, JOB_FAILED_TREE, c->group.name);
+	if (error_check_spare(which->spare, "rk_failed_jobs", err) ||
+	    (!c->is_waiting &&
+	     failed_list_load(c->client, tree, with_data, &c->jobs, err)))
+		return err->code;
+	while (i < which->count &&
+	       failed_list_find(&c->jobs, which->indexes[i]) != NULL)
+		i++;
+	if ((c->is_waiting || i < which->count) &&
+	    add_waiting(c, with_data, err))
+		return err->code;
+	/* An empty list must not hide a typo in the name. */
+	if (c->jobs.count == 0 &&
+	    failed_list_check_group(c->client, &c->group, err))
+		return err->code;
+	return which->count > 0 ? keep_only(c, err) : RK_OK;
 }

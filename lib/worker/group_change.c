@@ -1,4 +1,4 @@
-/* group_change.c - put back and drop failed jobs; pause and remove a group.
+/* group_change.c - put back, hurry and drop jobs; pause and remove a group.
  *
  * Many jobs are changed with one request, on the conditions of all. If that
  * fails for any reason, they are changed one by one, which can be repeated, and
@@ -20,11 +20,9 @@
 #define BATCH_JOBS 256
 
 struct group_change {
-	struct rk_client *client;
-	struct group_state group;
-	const struct rk_failed_jobs *which;
-	struct failed_list jobs, records;
-	const char *tree; /* Of `jobs`, while a group is removed. */
+	struct failed_choice of;
+	struct group_workers workers;
+	const char *tree; /* Of the jobs, while a group is removed. */
 	uint64_t count;
 	bool is_stopped; /* By the caller. */
 };
@@ -45,14 +43,16 @@ static size_t
 end_of_batch(struct group_change *c, const struct method *m, size_t from,
 	     struct bytes *conditions)
 {
-	size_t to = from, bytes = 0, len = 0;
+	size_t to = from, bytes = 0, len = 0, url_bytes = 0;
 
 	conditions->len = 0;
-	while (to < c->jobs.count && to - from < BATCH_JOBS &&
+	while (to < c->of.jobs.count && to - from < BATCH_JOBS &&
 	       bytes < BATCH_BYTES &&
-	       m->describe(c, &c->jobs.rows[to], conditions) &&
-	       !key_calls_are_many(conditions)) {
-		bytes += c->jobs.rows[to++].value.len;
+	       m->describe(c, &c->of.jobs.rows[to], conditions)) {
+		url_bytes += key_calls_url_bytes(conditions, len);
+		if (url_bytes > KEY_CALLS_URL_BYTES)
+			break;
+		bytes += c->of.jobs.rows[to++].value.len;
 		len = conditions->len;
 	}
 	conditions->len = len;
@@ -68,14 +68,14 @@ change_jobs(struct group_change *c, const struct method *m,
 	enum rk_code rc = RK_OK;
 	size_t from = 0, to;
 
-	while (!rc && !c->is_stopped && from < c->jobs.count) {
+	while (!rc && !c->is_stopped && from < c->of.jobs.count) {
 		to = end_of_batch(c, m, from, &conditions);
 		if (to - from > 1 &&
 		    m->all(c, from, to, (const char *)conditions.data))
 			from = to;
 		for (; !rc && !c->is_stopped && from < to; from++) {
-			rc = m->one(c, &c->jobs.rows[from], err);
-			failed_list_forget(&c->jobs.rows[from]);
+			rc = m->one(c, &c->of.jobs.rows[from], err);
+			failed_list_forget(&c->of.jobs.rows[from]);
 		}
 	}
 	bytes_close(&conditions);
@@ -86,13 +86,47 @@ static bool
 delete_all(struct group_change *c, size_t from, size_t to,
 	   const char *conditions)
 {
-	const bool is_done = key_calls_delete_all(c->client, conditions);
+	const bool is_done = key_calls_delete_all(c->of.client, conditions);
 
 	c->count += is_done ? to - from : 0;
 	return is_done;
 }
 
-/* ---- putting jobs back ---- */
+/* The conditions that a job still waits. */
+static void
+describe_waiting(const struct job_keys *k, const struct failed_row *row,
+		 struct bytes *conditions)
+{
+	bytes_printf(conditions, "%s=%" PRIu64 "\n%s=%" PRIu64 "\n", k->retry,
+		     row->value.index, k->record, row->record);
+}
+
+/* ---- putting jobs back ----
+ *
+ * A failed job's data are copied to its retry key. A waiting job has that key,
+ * and gets a record without a wait, which its row has in place of the data. */
+
+static enum rk_code
+end_waits(struct group_change *c, struct rk_error *err)
+{
+	char text[JOB_RECORD_BYTES];
+	struct job_record r;
+	size_t i;
+
+	for (i = 0; i < c->of.jobs.count; i++) {
+		struct failed_row *row = &c->of.jobs.rows[i];
+
+		if (row->record == 0)
+			continue;
+		if (failed_list_record(&c->of, row->job, &r, err))
+			return err->code;
+		r.wait_ms = r.retry = 0;
+		failed_list_forget(row);
+		row->value.len = job_record_format(&r, text).len;
+		row->value.data = mem_dup(text, row->value.len);
+	}
+	return RK_OK;
+}
 
 static bool
 describe_retry(struct group_change *c, const struct failed_row *row,
@@ -102,9 +136,12 @@ describe_retry(struct group_change *c, const struct failed_row *row,
 
 	if (row->value.data == NULL)
 		return false;
-	job_keys_init(&k, c->group.name, row->job);
-	bytes_printf(conditions, "%s=0\n%s=%" PRIu64 "\n", k.retry, k.failed,
-		     row->value.index);
+	job_keys_init(&k, c->of.group.name, row->job);
+	if (row->record != 0)
+		describe_waiting(&k, row, conditions);
+	else
+		bytes_printf(conditions, "%s=0\n%s=%" PRIu64 "\n", k.retry,
+			     k.failed, row->value.index);
 	return true;
 }
 
@@ -126,19 +163,20 @@ copy_all(struct group_change *c, size_t from, size_t to, const char *conditions)
 	size_t i;
 
 	for (i = 0; i < batch.count; i++) {
-		const struct failed_row *row = &c->jobs.rows[from + i];
+		const struct failed_row *row = &c->of.jobs.rows[from + i];
+		const char *key = row->record != 0 ? k.record : k.retry;
 
-		job_keys_init(&k, c->group.name, row->job);
+		job_keys_init(&k, c->of.group.name, row->job);
 		bytes_append_char(&lines[i], '{');
-		json_put_text(&lines[i], "key", k.retry, strlen(k.retry));
+		json_put_text(&lines[i], "key", key, strlen(key));
 		bytes_append_text(&lines[i], ",\"data_base64\":\"");
 		bytes_append_base64(&lines[i], row->value.data, row->value.len);
 		bytes_append_text(&lines[i], "\"}");
 		entries[i] = (struct rk_data){lines[i].data, lines[i].len};
 	}
 	rk_session_new(session);
-	is_done = !rk_client_append_whole(c->client, &batch, &keyed, NULL, NULL,
-					  &ignored);
+	is_done = !rk_client_append_whole(c->of.client, &batch, &keyed, NULL,
+					  NULL, &ignored);
 	for (i = 0; i < batch.count; i++)
 		bytes_close(&lines[i]);
 	mem_free(lines);
@@ -159,12 +197,16 @@ retry_all(struct group_change *c, size_t from, size_t to,
 		return false;
 	c->count += to - from;
 	for (i = from; i < to; i++) {
-		job_keys_init(&k, c->group.name, c->jobs.rows[i].job);
+		if (c->of.jobs.rows[i].record != 0)
+			continue;
+		job_keys_init(&k, c->of.group.name, c->of.jobs.rows[i].job);
 		bytes_printf(&failed, "%s=%" PRIu64 "\n", k.failed,
-			     c->jobs.rows[i].value.index);
+			     c->of.jobs.rows[i].value.index);
 	}
+	if (failed.len == 0)
+		return true;
 	bytes_append_char(&failed, '\0');
-	is_done = key_calls_delete_all(c->client, (const char *)failed.data);
+	is_done = key_calls_delete_all(c->of.client, (const char *)failed.data);
 	bytes_close(&failed);
 	return is_done;
 }
@@ -182,18 +224,34 @@ copy_one(struct group_change *c, const struct job_keys *k,
 					     .message = ""};
 	char only_if[KEY_CALLS_CONDITIONS_BYTES];
 
-	if (failed_list_read(c->client, k->failed, row, err))
+	if (failed_list_read(c->of.client, k->failed, row, err))
 		return err->code;
 	if (row->value.data == NULL && row->value.index != 0 &&
-	    c->which->job != NULL)
-		c->is_stopped = !c->which->job(c->which->user, &erased);
+	    c->of.which->job != NULL)
+		c->is_stopped = !c->of.which->job(c->of.which->user, &erased);
 	if (row->value.data == NULL)
 		return RK_ABSENT;
 	snprintf(only_if, sizeof only_if, "0\n%s=%" PRIu64, k->failed,
 		 row->value.index);
-	return key_calls_put(c->client, k->retry, only_if,
+	return key_calls_put(c->of.client, k->retry, only_if,
 			     (struct rk_data){row->value.data, row->value.len},
 			     NULL, err);
+}
+
+static enum rk_code
+hurry_one(struct group_change *c, const struct job_keys *k,
+	  const struct failed_row *row, struct rk_error *err)
+{
+	char only_if[KEY_CALLS_CONDITIONS_BYTES];
+	enum rk_code rc;
+
+	snprintf(only_if, sizeof only_if, "%" PRIu64 "\n%s=%" PRIu64,
+		 row->record, k->retry, row->value.index);
+	rc = key_calls_put(c->of.client, k->record, only_if,
+			   (struct rk_data){row->value.data, row->value.len},
+			   NULL, err);
+	c->count += !rc;
+	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
 static enum rk_code
@@ -203,17 +261,19 @@ retry_one(struct group_change *c, struct failed_row *row, struct rk_error *err)
 	struct job_keys k;
 	enum rk_code rc;
 
-	job_keys_init(&k, c->group.name, row->job);
-	rc = key_calls_get(c->client, k.retry, &retry, err);
+	job_keys_init(&k, c->of.group.name, row->job);
+	if (row->record != 0)
+		return hurry_one(c, &k, row, err);
+	rc = key_calls_get(c->of.client, k.retry, &retry, err);
 	if (!rc && retry.index < row->value.index) {
-		rc = key_calls_delete(c->client, k.retry, retry.index, err);
+		rc = key_calls_delete(c->of.client, k.retry, retry.index, err);
 		if (!rc)
 			rc = copy_one(c, &k, row, err);
 		c->count += !rc;
 	}
 	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc;
-	return key_calls_delete(c->client, k.failed, row->value.index, err);
+	return key_calls_delete(c->of.client, k.failed, row->value.index, err);
 }
 
 static enum rk_code
@@ -222,8 +282,8 @@ retry(struct group_change *c, struct rk_error *err)
 	static const struct method method = {describe_retry, retry_all,
 					     retry_one};
 
-	if (failed_list_select(c->client, &c->group, c->which, true, &c->jobs,
-			       err))
+	if (failed_list_select(&c->of, !c->of.is_waiting, err) ||
+	    end_waits(c, err))
 		return err->code;
 	return change_jobs(c, &method, err);
 }
@@ -235,14 +295,33 @@ describe_drop(struct group_change *c, const struct failed_row *row,
 	      struct bytes *conditions)
 {
 	const struct failed_row *record =
-		failed_list_find(&c->records, row->job);
+		failed_list_find(&c->of.records, row->job);
 	struct job_keys k;
 
-	job_keys_init(&k, c->group.name, row->job);
-	bytes_printf(conditions, "%s=0\n%s=%" PRIu64 "\n%s=%" PRIu64 "\n",
-		     k.retry, k.failed, row->value.index, k.record,
-		     record != NULL ? record->value.index : 0);
+	job_keys_init(&k, c->of.group.name, row->job);
+	if (row->record != 0)
+		describe_waiting(&k, row, conditions);
+	else
+		bytes_printf(conditions,
+			     "%s=0\n%s=%" PRIu64 "\n%s=%" PRIu64 "\n", k.retry,
+			     k.failed, row->value.index, k.record,
+			     record != NULL ? record->value.index : 0);
 	return true;
+}
+
+/* A job that a worker has claimed meanwhile stays. */
+static enum rk_code
+drop_waiting(struct group_change *c, const struct job_keys *k,
+	     const struct failed_row *row, struct rk_error *err)
+{
+	char only_if[KEY_CALLS_CONDITIONS_BYTES];
+
+	snprintf(only_if, sizeof only_if, "%" PRIu64 "\n%s=%" PRIu64,
+		 row->value.index, k->record, row->record);
+	if (key_calls_delete_if(c->of.client, k->retry, only_if, err))
+		return err->code == RK_ABSENT ? RK_OK : err->code;
+	c->count++;
+	return key_calls_delete(c->of.client, k->record, row->record, err);
 }
 
 static enum rk_code
@@ -251,17 +330,19 @@ drop_one(struct group_change *c, struct failed_row *row, struct rk_error *err)
 	struct rk_key_value retry, record;
 	struct job_keys k;
 
-	job_keys_init(&k, c->group.name, row->job);
-	if (key_calls_get(c->client, k.record, &record, err) ||
-	    key_calls_get(c->client, k.retry, &retry, err))
+	job_keys_init(&k, c->of.group.name, row->job);
+	if (row->record != 0)
+		return drop_waiting(c, &k, row, err);
+	if (key_calls_get(c->of.client, k.record, &record, err) ||
+	    key_calls_get(c->of.client, k.retry, &retry, err))
 		return err->code;
 	/* If putting it back was interrupted, it has both keys. That is undone
 	 * as well. */
-	if (key_calls_delete(c->client, k.retry, retry.index, err) ||
-	    key_calls_delete(c->client, k.failed, row->value.index, err))
+	if (key_calls_delete(c->of.client, k.retry, retry.index, err) ||
+	    key_calls_delete(c->of.client, k.failed, row->value.index, err))
 		return err->code;
 	c->count++;
-	return key_calls_delete(c->client, k.record, record.index, err);
+	return key_calls_delete(c->of.client, k.record, record.index, err);
 }
 
 static enum rk_code
@@ -269,13 +350,9 @@ drop(struct group_change *c, struct rk_error *err)
 {
 	static const struct method method = {describe_drop, delete_all,
 					     drop_one};
-	char tree[KEY_CALLS_BYTES];
 
-	snprintf(tree, sizeof tree, JOB_RECORD_TREE, c->group.name);
-	if (failed_list_select(c->client, &c->group, c->which, false, &c->jobs,
-			       err) ||
-	    (c->jobs.count > 1 &&
-	     failed_list_load(c->client, tree, false, &c->records, err)))
+	if (failed_list_select(&c->of, false, err) ||
+	    (c->of.jobs.count > 1 && failed_list_records(&c->of, err)))
 		return err->code;
 	return change_jobs(c, &method, err);
 }
@@ -286,23 +363,22 @@ static enum rk_code
 pause_group(struct group_change *c, struct rk_error *err)
 {
 	static const char text[] = "paused";
-	const struct group_state *g = &c->group;
-	struct group_workers workers;
+	const struct group_state *g = &c->of.group;
 	enum rk_code rc;
 
-	if (failed_list_check_group(c->client, g, err))
+	if (failed_list_check_group(c->of.client, g, err))
 		return err->code;
-	rc = key_calls_put(c->client, g->pause_key, "0",
+	rc = key_calls_put(c->of.client, g->pause_key, "0",
 			   (struct rk_data){text, strlen(text)}, NULL, err);
 	if ((rc && rc != RK_ABSENT) ||
-	    group_state_workers(c->client, g, "", &workers, err))
+	    group_state_workers(c->of.client, g, &c->workers, err))
 		return err->code;
-	if (workers.released == 0)
+	if (c->workers.released == 0)
 		return RK_OK;
 	error_set(err, RK_FAILED,
 		  "the group %s is paused, but %zu of its %zu workers have an "
 		  "older version, and go on",
-		  g->name, workers.released, workers.count);
+		  g->name, c->workers.released, c->workers.count);
 	return error_hint(err, "stop or upgrade them");
 }
 
@@ -312,7 +388,7 @@ delete_key(struct group_change *c, const char *key, struct rk_error *err)
 {
 	const struct rk_keyed keyed = {.key = key, .reserved = true};
 	const enum rk_code rc =
-		rk_client_key_delete(c->client, &keyed, NULL, err);
+		rk_client_key_delete(c->of.client, &keyed, NULL, err);
 
 	c->count += !rc;
 	return rc == RK_ABSENT ? RK_OK : rc;
@@ -321,11 +397,11 @@ delete_key(struct group_change *c, const char *key, struct rk_error *err)
 static enum rk_code
 resume_group(struct group_change *c, struct rk_error *err)
 {
-	if (delete_key(c, c->group.pause_key, err))
+	if (delete_key(c, c->of.group.pause_key, err))
 		return err->code;
-	return c->count > 0
-		       ? RK_OK
-		       : failed_list_check_group(c->client, &c->group, err);
+	return c->count > 0 ? RK_OK
+			    : failed_list_check_group(c->of.client,
+						      &c->of.group, err);
 }
 
 /* ---- removing a group ---- */
@@ -346,7 +422,7 @@ remove_one(struct group_change *c, struct failed_row *row, struct rk_error *err)
 
 	snprintf(key, sizeof key, "%s%" PRIu64, c->tree, row->job);
 	c->count++;
-	return key_calls_delete(c->client, key, row->value.index, err);
+	return key_calls_delete(c->of.client, key, row->value.index, err);
 }
 
 static enum rk_code
@@ -357,12 +433,12 @@ remove_tree(struct group_change *c, const char *prefix, struct rk_error *err)
 	char tree[KEY_CALLS_BYTES];
 	enum rk_code rc;
 
-	snprintf(tree, sizeof tree, "%s%s/", prefix, c->group.name);
+	snprintf(tree, sizeof tree, "%s%s/", prefix, c->of.group.name);
 	c->tree = tree;
-	rc = failed_list_load(c->client, tree, false, &c->jobs, err);
+	rc = failed_list_load(c->of.client, tree, false, &c->of.jobs, err);
 	if (!rc)
 		rc = change_jobs(c, &method, err);
-	failed_list_close(&c->jobs);
+	failed_list_close(&c->of.jobs);
 	c->tree = NULL;
 	return rc;
 }
@@ -371,46 +447,53 @@ remove_tree(struct group_change *c, const char *prefix, struct rk_error *err)
 static enum rk_code
 remove_group(struct group_change *c, struct rk_error *err)
 {
-	const struct group_state *g = &c->group;
+	const struct group_state *g = &c->of.group;
 	struct rk_key_value pause;
-	struct group_workers workers;
 
-	if (group_state_workers(c->client, g, "", &workers, err))
+	if (group_state_workers(c->of.client, g, &c->workers, err))
 		return err->code;
-	if (workers.count > 0) {
+	if (c->workers.count > 0) {
 		error_set(err, RK_REJECTED, "group %s has %zu workers", g->name,
-			  workers.count);
+			  c->workers.count);
 		return error_hint(err, "stop them first");
 	}
 	if (delete_key(c, g->key, err) ||
 	    delete_key(c, g->selection_key, err) ||
-	    key_calls_get(c->client, g->pause_key, &pause, err) ||
+	    key_calls_get(c->of.client, g->pause_key, &pause, err) ||
 	    (pause.index != 0 && delete_key(c, g->pause_key, err)) ||
 	    remove_tree(c, KEY_RETRIES, err) ||
 	    remove_tree(c, KEY_ATTEMPTS, err))
 		return err->code;
 	return c->count > 0 ? RK_OK
-			    : failed_list_check_group(c->client, g, err);
+			    : failed_list_check_group(c->of.client, g, err);
 }
 
 /* ---- the public functions ---- */
 
 static enum rk_code
-run(struct rk_client *client, const char *group,
-    const struct rk_failed_jobs *which,
+list(struct group_change *c, struct rk_error *err)
+{
+	return failed_list_report(&c->of, err);
+}
+
+/* `of` has the caller's arguments. */
+static enum rk_code
+run(struct failed_choice of, const char *group,
     enum rk_code (*action)(struct group_change *c, struct rk_error *err),
     uint64_t *count, struct rk_error *err)
 {
 	static const struct rk_failed_jobs all;
-	struct group_change c = {.client = client,
-				 .which = which != NULL ? which : &all};
+	struct group_change c = {.of = of};
 	struct rk_error why; /* A step may fail although the call succeeds. */
-	enum rk_code rc = group_state_init(&c.group, group, &why);
+	enum rk_code rc = group_state_init(&c.of.group, group, &why);
 
+	if (of.which == NULL)
+		c.of.which = &all;
 	if (!rc)
 		rc = action(&c, &why);
-	failed_list_close(&c.jobs);
-	failed_list_close(&c.records);
+	failed_list_close(&c.of.jobs);
+	failed_list_close(&c.of.records);
+	mem_free(c.workers.rows);
 	if (count != NULL)
 		*count = c.count;
 	if (rc)
@@ -419,11 +502,20 @@ run(struct rk_client *client, const char *group,
 }
 
 enum rk_code
+rk_group_failed(struct rk_client *c, const char *group,
+		const struct rk_failed_jobs *which, struct rk_error *err)
+{
+	return run((struct failed_choice){.client = c, .which = which}, group,
+		   list, NULL, err);
+}
+
+enum rk_code
 rk_group_retry(struct rk_client *c, const char *group,
 	       const struct rk_failed_jobs *which, uint64_t *count,
 	       struct rk_error *err)
 {
-	return run(c, group, which, retry, count, err);
+	return run((struct failed_choice){.client = c, .which = which}, group,
+		   retry, count, err);
 }
 
 enum rk_code
@@ -431,23 +523,47 @@ rk_group_drop(struct rk_client *c, const char *group,
 	      const struct rk_failed_jobs *which, uint64_t *count,
 	      struct rk_error *err)
 {
-	return run(c, group, which, drop, count, err);
+	return run((struct failed_choice){.client = c, .which = which}, group,
+		   drop, count, err);
+}
+
+enum rk_code
+rk_group_waiting(struct rk_client *c, const char *group, enum rk_waiting action,
+		 const struct rk_failed_jobs *which, uint64_t *count,
+		 struct rk_error *err)
+{
+	const struct failed_choice of = {
+		.client = c, .which = which, .is_waiting = true};
+
+	switch (action) {
+	case RK_WAITING_LIST:
+		return run(of, group, list, count, err);
+	case RK_WAITING_RETRY:
+		return run(of, group, retry, count, err);
+	case RK_WAITING_DROP:
+		return run(of, group, drop, count, err);
+	}
+	return error_set(err, RK_USAGE, "%d is no action for waiting jobs",
+			 (int)action);
 }
 
 enum rk_code
 rk_group_pause(struct rk_client *c, const char *group, struct rk_error *err)
 {
-	return run(c, group, NULL, pause_group, NULL, err);
+	return run((struct failed_choice){.client = c}, group, pause_group,
+		   NULL, err);
 }
 
 enum rk_code
 rk_group_resume(struct rk_client *c, const char *group, struct rk_error *err)
 {
-	return run(c, group, NULL, resume_group, NULL, err);
+	return run((struct failed_choice){.client = c}, group, resume_group,
+		   NULL, err);
 }
 
 enum rk_code
 rk_group_remove(struct rk_client *c, const char *group, struct rk_error *err)
 {
-	return run(c, group, NULL, remove_group, NULL, err);
+	return run((struct failed_choice){.client = c}, group, remove_group,
+		   NULL, err);
 }

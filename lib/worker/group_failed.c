@@ -1,4 +1,4 @@
-/* group_failed.c - list the jobs that a group has set aside, and why. */
+/* group_failed.c - list the jobs that are set aside or wait, and why. */
 
 #include <stdio.h>
 #include <string.h>
@@ -12,30 +12,10 @@
 #define GAP_ENTRIES 10000
 
 struct failed_report {
-	struct rk_client *client;
-	struct group_state group;
-	const struct rk_failed_jobs *which;
+	struct failed_choice *of;
 	char pattern[RK_KEY_BYTES + 2]; /* Its keys; "": all, or not known. */
-	struct failed_list jobs, records;
-	char **keys; /* Of each of `jobs`; NULL: not known. */
+	char **keys;                    /* Of each job; NULL: not known. */
 };
-
-static enum rk_code
-get_record(struct failed_report *p, rk_index job, struct job_record *r,
-	   struct rk_error *err)
-{
-	struct failed_row *row = failed_list_find(&p->records, job);
-	struct job_keys k;
-
-	*r = (struct job_record){.index = 0};
-	if (row == NULL)
-		return RK_OK;
-	job_keys_init(&k, p->group.name, job);
-	if (failed_list_read(p->client, k.record, row, err))
-		return err->code;
-	job_record_parse(r, &row->value);
-	return RK_OK;
-}
 
 /* ---- the keys of the jobs ---- */
 
@@ -51,8 +31,8 @@ find_pattern(struct failed_report *p, struct rk_error *err)
 {
 	struct rk_key_value selection;
 	struct rk_data pattern;
-	const enum rk_code rc = key_calls_get(p->client, p->group.selection_key,
-					      &selection, err);
+	const enum rk_code rc = key_calls_get(
+		p->of->client, p->of->group.selection_key, &selection, err);
 
 	if (!rc &&
 	    selection_text_parse(
@@ -68,16 +48,16 @@ static bool
 on_origin(void *user, const struct rk_entry *entry)
 {
 	const struct failed_report *p = user;
-	const struct failed_row *row = failed_list_find(&p->jobs, entry->index);
+	const struct failed_row *row =
+		failed_list_find(&p->of->jobs, entry->index);
 	struct job_origin o;
 
 	if (row == NULL || !row->is_read)
 		return true;
-	job_origin_compare(
-		&o, (struct rk_data){row->value.data, row->value.len}, entry);
+	job_origin_take(&o, entry, false);
 	if (o.kind != ORIGIN_ERASED || row->value.data == NULL) {
-		mem_free(p->keys[row - p->jobs.rows]);
-		p->keys[row - p->jobs.rows] = mem_strdup(o.key);
+		mem_free(p->keys[row - p->of->jobs.rows]);
+		p->keys[row - p->of->jobs.rows] = mem_strdup(o.key);
 	}
 	return true;
 }
@@ -91,9 +71,11 @@ recall_keys(struct failed_report *p, size_t from, rk_index first, size_t *to,
 	struct job_origin o;
 	struct job_record r;
 
-	for (*to = from; *to < p->jobs.count && p->jobs.rows[*to].job < first;
+	for (*to = from;
+	     *to < p->of->jobs.count && p->of->jobs.rows[*to].job < first;
 	     ++*to) {
-		if (get_record(p, p->jobs.rows[*to].job, &r, err))
+		if (failed_list_record(p->of, p->of->jobs.rows[*to].job, &r,
+				       err))
 			return err->code;
 		job_origin_recall(&o, pattern_of(p), &r);
 		mem_free(p->keys[*to]);
@@ -108,22 +90,22 @@ find_keys(struct failed_report *p, size_t from, size_t *to,
 	  struct rk_error *err)
 {
 	const struct rk_read now = {.level = RK_LINEARIZABLE};
-	const struct failed_row *rows = p->jobs.rows;
+	const struct failed_row *rows = p->of->jobs.rows;
 	enum rk_code rc;
 	rk_index first;
 
 	*to = from + 1;
-	while (*to < p->jobs.count && rows[*to].is_read &&
+	while (*to < p->of->jobs.count && rows[*to].is_read &&
 	       rows[*to].job - rows[*to - 1].job <= GAP_ENTRIES)
 		++*to;
-	rc = job_origin_read(p->client, pattern_of(p), rows[from].job,
+	rc = job_origin_read(p->of->client, pattern_of(p), rows[from].job,
 			     rows[*to - 1].job, on_origin, p, err);
 	/* A client that lacks the group's keys cannot tell. */
 	if (rc == RK_DENIED)
-		*to = p->jobs.count;
+		*to = p->of->jobs.count;
 	if (rc != RK_ABSENT)
 		return rc == RK_DENIED ? RK_OK : rc;
-	if (rk_client_first(p->client, &now, &first, err))
+	if (rk_client_first(p->of->client, &now, &first, err))
 		return err->code;
 	return recall_keys(p, from,
 			   first > rows[from].job ? first : rows[from].job + 1,
@@ -146,7 +128,7 @@ end_of(const struct job_record *r)
 static bool
 deliver(const struct failed_report *p, size_t i, const struct job_record *r)
 {
-	const struct failed_row *row = &p->jobs.rows[i];
+	const struct failed_row *row = &p->of->jobs.rows[i];
 	const bool has_key = p->keys[i] != NULL && r->key[0] != '\0';
 	const struct rk_failed_job job = {.index = row->job,
 					  .time_ms = row->value.time_ms,
@@ -158,23 +140,26 @@ deliver(const struct failed_report *p, size_t i, const struct job_record *r)
 					  .host = r->host,
 					  .message = r->message};
 
-	return p->which->job == NULL || p->which->job(p->which->user, &job);
+	return p->of->which->job == NULL ||
+	       p->of->which->job(p->of->which->user, &job);
 }
 
 static enum rk_code
 deliver_all(struct failed_report *p, struct rk_error *err)
 {
-	size_t known = p->which->with_keys ? 0 : p->jobs.count, i;
+	size_t known = p->of->which->with_keys ? 0 : p->of->jobs.count, i;
 	struct job_record r;
 	struct job_keys k;
 
-	for (i = 0; i < p->jobs.count; i++) {
-		struct failed_row *row = &p->jobs.rows[i];
+	for (i = 0; i < p->of->jobs.count; i++) {
+		struct failed_row *row = &p->of->jobs.rows[i];
 
-		job_keys_init(&k, p->group.name, row->job);
-		if (failed_list_read(p->client, k.failed, row, err) ||
+		job_keys_init(&k, p->of->group.name, row->job);
+		if (failed_list_read(p->of->client,
+				     row->record != 0 ? k.retry : k.failed, row,
+				     err) ||
 		    (i >= known && find_keys(p, i, &known, err)) ||
-		    get_record(p, row->job, &r, err))
+		    failed_list_record(p->of, row->job, &r, err))
 			return err->code;
 		if (row->value.index != 0 && !deliver(p, i, &r))
 			break;
@@ -183,42 +168,24 @@ deliver_all(struct failed_report *p, struct rk_error *err)
 	return RK_OK;
 }
 
-static enum rk_code
-report(struct failed_report *p, const char *group, struct rk_error *err)
-{
-	char tree[KEY_CALLS_BYTES];
-
-	if (group_state_init(&p->group, group, err) ||
-	    failed_list_select(p->client, &p->group, p->which, true, &p->jobs,
-			       err))
-		return err->code;
-	if (p->jobs.count == 0)
-		return RK_OK;
-	p->keys = mem_alloc(p->jobs.count, sizeof *p->keys);
-	snprintf(tree, sizeof tree, JOB_RECORD_TREE, group);
-	if (failed_list_load(p->client, tree, true, &p->records, err) ||
-	    (p->which->with_keys && find_pattern(p, err)))
-		return err->code;
-	return deliver_all(p, err);
-}
-
 enum rk_code
-rk_group_failed(struct rk_client *c, const char *group,
-		const struct rk_failed_jobs *which, struct rk_error *err)
+failed_list_report(struct failed_choice *c, struct rk_error *err)
 {
-	static const struct rk_failed_jobs all;
-	struct failed_report p = {.client = c,
-				  .which = which != NULL ? which : &all};
-	struct rk_error why; /* A step may fail although the call succeeds. */
-	const enum rk_code rc = report(&p, group, &why);
+	struct failed_report p = {.of = c};
+	enum rk_code rc;
 	size_t i;
 
-	for (i = 0; p.keys != NULL && i < p.jobs.count; i++)
+	if (failed_list_select(c, true, err))
+		return err->code;
+	if (c->jobs.count == 0)
+		return RK_OK;
+	if (failed_list_records(c, err) ||
+	    (c->which->with_keys && find_pattern(&p, err)))
+		return err->code;
+	p.keys = mem_alloc(c->jobs.count, sizeof *p.keys);
+	rc = deliver_all(&p, err);
+	for (i = 0; i < c->jobs.count; i++)
 		mem_free(p.keys[i]);
 	mem_free(p.keys);
-	failed_list_close(&p.jobs);
-	failed_list_close(&p.records);
-	if (rc)
-		*err = why;
 	return rc;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/mem.h"
 #include "records/holder.h"
 
 enum rk_code
@@ -107,7 +108,6 @@ group_state_put(struct rk_client *client, struct group_state *g,
 
 struct listing {
 	const struct group_state *group;
-	const char *team;
 	struct group_workers *workers;
 	bool is_live[POSITION_RANGES];
 };
@@ -120,6 +120,7 @@ note_worker(void *user, const struct rk_entry *entry)
 	const size_t skip = strlen(KEY_WORKERS) + strlen(l->group->name) + 1;
 	struct group_workers *w = l->workers;
 	char key[RK_KEY_BYTES + 1];
+	struct group_worker *row;
 	struct holder h;
 	size_t i;
 
@@ -130,35 +131,51 @@ note_worker(void *user, const struct rk_entry *entry)
 	    strchr(key + skip, '/') != NULL)
 		return true;
 	holder_parse(&h, (struct rk_data){entry->data, entry->len});
-	w->count++;
-	w->released += h.team.len == 0;
-	if (h.is_failing || (h.team.len > 0 && h.team.len == strlen(l->team) &&
-			     memcmp(h.team.data, l->team, h.team.len) == 0))
-		return true;
-	w->has_sound = true;
-	w->has_new_sound |= h.team.len > 0;
+	w->rows = mem_grow(w->rows, &w->cap, w->count + 1, sizeof *w->rows);
+	row = &w->rows[w->count++];
+	*row = (struct group_worker){.lease = entry->index,
+				     .is_failing = h.is_failing};
+	if (h.team.len == 0)
+		w->released++;
+	else
+		snprintf(row->team, sizeof row->team, "%.*s", (int)h.team.len,
+			 (const char *)h.team.data);
 	return true;
 }
 
 enum rk_code
 group_state_workers(struct rk_client *client, const struct group_state *g,
-		    const char *team, struct group_workers *workers,
-		    struct rk_error *err)
+		    struct group_workers *workers, struct rk_error *err)
 {
 	struct group_workers found = {.count = 0};
-	struct listing l = {.group = g, .team = team, .workers = &found};
+	struct listing l = {.group = g, .workers = &found};
 	char tree[KEY_CALLS_BYTES];
 	size_t i;
 
 	snprintf(tree, sizeof tree, KEY_WORKERS "%s/", g->name);
-	if (key_calls_list(client, tree, note_worker, &l, err))
+	if (key_calls_list(client, tree, note_worker, &l, err)) {
+		mem_free(found.rows);
 		return err->code;
+	}
 	for (i = g->position.count; i-- > 0;) {
 		found.is_busy |= l.is_live[i];
 		if (!l.is_live[i] &&
 		    g->position.ranges[i].worker > POSITION_UNSTARTED)
 			found.lost = g->position.ranges[i].worker;
 	}
+	mem_free(workers->rows);
 	*workers = found;
 	return RK_OK;
+}
+
+bool
+group_workers_have(const struct group_workers *workers, rk_index lease)
+{
+	size_t i;
+
+	for (i = 0; lease != 0 && i < workers->count; i++) {
+		if (workers->rows[i].lease == lease)
+			return true;
+	}
+	return false;
 }

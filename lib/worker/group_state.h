@@ -74,21 +74,25 @@ RK_CHECKED enum rk_code group_state_step(struct rk_client *client,
 
 /* ---- workers ---- */
 
+/* A zeroed structure is valid. Free `rows`. */
 struct group_workers {
-	size_t count;
+	struct group_worker {
+		rk_index lease;
+		char team[JOB_TEAM_BYTES]; /* "": it has an older version. */
+		bool is_failing;
+	} * rows; /* The oldest lease first. */
+	size_t count, cap;
 	size_t released; /* Those of an older version. */
-	/* Whether another team has a worker whose jobs do not all fail: of any
-	 * version, and of this one. */
-	bool has_sound, has_new_sound;
-	bool is_busy;  /* One of them has a range. */
-	rk_index lost; /* The first that has a range, but no key; or 0. */
+	bool is_busy;    /* One of them has a range. */
+	rk_index lost;   /* The first that has a range, but no key; or 0. */
 };
 
-/* List the workers, and compare them with `team` and with the position. */
+/* List the workers, and compare them with the position. */
 RK_CHECKED enum rk_code group_state_workers(struct rk_client *client,
 					    const struct group_state *g,
-					    const char *team,
 					    struct group_workers *workers,
 					    struct rk_error *err);
+
+bool group_workers_have(const struct group_workers *workers, rk_index lease);
 
 #endif /* WORKER_GROUP_STATE_H */

@@ -10,7 +10,7 @@
  *   curl: (7) Failed to connect
  *
  * The first line of a job that waits ends with ` wait=2000 team=ID`, which
- * released workers ignore. */
+ * released workers ignore. Its last word may be ` spared`. */
 
 #include "worker/job_record.h"
 
@@ -20,7 +20,11 @@
 
 #include "base/mem.h"
 
-#define TEXT_BYTES 2048
+#define SPARED " spared"
+
+/* Jobs that fail together must not all be due together: each waits up to this
+ * part longer. */
+#define JITTER_PART 4
 
 static const char *const ends[] = {
 	[JOB_NONE] = "none",     [JOB_RUNNING] = "running",
@@ -48,7 +52,7 @@ take_line(char **rest, char *to, size_t size)
 void
 job_record_parse(struct job_record *r, const struct rk_key_value *value)
 {
-	char text[TEXT_BYTES], end[16];
+	char text[JOB_RECORD_BYTES], end[16];
 	char *rest = text;
 	size_t i;
 
@@ -64,6 +68,7 @@ job_record_parse(struct job_record *r, const struct rk_key_value *value)
 		   end, &r->number, &r->failed, &r->lost, &r->stopped,
 		   &r->retry, &r->time_ms, &r->wait_ms, r->team) < 7)
 		return;
+	r->is_spared = strstr(text, SPARED) != NULL;
 	if (r->wait_ms > 2 * RK_WORKER_BACKOFF_MOST_MS)
 		r->wait_ms = 0;
 	for (i = 0; i < LEN(ends); i++) {
@@ -88,23 +93,58 @@ job_record_get(struct rk_client *client, const char *key, struct job_record *r,
 	return RK_OK;
 }
 
-enum rk_code
-job_record_put(struct rk_client *client, const char *key, const char *only_if,
-	       const struct job_record *r, struct rk_error *err)
+struct rk_data
+job_record_format(const struct job_record *r, char text[JOB_RECORD_BYTES])
 {
-	char text[TEXT_BYTES], wait[64] = "";
+	char wait[64] = "";
 
 	if (r->wait_ms != 0)
 		snprintf(wait, sizeof wait, " wait=%" PRIu64 " team=%s",
 			 r->wait_ms, r->team);
-	snprintf(text, sizeof text,
+	snprintf(text, JOB_RECORD_BYTES,
 		 "%s %d failed=%u lost=%u stopped=%u retry=%" PRIu64
-		 " time=%" PRIu64 "%s\n%s\n%s\n%s\n%s",
+		 " time=%" PRIu64 "%s%s\n%s\n%s\n%s\n%s",
 		 ends[r->end], r->number, r->failed, r->lost, r->stopped,
-		 r->retry, r->time_ms, wait, r->worker, r->host, r->key,
-		 r->message);
-	return key_calls_put(client, key, only_if,
-			     (struct rk_data){text, strlen(text)}, NULL, err);
+		 r->retry, r->time_ms, wait, r->is_spared ? SPARED : "",
+		 r->worker, r->host, r->key, r->message);
+	return (struct rk_data){text, strlen(text)};
+}
+
+enum rk_code
+job_record_put(struct rk_client *client, const char *key, const char *only_if,
+	       struct job_record *r, struct rk_error *err)
+{
+	char text[JOB_RECORD_BYTES];
+
+	return key_calls_put(client, key, only_if, job_record_format(r, text),
+			     &r->index, err);
+}
+
+/* ---- tries ---- */
+
+bool
+job_record_is_used_up(const struct job_record *r, uint64_t tries)
+{
+	const bool has_failed = r->end == JOB_STATUS || r->end == JOB_SIGNAL;
+
+	return (has_failed && r->wait_ms == 0 && r->failed >= tries) ||
+	       r->lost >= JOB_LOST_MOST || r->stopped >= JOB_STOPPED_MOST;
+}
+
+uint64_t
+job_backoff_ms(const struct rk_worker_options *options, unsigned failed,
+	       uint64_t chance)
+{
+	const uint64_t most_ms = options->backoff_most_ms;
+	uint64_t wait_ms = options->backoff_ms;
+	unsigned i;
+
+	if (wait_ms == 0)
+		return 1;
+	for (i = 1; i < failed && wait_ms < most_ms; i++)
+		wait_ms *= 2;
+	wait_ms += chance % (wait_ms / JITTER_PART + 1);
+	return wait_ms < most_ms ? wait_ms : most_ms;
 }
 
 /* ---- the job's own entry ---- */
@@ -121,20 +161,17 @@ job_is_selected(const char *pattern, const char *key)
 }
 
 void
-job_origin_compare(struct job_origin *o, struct rk_data data,
-		   const struct rk_entry *entry)
+job_origin_take(struct job_origin *o, const struct rk_entry *entry,
+		bool has_its_data)
 {
-	const bool is_erased = entry->type == RK_ENTRY_GONE;
-
-	*o = (struct job_origin){.kind = ORIGIN_OTHER};
-	if (!is_erased && data.data != NULL &&
-	    (entry->len != data.len ||
-	     (data.len > 0 && memcmp(entry->data, data.data, data.len) != 0)))
-		return;
-	o->kind = is_erased ? ORIGIN_ERASED : ORIGIN_SAME;
+	*o = (struct job_origin){.kind = entry->type == RK_ENTRY_GONE
+						 ? ORIGIN_ERASED
+					 : has_its_data ? ORIGIN_SAME
+							: ORIGIN_CHANGED};
 	if (!rk_entry_key(entry, o->key))
 		o->key[0] = '\0';
-	rk_entry_author(entry, o->author);
+	if (has_its_data)
+		rk_entry_author(entry, o->author);
 	o->time_ms = entry->time_ms;
 }
 

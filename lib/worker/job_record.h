@@ -23,7 +23,13 @@
 /* The condition that a lease is still held, `KEY=INDEX`, fits in this size. */
 #define JOB_FENCE_BYTES (RK_KEY_BYTES + 32)
 
-#define JOB_TEAM_BYTES 17
+#define JOB_TEAM_BYTES   17
+#define JOB_RECORD_BYTES 2048
+
+/* A job is set aside after this many runs whose worker died, or was stopped.
+ * These are not tries, as the job is rarely the cause. */
+#define JOB_LOST_MOST    3
+#define JOB_STOPPED_MOST 10
 
 struct job_keys {
 	char record[KEY_CALLS_BYTES];
@@ -57,6 +63,7 @@ struct job_record {
 	 * was made by this team. 0: the job does not wait. */
 	uint64_t wait_ms;
 	char team[JOB_TEAM_BYTES];
+	bool is_spared; /* A failing host has not used up its last try. */
 	char worker[JOB_FENCE_BYTES]; /* The lease of the job's last worker. */
 	char host[64];                /* Of the last run. */
 	char message[RK_JOB_MESSAGE_BYTES + 1];
@@ -71,11 +78,23 @@ RK_CHECKED enum rk_code job_record_get(struct rk_client *client,
 				       const char *key, struct job_record *r,
 				       struct rk_error *err);
 
-/* RK_ABSENT: a condition does not hold. */
+struct rk_data job_record_format(const struct job_record *r,
+				 char text[JOB_RECORD_BYTES]);
+
+/* This sets `r->index`. RK_ABSENT: a condition does not hold. */
 RK_CHECKED enum rk_code job_record_put(struct rk_client *client,
 				       const char *key, const char *only_if,
-				       const struct job_record *r,
+				       struct job_record *r,
 				       struct rk_error *err);
+
+/* Whether the job is to be set aside. A try that was promised is made, even by
+ * a worker with fewer `tries`. */
+bool job_record_is_used_up(const struct job_record *r, uint64_t tries);
+
+/* How long a job waits after so many failed tries; never 0. `chance` is random.
+ */
+uint64_t job_backoff_ms(const struct rk_worker_options *options,
+			unsigned failed, uint64_t chance);
 
 /* ---- the job's own entry ---- */
 
@@ -85,9 +104,10 @@ bool job_is_selected(const char *pattern, const char *key);
 /* What is known of the entry from which the data of a job were copied. */
 struct job_origin {
 	enum {
-		ORIGIN_SAME,   /* It has these data. */
-		ORIGIN_OTHER,  /* It has others, or is no job of the group. */
-		ORIGIN_ERASED, /* It is a job, but has no data. */
+		ORIGIN_SAME,    /* It has these data. */
+		ORIGIN_CHANGED, /* It has others; their author is not known. */
+		ORIGIN_OTHER,   /* It is no job of the group. */
+		ORIGIN_ERASED,  /* It is a job, but has no data. */
 		ORIGIN_FORGOTTEN, /* The key and the time are the record's. */
 	} kind;
 	char key[RK_KEY_BYTES + 1];       /* "": none, or not known. */
@@ -95,10 +115,10 @@ struct job_origin {
 	uint64_t time_ms;                 /* 0: not known. */
 };
 
-/* Clients can write the keys of a job, so these prove nothing. Compare the data
- * of a job with its `entry`, which the group selects; NULL data were erased. */
-void job_origin_compare(struct job_origin *o, struct rk_data data,
-			const struct rk_entry *entry);
+/* Describe the job's `entry`, which the group selects. Clients can write the
+ * keys of a job, so the author counts only if the job `has_its_data`. */
+void job_origin_take(struct job_origin *o, const struct rk_entry *entry,
+		     bool has_its_data);
 
 /* The job's entry was forgotten. */
 void job_origin_recall(struct job_origin *o, const char *pattern,

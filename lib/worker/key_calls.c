@@ -8,9 +8,6 @@
 
 #include "client/client.h"
 
-/* Conditions are in the URL, and a request's head has 8 KiB. */
-#define URL_BYTES 6500
-
 enum rk_code
 key_calls_get(struct rk_client *client, const char *key,
 	      struct rk_key_value *value, struct rk_error *err)
@@ -54,22 +51,32 @@ key_calls_put(struct rk_client *client, const char *key, const char *only_if,
 }
 
 enum rk_code
+key_calls_delete_if(struct rk_client *client, const char *key,
+		    const char *only_if, struct rk_error *err)
+{
+	const struct rk_keyed keyed = {
+		.key = key, .only_if = only_if, .reserved = key[0] == '@'};
+	rk_index there;
+	const enum rk_code rc =
+		rk_client_key_delete(client, &keyed, &there, err);
+
+	if (rc != RK_REJECTED || there == RK_KEY_NO_INDEX)
+		return rc;
+	return err->code = RK_ABSENT;
+}
+
+enum rk_code
 key_calls_delete(struct rk_client *client, const char *key, rk_index index,
 		 struct rk_error *err)
 {
 	char only_if[24];
-	const struct rk_keyed keyed = {
-		.key = key, .only_if = only_if, .reserved = key[0] == '@'};
-	rk_index there;
 	enum rk_code rc;
 
 	if (index == 0)
 		return RK_OK;
 	snprintf(only_if, sizeof only_if, "%" PRIu64, index);
-	rc = rk_client_key_delete(client, &keyed, &there, err);
-	if (rc == RK_ABSENT || (rc == RK_REJECTED && there != RK_KEY_NO_INDEX))
-		return RK_OK;
-	return rc;
+	rc = key_calls_delete_if(client, key, only_if, err);
+	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
 bool
@@ -94,19 +101,19 @@ key_calls_delete_all(struct rk_client *client, const char *conditions)
 	return is_done;
 }
 
-bool
-key_calls_are_many(const struct bytes *conditions)
+size_t
+key_calls_url_bytes(const struct bytes *conditions, size_t from)
 {
 	struct bytes text = {.data = NULL}, url = {.data = NULL};
-	bool are_many;
+	size_t len;
 
-	bytes_append(&text, conditions->data, conditions->len);
+	bytes_append(&text, conditions->data + from, conditions->len - from);
 	bytes_append_char(&text, '\0');
 	keys_put_text(&url, (const char *)text.data);
-	are_many = url.len > URL_BYTES;
+	len = url.len;
 	bytes_close(&text);
 	bytes_close(&url);
-	return are_many;
+	return len;
 }
 
 enum rk_code

@@ -22,6 +22,12 @@ RK_CHECKED enum rk_code key_calls_put(struct rk_client *client, const char *key,
 				      const char *only_if, struct rk_data data,
 				      rk_index *index, struct rk_error *err);
 
+/* Delete a key on these conditions. RK_ABSENT: one of them does not hold. */
+RK_CHECKED enum rk_code key_calls_delete_if(struct rk_client *client,
+					    const char *key,
+					    const char *only_if,
+					    struct rk_error *err);
+
 /* Delete a key if its newest entry is still `index`. It is no error if not. */
 RK_CHECKED enum rk_code key_calls_delete(struct rk_client *client,
 					 const char *key, rk_index index,
@@ -32,8 +38,11 @@ RK_CHECKED enum rk_code key_calls_delete(struct rk_client *client,
  * leader is too old; key_calls_delete() finds out. */
 bool key_calls_delete_all(struct rk_client *client, const char *conditions);
 
-/* Whether these conditions are too many for one request. */
-bool key_calls_are_many(const struct bytes *conditions);
+/* Conditions are in the URL, and a request's head has 8 KiB. */
+#define KEY_CALLS_URL_BYTES 6500
+
+/* The bytes that the conditions from `from` on take in a URL. */
+size_t key_calls_url_bytes(const struct bytes *conditions, size_t from);
 
 /* Call `entry` for the newest entry, also an erased one, of each key that
  * begins with `tree`. */

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/hash.h"
 #include "base/mem.h"
 #include "client/client.h"
 #include "entry/key.h"
@@ -59,10 +60,10 @@ worker_list(struct worker *w, uint64_t age_ms, struct rk_error *err)
 
 	if (w->listed_ms != 0 && began_ms < w->listed_ms + age_ms)
 		return RK_OK;
-	if (group_state_workers(w->client, &w->group, w->team, &w->workers,
-				err))
+	if (group_state_workers(w->client, &w->group, &w->workers, err))
 		return err->code;
 	w->listed_ms = clock_boot_ms();
+	brake_note_workers(&w->brake, &w->workers, w->team, w->listed_ms);
 	w->listing_ms = w->listed_ms - began_ms;
 	return RK_OK;
 }
@@ -83,14 +84,14 @@ join(struct worker *w, struct rk_error *err)
 	struct rk_error ignored;
 
 	client_settle(w->client);
-	if (worker_select(w, err) || worker_find_inherited(w, err))
+	if (worker_select(w, err) || worker_find_inherited(w, err) ||
+	    worker_begin_retries(w, err))
 		return err->code;
 	/* What the last lease has left, if it could not be returned then. */
 	(void)!worker_return(w, &ignored);
 	w->claim.state = CLAIM_NONE;
 	/* The group may be a new one, or the log an older one. */
 	w->claim.seen = 0;
-	w->retries.jobs.count = 0;
 	w->claim.is_in_doubt = w->claim.is_prefetched = false;
 	w->job = (struct worker_job){.count = 0};
 	job_queue_clear(&w->queue);
@@ -186,8 +187,6 @@ set_options(struct worker *w, const struct rk_worker_options *given)
 		o->backoff_most_ms = o->backoff_ms > BACKOFF_MOST_DEFAULT_MS
 					     ? o->backoff_ms
 					     : BACKOFF_MOST_DEFAULT_MS;
-	snprintf(w->team, sizeof w->team, "%016" PRIx64,
-		 o->team != 0 ? o->team : prng_entropy());
 }
 
 static enum rk_code
@@ -205,6 +204,9 @@ set_names(struct worker *w, const char *group, struct rk_error *err)
 		return err->code;
 	snprintf(w->failed_tree, sizeof w->failed_tree, JOB_FAILED_TREE, group);
 	gethostname(w->host, sizeof w->host - 1);
+	snprintf(w->team, sizeof w->team, "%016" PRIx64,
+		 w->options.team != 0 ? w->options.team
+				      : hash_bytes(w->host, strlen(w->host)));
 	/* In containers, others may have the same host name and process id. */
 	rk_session_new(random);
 	snprintf(l->key, sizeof l->key, KEY_WORKERS "%s/%s-%d-%.6s", group,
@@ -304,8 +306,9 @@ rk_worker_close(struct rk_client *c, struct rk_worker *worker,
 	cutter_close(&w->cutter, w->process == getpid());
 	rk_lock_close(w->lease.lock);
 	job_queue_close(&w->queue);
-	mem_free(w->retries.jobs.rows);
-	mem_free(w->retries.waits.rows);
+	mem_free(w->retries.keys.rows);
+	mem_free(w->retries.records.rows);
+	mem_free(w->workers.rows);
 	mem_free((char *)(uintptr_t)w->options.key);
 	mem_free(w);
 	return rc;

@@ -13,7 +13,9 @@
 
 #include <sys/types.h>
 
+#include "worker/brake.h"
 #include "worker/cutter.h"
+#include "worker/job_mirror.h"
 
 /* The longest wait, after which a worker looks at all that may have changed. */
 #define WORKER_WAIT_MS 1000
@@ -31,7 +33,6 @@ struct worker_lease {
 	const char *name;     /* The last part of `key`. */
 	struct rk_lock *lock; /* NULL: it has none. */
 	rk_index entry;       /* Of the last one. */
-	bool says_failing;
 	/* The cluster's time when `entry` was written, and the local time just
 	 * after; `time_ms` is 0 until it is needed. */
 	uint64_t time_ms, taken_ms;
@@ -69,6 +70,9 @@ struct worker_job {
 	struct job_keys keys;
 	struct job_record record;
 	bool is_counted; /* Its runs are recorded in the cluster. */
+	/* It has a retry key, and another worker may still be faster. */
+	bool is_unclaimed;
+	bool is_repeat; /* This team has made its previous try. */
 	bool has_run, has_succeeded;
 	bool is_running;   /* The caller has it. */
 	bool is_at_gate;   /* RK_GATE_LEAVE is due. */
@@ -76,39 +80,17 @@ struct worker_job {
 	struct rk_job public;
 };
 
-/* The keys below a prefix, sorted by job. */
-struct mirror {
-	struct mirror_row {
-		rk_index job, index;
-		bool is_gone;
-		bool is_tried; /* A retry key: since the last update. */
-		/* A record: whether this worker's team has made the last try,
-		 * and when the next is due. */
-		bool is_own;
-		uint64_t due_ms;
-	} * rows;
-	size_t count, cap;
-	rk_index next; /* Changes from here on are missing; 0: all is. */
-};
-
 struct worker_retries {
-	struct mirror jobs;  /* The retry keys. */
-	struct mirror waits; /* The records of those that wait. */
-	uint64_t update_ms;  /* When to update both. */
-	size_t at;           /* The row to try first. */
-	bool has_lost;       /* A race for a job, since the last update. */
-	uint64_t soonest_ms; /* When the first row is due, if none is now. */
+	struct job_mirror keys, records;
+	uint64_t load_ms;   /* The first update is not before; 0: it is done. */
+	uint64_t update_ms; /* When to update both. */
+	uint64_t race_ms;   /* The same after a lost race for a job. */
+	bool has_lost;      /* Such a race, since the last update. */
+	size_t at;          /* The row to try first. */
+	uint64_t soonest_ms; /* No row is due before. */
+	uint64_t look_ms;    /* When fresh jobs have their turn. */
 	uint64_t shown_ms;   /* When the position was last written unchanged. */
-};
-
-struct worker_brake {
-	uint64_t failures; /* Jobs in a row that have failed. */
-	bool has_succeeded;
-	bool is_on;
-	bool has_told; /* That it waits, since the last failure. */
-	uint64_t since_ms;
-	rk_index from; /* Others must claim `left` more jobs from here on. */
-	uint64_t left;
+	rk_index first;      /* Entries before this one are forgotten. */
 };
 
 /* Times are those of clock_boot_ms(). */
@@ -137,7 +119,8 @@ struct worker {
 	struct worker_claim claim;
 	struct worker_job job;
 	struct worker_retries retries;
-	struct worker_brake brake;
+	struct brake brake;
+	bool has_told_brake; /* Since the last success. */
 };
 
 /* ---- worker.c ---- */
@@ -173,6 +156,9 @@ const char *worker_fence(const struct worker *w);
 RK_CHECKED enum rk_code worker_select(struct worker *w, struct rk_error *err);
 
 /* ---- worker_fetch.c ---- */
+
+/* Empty the queue. */
+void worker_clear_queue(struct worker *w);
 
 /* Whether an entry that the group selects is a job; `key` is "" for none. */
 bool worker_is_job(const struct worker *w, const char *key);
@@ -234,26 +220,23 @@ RK_CHECKED enum rk_code worker_find_inherited(struct worker *w,
 
 /* ---- worker_retries.c ---- */
 
-/* Read what has changed among the retry keys, if it is time or `is_urgent`. */
+/* Forget the retry keys, and plan when to read them. */
+RK_CHECKED enum rk_code worker_begin_retries(struct worker *w,
+					     struct rk_error *err);
+
+/* Read what has changed among them, if it is time or `is_urgent`. */
 RK_CHECKED enum rk_code worker_update_retries(struct worker *w, bool is_urgent,
 					      struct rk_error *err);
+bool worker_may_have_retries(const struct worker *w);
 
-/* Whether one of their jobs is due for this worker; and try to claim it. */
+/* Whether it is the turn of one of their jobs; and make that the current job.
+ */
 bool worker_has_retry(struct worker *w);
-RK_CHECKED enum rk_code worker_claim_retry(struct worker *w,
-					   struct rk_error *err);
+RK_CHECKED enum rk_code worker_take_retry(struct worker *w,
+					  struct rk_error *err);
 
-/* ---- worker_brake.c ---- */
-
-/* A job has succeeded, or has had its last try here. */
-void worker_note_outcome(struct worker *w, bool has_succeeded);
-
-/* Whether all jobs of this worker seem to fail. */
-bool worker_is_failing(const struct worker *w);
-
-/* Release the brake if its time has come; otherwise `*wait_ms` is the pause
- * before the next look. `w->group` has a recent position. */
-RK_CHECKED enum rk_code worker_check_brake(struct worker *w, uint64_t *wait_ms,
-					   struct rk_error *err);
+/* The current job could not be claimed. */
+RK_CHECKED enum rk_code worker_miss_retry(struct worker *w,
+					  struct rk_error *err);
 
 #endif /* WORKER_WORKER_H */

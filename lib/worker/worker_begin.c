@@ -144,8 +144,9 @@ refuse(const struct worker *w, const struct rk_key_value *there,
 		  w->group.name, (int)there->len, (const char *)there->data,
 		  wanted);
 	return error_hint(err,
-			  "use another group, or go on with --new-key, or "
-			  "delete its position: raft-each --remove -g %s",
+			  "use another group, or abandon its jobs with "
+			  "--new-key, or delete its position: raft-each "
+			  "--remove -g %s",
 			  rk_shell_word(w->group.name, word, sizeof word));
 }
 

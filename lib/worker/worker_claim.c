@@ -26,6 +26,9 @@
 #define SCAN_MOST_MS 5000
 #define SCAN_PART    50
 
+/* How often a worker that is slowed looks whether that is over, at most. */
+#define BRAKE_LOOK_MS 100
+
 /* ---- steps ---- */
 
 static enum rk_code
@@ -139,7 +142,7 @@ span_of(struct worker *w)
 	const bool wants_rest =
 		position_find(&w->group.position, POSITION_UNSTARTED) != NULL;
 
-	if (c->wanted != SOURCE_FRESH || worker_is_failing(w))
+	if (c->wanted != SOURCE_FRESH || brake_until_ms(&w->brake) != 0)
 		return w->options.batch;
 	if (wants_rest && !c->wanted_rest)
 		c->span = w->options.batch;
@@ -222,7 +225,10 @@ end_range(struct worker *w, struct rk_error *err)
 	c->asked_ms = clock_boot_ms();
 	if (worker_update_retries(w, false, err))
 		return err->code;
-	if (w->brake.is_on || w->lease.says_failing != worker_is_failing(w) ||
+	/* Jobs that are due get as much time as the range has had. */
+	w->retries.look_ms =
+		clock_boot_ms() + c->asked_ms - c->began_ms + RANGE_MS;
+	if (w->brake.is_untold || brake_until_ms(&w->brake) != 0 ||
 	    worker_has_retry(w))
 		return send_step(w, 0, err);
 	if (choose(w, scan_ms < SCAN_MOST_MS ? scan_ms : SCAN_MOST_MS, err))
@@ -285,8 +291,9 @@ idle_ms(const struct worker *w)
 	size_t i;
 
 	if (w->options.drain)
-		wait_ms = p->count + w->retries.jobs.count > 0 ? SHORT_WAIT_MS
-							       : 0;
+		wait_ms = p->count > 0 || worker_may_have_retries(w)
+				  ? SHORT_WAIT_MS
+				  : 0;
 	for (i = 0; i < p->count; i++) {
 		if (p->ranges[i].to - p->ranges[i].from >= w->options.batch)
 			wait_ms = SHORT_WAIT_MS;
@@ -305,7 +312,7 @@ check_drained(struct worker *w, struct rk_error *err)
 		return RK_OK;
 	if (worker_update_retries(w, true, err))
 		return err->code;
-	w->is_drained = w->retries.jobs.count == 0;
+	w->is_drained = !worker_may_have_retries(w);
 	return RK_OK;
 }
 
@@ -378,11 +385,32 @@ stand_by(struct worker *w, uint64_t wait_ms, struct rk_error *err)
 	return RK_OK;
 }
 
+/* How long a worker of a failing host must still wait. */
+static enum rk_code
+check_brake(struct worker *w, uint64_t *wait_ms, struct rk_error *err)
+{
+	const struct brake *b = &w->brake;
+	uint64_t now_ms;
+
+	if (brake_until_ms(b) != 0 && worker_list(w, BRAKE_LOOK_MS, err))
+		return err->code;
+	now_ms = clock_boot_ms();
+	*wait_ms = brake_until_ms(b) > now_ms ? brake_until_ms(b) - now_ms : 0;
+	if (*wait_ms > WORKER_WAIT_MS && !w->has_told_brake)
+		worker_notice(w, false,
+			      "the last jobs on this host failed, so it tries "
+			      "only one every few seconds while another is "
+			      "sound");
+	w->has_told_brake |= *wait_ms > WORKER_WAIT_MS;
+	return RK_OK;
+}
+
 static enum rk_code
 claim_anew(struct worker *w, struct rk_error *err)
 {
 	struct worker_claim *c = &w->claim;
 	uint64_t wait_ms = 0;
+	enum rk_code rc;
 
 	c->asked_ms = 0;
 	c->plan = (struct range_plan){.range.worker = w->lease.entry};
@@ -391,16 +419,24 @@ claim_anew(struct worker *w, struct rk_error *err)
 	note_grant(w, false);
 	if (c->state != CLAIM_NONE)
 		return RK_OK;
-	if (w->lease.says_failing != worker_is_failing(w))
+	if (w->brake.is_untold)
 		return worker_take_lease(w, err);
-	if (w->brake.is_on && worker_check_brake(w, &wait_ms, err))
+	if (check_brake(w, &wait_ms, err))
 		return err->code;
-	if (w->brake.is_on || w->group.is_paused)
+	if (wait_ms > 0 || w->group.is_paused)
 		return stand_by(w, wait_ms, err);
 	if (worker_update_retries(w, false, err))
 		return err->code;
-	return worker_has_retry(w) ? worker_claim_retry(w, err)
-				   : look_for_jobs(w, err);
+	if (worker_has_retry(w))
+		return worker_take_retry(w, err);
+	if (w->source == SOURCE_RETRY) { /* These need no position. */
+		w->source = SOURCE_FRESH;
+		w->group.is_current = false;
+		return RK_OK;
+	}
+	rc = look_for_jobs(w, err);
+	w->retries.look_ms = clock_boot_ms() + WORKER_WAIT_MS;
+	return rc;
 }
 
 enum rk_code

@@ -66,9 +66,8 @@ fetch(struct worker *w, enum rk_level level, rk_index *next, rk_index to,
 			       w, next, err);
 }
 
-/* The queue is empty, and its entries must not be handed out. */
-static void
-begin_fetch(struct worker *w)
+void
+worker_clear_queue(struct worker *w)
 {
 	job_queue_clear(&w->queue);
 	cutter_begin(&w->cutter);
@@ -86,7 +85,7 @@ worker_fetch_range(struct worker *w, struct position_range r, uint64_t most,
 	rk_index next = r.from, from;
 	bool was_confirmed;
 
-	begin_fetch(w);
+	worker_clear_queue(w);
 	do {
 		from = next;
 		if (fetch(w, level, &next, r.to, most - w->queue.count, 0, err))
@@ -113,7 +112,7 @@ worker_fetch_next(struct worker *w, uint64_t most, uint64_t wait_ms,
 				? c->seen
 				: w->group.position.next;
 
-	begin_fetch(w);
+	worker_clear_queue(w);
 	/* An answer without any entry comes from the end of the log. A worker
 	 * that waits need not reach the end. */
 	do {

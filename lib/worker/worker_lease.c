@@ -18,7 +18,7 @@ worker_take_lease(struct worker *w, struct rk_error *err)
 	struct rk_lock *lock;
 
 	holder_format_worker(value, w->host, (int)w->process,
-			     worker_is_failing(w), w->team);
+			     brake_is_failing(&w->brake), w->team);
 	/* No other worker has this key. So if it has an unknown entry, that is
 	 * from an earlier request of this one, which got no answer. */
 	while (rk_lock_retake(w->client, l->key, entry, &options, &holder,
@@ -30,7 +30,7 @@ worker_take_lease(struct worker *w, struct rk_error *err)
 	rk_lock_close(l->lock);
 	l->lock = lock;
 	l->entry = rk_lock_entry(lock);
-	l->says_failing = worker_is_failing(w);
+	brake_note_lease(&w->brake, l->entry);
 	l->taken_ms = clock_boot_ms();
 	l->time_ms = 0;
 	return RK_OK;

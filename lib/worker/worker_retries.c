@@ -1,11 +1,10 @@
 /* worker_retries.c - jobs that were put back, or wait for their next try.
  *
- * Each worker follows the retry keys of its group, and the records that say how
- * long their jobs wait. It claims such a job by a write of its record. */
+ * Each worker mirrors the keys of these jobs, and chooses one that is due. It
+ * reads the job's own entry, and the write that starts the try claims the job.
+ * One more request deletes its keys. */
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -14,18 +13,17 @@
 #include "worker/worker.h"
 
 /* The time between two updates. With very many keys or across a network an
- * update is slow, so it may take only a part of the time. */
-#define UPDATE_MS      1000
-#define UPDATE_MOST_MS 10000
-#define UPDATE_PART    100
+ * update is slow, so it may take only a part of the time; a larger one while
+ * workers get in each other's way. */
+#define UPDATE_MS        1000
+#define UPDATE_MOST_MS   10000
+#define UPDATE_PART      100
+#define UPDATE_RACE_PART 10
 
-/* The most changes in a request. */
-#define CHANGES 10000
+/* The workers of a team read a large mirror in turn, so far apart. */
+#define TURN_MS 500
 
-/* For how long a job that is due is left to a sound worker of another team. */
-#define OTHERS_MS 300000
-
-/* ---- when a job is due ---- */
+/* ---- following the keys ---- */
 
 /* Get the cluster's time, by the entry of the lease. */
 static enum rk_code
@@ -45,154 +43,46 @@ read_clock(struct worker *w, struct rk_error *err)
 	return RK_OK;
 }
 
-/* The row of a record. A clock may be wrong, so a job never waits longer than
- * its record says from now on. */
-static struct mirror_row
-wait_of(const struct worker *w, rk_index job, const struct job_record *r)
-{
-	const uint64_t now_ms = clock_boot_ms();
-	const uint64_t time_ms =
-		w->lease.time_ms + (now_ms - w->lease.taken_ms);
-	const uint64_t age_ms =
-		time_ms > r->written_ms ? time_ms - r->written_ms : 0;
-
-	return (struct mirror_row){.job = job,
-				   .index = r->index,
-				   .due_ms = age_ms < r->wait_ms + now_ms
-						     ? now_ms + r->wait_ms -
-							       age_ms
-						     : 0,
-				   .is_own = strcmp(r->team, w->team) == 0,
-				   .is_gone = r->wait_ms == 0};
-}
-
-/* When this worker may make the next try. */
-static uint64_t
-start_ms(const struct worker *w, const struct mirror_row *wait)
-{
-	const bool leaves = w->workers.has_new_sound &&
-			    (wait->is_own || worker_is_failing(w));
-
-	return wait->due_ms + (leaves ? OTHERS_MS : 0);
-}
-
-/* ---- following the keys ---- */
-
-struct update {
-	struct worker *worker;
-	struct mirror *mirror;
-	char tree[KEY_CALLS_BYTES];
-	bool has_entries; /* In the last answer. */
-};
-
-static bool
-on_key(void *user, const struct rk_entry *entry)
-{
-	struct update *u = user;
-	struct mirror *m = u->mirror;
-	struct mirror_row row = {.job = key_calls_job(entry, u->tree),
-				 .index = entry->index,
-				 .is_gone = entry->type == RK_ENTRY_DELETE};
-	const struct rk_key_value value = {
-		.index = entry->index,
-		.time_ms = entry->time_ms,
-		.data = entry->type == RK_ENTRY_DATA ? entry->data : NULL,
-		.len = entry->len};
-	struct job_record r;
-
-	u->has_entries = true;
-	if (row.job == 0)
-		return true;
-	if (m == &u->worker->retries.waits) {
-		job_record_parse(&r, &value);
-		row = wait_of(u->worker, row.job, &r);
-	}
-	m->rows = mem_grow(m->rows, &m->cap, m->count + 1, sizeof row);
-	m->rows[m->count++] = row;
-	return true;
-}
-
-static int
-compare_jobs(const void *a, const void *b)
-{
-	const struct mirror_row *p = a, *q = b;
-
-	return (p->job > q->job) - (p->job < q->job);
-}
-
-static int
-compare_rows(const void *a, const void *b)
-{
-	const struct mirror_row *p = a, *q = b;
-
-	return p->job != q->job ? compare_jobs(a, b)
-				: (p->index > q->index) - (p->index < q->index);
-}
-
-/* Keep the newest row of each job, unless that is gone. */
-static void
-merge(struct mirror *m)
-{
-	size_t count = 0, i;
-
-	qsort(m->rows, m->count, sizeof *m->rows, compare_rows);
-	for (i = 0; i < m->count; i++) {
-		if (!m->rows[i].is_gone &&
-		    (i + 1 == m->count || m->rows[i + 1].job != m->rows[i].job))
-			m->rows[count++] = m->rows[i];
-	}
-	m->count = count;
-}
-
+/* The workers are listed last, so that those of all records are among them. */
 static enum rk_code
-read_changes(struct update *u, struct rk_error *err)
+update_records(struct worker *w, struct rk_error *err)
 {
-	struct rk_read what = {.types = 1U << RK_ENTRY_DATA |
-					1U << RK_ENTRY_GONE |
-					1U << RK_ENTRY_DELETE};
-	char pattern[KEY_CALLS_BYTES + 1];
-	const struct rk_key_read keys = {.key = pattern};
-	rk_index end = 0;
+	struct mirror_reader reader = {.team = w->team};
 
-	snprintf(pattern, sizeof pattern, "%s*", u->tree);
-	do {
-		u->has_entries = false;
-		what.from = (int64_t)u->mirror->next;
-		if (rk_client_fetch(u->worker->client, &what, &keys, CHANGES, 0,
-				    on_key, u, &u->mirror->next, err))
-			return err->code;
-		if (end == 0)
-			end = client_applied(u->worker->client);
-	} while (u->has_entries && u->mirror->next <= end);
+	if (read_clock(w, err))
+		return err->code;
+	reader.now_ms = clock_boot_ms();
+	reader.time_ms = w->lease.time_ms + (reader.now_ms - w->lease.taken_ms);
+	if (job_mirror_update(&w->retries.records, w->client, w->group.name,
+			      &reader, err))
+		return err->code;
+	return worker_list(w, 0, err);
+}
+
+enum rk_code
+worker_begin_retries(struct worker *w, struct rk_error *err)
+{
+	struct worker_retries *r = &w->retries;
+	const struct group_workers *all = &w->workers;
+	size_t i;
+
+	r->keys.count = 0;
+	r->first = 0;
+	r->update_ms = r->load_ms = clock_boot_ms();
+	r->look_ms = r->load_ms + WORKER_WAIT_MS;
+	if (!job_mirror_is_large(w->client, w->group.name))
+		return RK_OK;
+	if (worker_list(w, 0, err))
+		return err->code;
+	for (i = 0; i < all->count && all->rows[i].lease < w->lease.entry; i++)
+		r->load_ms += strcmp(all->rows[i].team, w->team) ? 0 : TURN_MS;
 	return RK_OK;
 }
 
-static enum rk_code
-update(struct worker *w, struct mirror *m, const char *prefix,
-       struct rk_error *err)
+bool
+worker_may_have_retries(const struct worker *w)
 {
-	struct update u = {.worker = w, .mirror = m};
-	const size_t known = m->count;
-	enum rk_code rc = RK_ABSENT;
-
-	snprintf(u.tree, sizeof u.tree, "%s%s/", prefix, w->group.name);
-	if (m->next != 0)
-		rc = read_changes(&u, err);
-	if (!rc && m->count == known)
-		return RK_OK;
-	if (rc == RK_ABSENT) {
-		/* Changes that the list has already do no harm. */
-		m->next = client_applied(w->client);
-		m->count = 0;
-		rc = key_calls_list(w->client, u.tree, on_key, &u, err);
-	}
-	if (rc) {
-		m->count = 0;
-		m->next = 0;
-	}
-	if (m->count > 0)
-		merge(m);
-	return rc;
+	return w->retries.keys.count > 0 || w->retries.load_ms != 0;
 }
 
 enum rk_code
@@ -200,41 +90,54 @@ worker_update_retries(struct worker *w, bool is_urgent, struct rk_error *err)
 {
 	const uint64_t began_ms = clock_boot_ms();
 	struct worker_retries *r = &w->retries;
-	uint64_t pause_ms;
+	uint64_t took_ms, pause_ms;
 	size_t i;
 
-	if (!is_urgent && began_ms < r->update_ms)
+	if (began_ms < r->load_ms || (!is_urgent && began_ms < r->update_ms))
 		return RK_OK;
 	/* Listing no keys is cheaper than a search in the log. */
-	if (r->jobs.count == 0)
-		r->jobs.next = r->waits.next = r->waits.count = 0;
-	if (update(w, &r->jobs, KEY_RETRIES, err) ||
-	    (r->jobs.count > 0 &&
-	     (read_clock(w, err) || update(w, &r->waits, KEY_ATTEMPTS, err))) ||
-	    (r->waits.count > 0 && worker_list(w, 0, err)))
+	if (r->keys.count == 0)
+		r->keys.next = r->records.next = r->records.count = 0;
+	if (job_mirror_update(&r->keys, w->client, w->group.name, NULL, err) ||
+	    (r->keys.count > 0 && update_records(w, err)))
 		return err->code;
-	for (i = 0; i < r->jobs.count; i++)
-		r->jobs.rows[i].is_tried = false;
+	for (i = 0; i < r->keys.count; i++)
+		r->keys.rows[i].is_tried = false;
 	/* A single worker keeps their order. */
 	if (!r->has_lost)
 		r->at = 0;
 	r->has_lost = false;
-	pause_ms = UPDATE_MS + (clock_boot_ms() - began_ms) * UPDATE_PART;
-	r->update_ms = clock_boot_ms() +
+	r->load_ms = r->soonest_ms = 0;
+	took_ms = clock_boot_ms() - began_ms;
+	pause_ms = UPDATE_MS + took_ms * UPDATE_PART;
+	r->race_ms = began_ms + took_ms * UPDATE_RACE_PART;
+	r->update_ms = began_ms + took_ms +
 		       (pause_ms < UPDATE_MOST_MS ? pause_ms : UPDATE_MOST_MS);
 	return RK_OK;
 }
 
-/* ---- claiming a job ---- */
+/* ---- choosing a job ---- */
 
+/* The record that holds for a retry key; NULL: the job was put back. */
 static const struct mirror_row *
-find_wait(const struct worker *w, const struct mirror_row *row)
+record_of(const struct worker *w, const struct mirror_row *key)
 {
-	const struct mirror *m = &w->retries.waits;
+	const struct mirror_row *record =
+		job_mirror_find(&w->retries.records, key->job);
 
-	return m->count > 0 ? bsearch(row, m->rows, m->count, sizeof *row,
-				      compare_jobs)
-			    : NULL;
+	return job_mirror_continues(key, record) ? record : NULL;
+}
+
+/* When this worker may make the next try; UINT64_MAX: it is another's. */
+static uint64_t
+due_ms(const struct worker *w, const struct mirror_row *record)
+{
+	if (record == NULL)
+		return 0;
+	if (group_workers_have(&w->workers, record->lease) ||
+	    (record->is_spared && brake_yields(&w->brake)))
+		return UINT64_MAX;
+	return record->due_ms;
 }
 
 bool
@@ -244,117 +147,143 @@ worker_has_retry(struct worker *w)
 	const uint64_t now_ms = clock_boot_ms();
 	size_t left;
 
+	if (now_ms < r->soonest_ms)
+		return false;
 	r->soonest_ms = UINT64_MAX;
-	for (left = r->jobs.count; left > 0; left--, r->at++) {
-		const struct mirror_row *row, *wait;
-		uint64_t due_ms;
+	for (left = r->keys.count; left > 0; left--, r->at++) {
+		const struct mirror_row *key, *record;
+		uint64_t start_ms;
 
-		r->at %= r->jobs.count;
-		row = &r->jobs.rows[r->at];
-		if (row->is_tried)
+		r->at %= r->keys.count;
+		key = &r->keys.rows[r->at];
+		if (key->is_tried)
 			continue;
-		wait = find_wait(w, row);
-		due_ms = wait != NULL ? start_ms(w, wait) : 0;
-		if (due_ms <= now_ms)
-			return true;
-		if (due_ms < r->soonest_ms)
-			r->soonest_ms = due_ms;
+		record = record_of(w, key);
+		start_ms = due_ms(w, record);
+		if (start_ms < r->soonest_ms)
+			r->soonest_ms = start_ms;
+		if (start_ms <= now_ms)
+			return record == NULL || now_ms < r->look_ms;
 	}
 	return false;
 }
 
-/* Whether the worker of a record still holds its key. */
-static enum rk_code
-is_taken(struct worker *w, const struct job_record *r, bool *is,
-	 struct rk_error *err)
-{
-	const char *equals = strrchr(r->worker, '=');
-	char key[JOB_FENCE_BYTES], fence[2 * JOB_FENCE_BYTES];
-	struct rk_key_value value;
+/* ---- fetching a job ---- */
 
-	*is = false;
-	if (equals == NULL)
-		return RK_OK;
-	snprintf(key, sizeof key, "%.*s", (int)(equals - r->worker), r->worker);
-	if (key_calls_get(w->client, key, &value, err))
+/* Begin the job's record. That of a job that only waits is not read. */
+static enum rk_code
+begin_record(struct worker *w, const struct mirror_row *key, bool needs_text,
+	     struct rk_error *err)
+{
+	const struct mirror_row *any =
+		job_mirror_find(&w->retries.records, key->job);
+	const struct mirror_row *row = record_of(w, key);
+	struct job_record *r = &w->job.record;
+
+	*r = (struct job_record){.index = 0};
+	if ((needs_text || (row != NULL && row->lease != 0)) &&
+	    job_record_get(w->client, w->job.keys.record, r, err))
 		return err->code;
-	snprintf(fence, sizeof fence, "%s=%" PRIu64, key, value.index);
-	*is = strcmp(fence, r->worker) == 0;
+	/* If the record has changed, the claim fails. */
+	r->index = any != NULL ? any->index : 0;
+	r->retry = key->index;
+	r->failed = row != NULL ? row->failed : 0;
+	r->lost = row != NULL ? row->lost : 0;
+	r->stopped = row != NULL ? row->stopped : 0;
+	r->wait_ms = row != NULL && row->waits;
+	r->is_spared = row != NULL && row->is_spared;
+	if (row == NULL)
+		r->end = JOB_NONE;
+	w->job.is_repeat = row != NULL && row->is_own;
 	return RK_OK;
 }
 
-struct comparison {
-	struct rk_data data;
+struct finding {
+	struct job_queue *queue;
+	const struct mirror_row *key;
 	struct job_origin origin;
 };
 
 static bool
 on_origin(void *user, const struct rk_entry *entry)
 {
-	struct comparison *c = user;
+	const struct rk_key_value value = {.index = entry->index,
+					   .time_ms = entry->time_ms,
+					   .data = entry->data,
+					   .len = entry->len};
+	struct finding *f = user;
 
-	job_origin_compare(&c->origin, c->data, entry);
+	job_origin_take(&f->origin, entry, job_mirror_has_data(f->key, entry));
+	if (f->origin.kind == ORIGIN_SAME)
+		job_queue_add(f->queue, f->origin.key, f->origin.author,
+			      &value);
 	return false;
 }
 
-/* Give the job in the queue the key, time and author of its original entry, if
- * it has the data of that. The writer of the retry key is not their author: it
- * copies whatever a client has put among the failed jobs. */
+/* Put the job's own entry into the queue, if the retry key has its data. */
 static enum rk_code
-restore_origin(struct worker *w, bool *is_erased, struct rk_error *err)
+find_origin(struct worker *w, struct finding *f, struct rk_error *err)
 {
-	struct queued_entry *entry = &w->queue.entries[0];
-	struct comparison c = {job_queue_data(&w->queue, 0),
-			       {.kind = ORIGIN_OTHER}};
-	const enum rk_code rc =
-		job_origin_read(w->client, w->options.key, entry->index,
-				entry->index, on_origin, &c, err);
+	const struct rk_read now = {.level = RK_LINEARIZABLE};
+	const rk_index job = f->key->job;
+	enum rk_code rc = RK_ABSENT;
 
-	if (rc == RK_ABSENT)
-		job_origin_recall(&c.origin, w->options.key, &w->job.record);
-	else if (rc)
+	if (job >= w->retries.first)
+		rc = job_origin_read(w->client, w->options.key, job, job,
+				     on_origin, f, err);
+	if (rc != RK_ABSENT)
 		return rc;
-	memcpy(entry->key, c.origin.key, sizeof entry->key);
-	memcpy(entry->author, c.origin.author, sizeof entry->author);
-	if (c.origin.time_ms != 0)
-		entry->time_ms = c.origin.time_ms;
-	if (c.origin.kind == ORIGIN_OTHER)
+	f->origin.kind = ORIGIN_FORGOTTEN;
+	return job >= w->retries.first ? rk_client_first(w->client, &now,
+							 &w->retries.first, err)
+				       : RK_OK;
+}
+
+/* Put the data of the retry key into the queue. Its writer is not their author:
+ * it copies whatever a client has put among the failed jobs. RK_ABSENT: the job
+ * does not wait any more. */
+static enum rk_code
+fetch_copy(struct worker *w, struct finding *f, struct rk_error *err)
+{
+	struct job_origin *o = &f->origin;
+	struct rk_key_value copy;
+
+	if (key_calls_get(w->client, w->job.keys.retry, &copy, err))
+		return err->code;
+	if (copy.index != f->key->index)
+		return RK_ABSENT;
+	if (copy.data == NULL)
+		return RK_OK;
+	if (o->kind == ORIGIN_FORGOTTEN)
+		job_origin_recall(o, w->options.key, &w->job.record);
+	else
 		worker_notice(w, true,
-			      "job %" PRIu64
-			      " is not a copy of an entry of the "
-			      "group; it has no key and no author",
-			      entry->index);
-	*is_erased = c.origin.kind == ORIGIN_ERASED;
+			      "job %" PRIu64 " is not a copy of an entry of "
+			      "the group; it has %sno author",
+			      f->key->job,
+			      o->kind == ORIGIN_OTHER ? "no key and " : "");
+	copy.index = f->key->job;
+	if (o->time_ms != 0)
+		copy.time_ms = o->time_ms;
+	job_queue_add(&w->queue, o->key, "", &copy);
 	return RK_OK;
 }
 
-/* Put the job into the queue. RK_ABSENT: it does not wait any more. */
+/* The queue stays empty if the job was erased. */
 static enum rk_code
-fetch_retry(struct worker *w, const struct mirror_row *row,
+fetch_retry(struct worker *w, const struct mirror_row *key,
 	    struct rk_error *err)
 {
-	const struct job_keys *k = &w->job.keys;
-	struct rk_key_value failed, retry;
-	bool is_void = true;
+	struct finding f = {&w->queue, key, {.kind = ORIGIN_OTHER}};
 
-	if (key_calls_get(w->client, k->failed, &failed, err) ||
-	    (failed.index < row->index &&
-	     key_calls_delete(w->client, k->failed, failed.index, err)) ||
-	    key_calls_get(w->client, k->retry, &retry, err))
-		return err->code;
-	if (retry.index != row->index)
-		return RK_ABSENT;
-	if (failed.index < row->index && retry.data != NULL) {
-		retry.index = row->job;
-		job_queue_add(&w->queue, "", "", &retry);
-		if (restore_origin(w, &is_void, err))
-			return err->code;
-	}
-	if (!is_void)
+	if (key->is_erased)
 		return RK_OK;
-	return key_calls_delete(w->client, k->retry, row->index, err)
-		       ? err->code
-		       : RK_ABSENT;
+	if (find_origin(w, &f, err) ||
+	    begin_record(w, key, f.origin.kind == ORIGIN_FORGOTTEN, err))
+		return err->code;
+	return f.origin.kind == ORIGIN_SAME || f.origin.kind == ORIGIN_ERASED
+		       ? RK_OK
+		       : fetch_copy(w, &f, err);
 }
 
 /* Write the position unchanged. Otherwise a group that works through such jobs
@@ -373,91 +302,57 @@ show_progress(struct worker *w)
 		(void)!group_state_put(w->client, g, worker_fence(w), &ignored);
 }
 
-/* Read the record of a row. RK_ABSENT: its job has a worker, or is not due. */
+/* An interrupted move leaves a job with both keys. Delete the older one. */
 static enum rk_code
-read_record(struct worker *w, const struct mirror_row *row,
-	    struct rk_error *err)
+delete_older(struct worker *w, rk_index retry, struct rk_error *err)
 {
-	const struct mirror_row *known = find_wait(w, row);
-	struct job_record *r = &w->job.record;
-	struct mirror_row wait;
-	bool has_worker = false;
-
-	if (job_record_get(w->client, w->job.keys.record, r, err) ||
-	    (r->retry == row->index && is_taken(w, r, &has_worker, err)))
-		return err->code;
-	if (has_worker)
-		return RK_ABSENT;
-	if (r->retry != row->index && (r->retry != 0 || r->wait_ms == 0)) {
-		r->end = JOB_NONE;
-		r->failed = r->lost = r->stopped = 0;
-		r->wait_ms = 0;
-	}
-	r->retry = row->index;
-	if (r->wait_ms == 0)
-		return RK_OK;
-	if (read_clock(w, err))
-		return err->code;
-	wait = known != NULL && known->index == r->index
-		       ? *known
-		       : wait_of(w, row->job, r);
-	return start_ms(w, &wait) > clock_boot_ms() ? RK_ABSENT : RK_OK;
-}
-
-/* RK_ABSENT: another worker was faster, or the group is paused. */
-static enum rk_code
-write_claim(struct worker *w, struct rk_error *err)
-{
-	char only_if[KEY_CALLS_CONDITIONS_BYTES];
 	const struct job_keys *k = &w->job.keys;
-	const struct job_record *r = &w->job.record;
-	struct group_state *g = &w->group;
-	struct rk_key_value pause;
-	enum rk_code rc;
+	struct rk_key_value failed;
 
-	worker_adopt(w);
-	snprintf(only_if, sizeof only_if,
-		 "%" PRIu64 "\n%s=%" PRIu64 "\n%s=0\n%s=0\n%s", r->index,
-		 k->retry, r->retry, k->failed, g->pause_key, worker_fence(w));
-	rc = job_record_put(w->client, k->record, only_if, r, err);
-	if (rc != RK_ABSENT)
-		return rc;
-	if (key_calls_get(w->client, g->pause_key, &pause, err))
+	if (key_calls_get(w->client, k->failed, &failed, err))
 		return err->code;
-	g->is_paused = pause.index != 0;
-	return RK_ABSENT;
+	return failed.index < retry
+		       ? key_calls_delete(w->client, k->failed, failed.index,
+					  err)
+		       : key_calls_delete(w->client, k->retry, retry, err);
 }
 
 enum rk_code
-worker_claim_retry(struct worker *w, struct rk_error *err)
+worker_miss_retry(struct worker *w, struct rk_error *err)
 {
 	struct worker_retries *r = &w->retries;
-	struct mirror_row *row = &r->jobs.rows[r->at];
+
+	/* Otherwise all workers would race for each job in turn. */
+	r->at = (size_t)(prng_entropy() % r->keys.count);
+	r->has_lost = true;
+	if (r->race_ms < r->update_ms)
+		r->update_ms = r->race_ms;
+	return delete_older(w, w->job.record.retry, err);
+}
+
+enum rk_code
+worker_take_retry(struct worker *w, struct rk_error *err)
+{
+	struct mirror_row *key = &w->retries.keys.rows[w->retries.at];
 	enum rk_code rc;
 
-	job_queue_clear(&w->queue);
-	cutter_begin(&w->cutter);
-	w->claim.is_prefetched = false;
-	job_keys_init(&w->job.keys, w->group.name, row->job);
-	rc = read_record(w, row, err);
-	if (!rc)
-		rc = fetch_retry(w, row, err);
-	if (!rc)
-		rc = write_claim(w, err);
-	/* Whatever becomes of it shows in the next update. */
-	row->is_tried = true;
-	if (rc == RK_ABSENT && !w->group.is_paused) {
-		/* Otherwise all workers would race for each job in turn. */
-		r->at = (size_t)(prng_entropy() % r->jobs.count);
-		r->has_lost = true;
-	}
+	worker_clear_queue(w);
+	job_keys_init(&w->job.keys, w->group.name, key->job);
+	/* Whatever becomes of the job shows in the next update. */
+	key->is_tried = true;
+	rc = fetch_retry(w, key, err);
 	if (rc)
-		return rc == RK_ABSENT ? RK_OK : rc;
+		return rc == RK_ABSENT ? worker_miss_retry(w, err) : rc;
+	if (w->queue.count == 0)
+		return delete_older(w, key->index, err)
+			       ? err->code
+			       : key_calls_delete(w->client, w->job.keys.retry,
+						  key->index, err);
 	show_progress(w);
 	cutter_begin(&w->cutter);
+	worker_adopt(w);
 	w->source = SOURCE_RETRY;
 	w->job.count = 1;
-	w->job.is_counted = true;
-	w->group.is_current = false;
+	w->job.is_unclaimed = true;
 	return RK_OK;
 }

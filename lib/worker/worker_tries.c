@@ -15,11 +15,6 @@
 #include "records/failure.h"
 #include "worker/worker.h"
 
-/* A job is set aside after this many runs whose worker died, or was stopped.
- * These are not tries, as the job is rarely the cause. */
-#define LOST_MOST    3
-#define STOPPED_MOST 10
-
 /* How often to ask the gate whether a job may start. */
 #define GATE_MS 50
 
@@ -27,9 +22,9 @@
  * One for each job would slow the short ones down. */
 #define ERASED_MS 1000
 
-/* Jobs that fail together must not all be due together: each waits up to this
- * part longer. */
-#define JITTER_PART 4
+/* For so long a failing worker trusts a list of workers without another team.
+ */
+#define ALONE_MS 100
 
 static const struct queued_entry *
 first_entry(const struct worker *w)
@@ -40,10 +35,7 @@ first_entry(const struct worker *w)
 static bool
 is_used_up(const struct worker *w)
 {
-	const struct job_record *r = &w->job.record;
-
-	return r->failed >= w->options.tries || r->lost >= LOST_MOST ||
-	       r->stopped >= STOPPED_MOST;
+	return job_record_is_used_up(&w->job.record, w->options.tries);
 }
 
 /* The job is over for this worker. */
@@ -53,7 +45,7 @@ advance(struct worker *w, size_t count)
 	cutter_advance(&w->cutter, count);
 	w->job.count = 0;
 	w->job.start_ms = 0;
-	w->job.has_run = false;
+	w->job.has_run = w->job.is_unclaimed = w->job.is_repeat = false;
 }
 
 /* ---- the record ---- */
@@ -72,18 +64,79 @@ worker_adopt(struct worker *w)
 		 w->lease.key, w->lease.entry);
 	memcpy(r->key, entry->key, sizeof r->key);
 	r->time_ms = entry->time_ms;
-	r->wait_ms = 0;
+	memcpy(r->team, w->team, sizeof r->team);
 	w->job.has_succeeded = false;
 }
 
+/* Make `r` the job's record, on these further `conditions`. */
 static enum rk_code
-save(struct worker *w, struct rk_error *err)
+save(struct worker *w, struct job_record r, const char *conditions,
+     struct rk_error *err)
 {
+	char only_if[KEY_CALLS_CONDITIONS_BYTES];
+
 	w->job.is_counted = true;
 	if (worker_check_lease(w, err))
 		return err->code;
-	return job_record_put(w->client, w->job.keys.record, worker_fence(w),
-			      &w->job.record, err);
+	snprintf(only_if, sizeof only_if, "%s%s", conditions, worker_fence(w));
+	if (job_record_put(w->client, w->job.keys.record, only_if, &r, err))
+		return err->code;
+	w->job.record = r;
+	return RK_OK;
+}
+
+/* Save `r` unless the group is paused. For a job with a retry key, the first
+ * such write is the claim. Without `*is_saved`, the job is not this worker's
+ * any more. */
+static enum rk_code
+save_to_begin(struct worker *w, struct job_record r, bool *is_saved,
+	      struct rk_error *err)
+{
+	char conditions[KEY_CALLS_CONDITIONS_BYTES] = "";
+	struct worker_job *j = &w->job;
+	struct group_state *g = &w->group;
+	const bool claims = j->is_unclaimed;
+	struct rk_key_value pause;
+	enum rk_code rc;
+
+	if (claims)
+		snprintf(conditions, sizeof conditions,
+			 "%" PRIu64 "\n%s=%" PRIu64 "\n%s=0\n", r.index,
+			 j->keys.retry, r.retry, j->keys.failed);
+	snprintf(conditions + strlen(conditions),
+		 sizeof conditions - strlen(conditions), "%s=0\n",
+		 g->pause_key);
+	j->is_unclaimed = false;
+	rc = save(w, r, conditions, err);
+	*is_saved = !rc;
+	if (rc != RK_ABSENT)
+		return rc;
+	if (claims) {
+		j->is_counted = false;
+		advance(w, 1);
+		worker_leave_gate(w);
+	}
+	if (key_calls_get(w->client, g->pause_key, &pause, err))
+		return err->code;
+	g->is_paused = pause.index != 0;
+	if (claims)
+		return g->is_paused ? RK_OK : worker_miss_retry(w, err);
+	w->is_broken = true; /* So it returns the job. */
+	return RK_OK;
+}
+
+/* Delete the keys of a job that has succeeded with one request, if possible. */
+static bool
+delete_both(const struct worker *w)
+{
+	const struct worker_job *j = &w->job;
+	char conditions[KEY_CALLS_CONDITIONS_BYTES];
+
+	snprintf(conditions, sizeof conditions, "%s=%" PRIu64 "\n%s=%" PRIu64,
+		 j->keys.retry, j->record.retry, j->keys.record,
+		 j->record.index);
+	return j->record.index != 0 &&
+	       key_calls_delete_all(w->client, conditions);
 }
 
 enum rk_code
@@ -95,6 +148,8 @@ worker_settle(struct worker *w, struct rk_error *err)
 	struct job_record there;
 	char only_if[24];
 
+	if (j->is_counted && j->has_succeeded && delete_both(w))
+		j->is_counted = false;
 	if (!j->is_counted)
 		return RK_OK;
 	if (j->has_succeeded)
@@ -186,19 +241,6 @@ check_intact(struct worker *w, struct rk_error *err)
 	return RK_OK;
 }
 
-static uint64_t
-backoff_ms(const struct worker *w)
-{
-	const uint64_t most_ms = w->options.backoff_most_ms;
-	uint64_t wait_ms = w->options.backoff_ms;
-	unsigned i;
-
-	for (i = 1; i < w->job.record.failed && wait_ms < most_ms; i++)
-		wait_ms *= 2;
-	wait_ms += prng_entropy() % (wait_ms / JITTER_PART + 1);
-	return wait_ms < most_ms ? wait_ms : most_ms;
-}
-
 static void
 describe(const struct job_record *r, char text[FAILURE_TEXT_BYTES])
 {
@@ -224,7 +266,6 @@ store(struct worker *w, size_t i, uint64_t wait_ms, struct rk_error *err)
 
 	job_keys_init(&k, w->group.name, entry->index);
 	memcpy(r.key, entry->key, sizeof r.key);
-	memcpy(r.team, w->team, sizeof r.team);
 	r.time_ms = entry->time_ms;
 	r.wait_ms = wait_ms;
 	if (wait_ms != 0)
@@ -243,6 +284,11 @@ store(struct worker *w, size_t i, uint64_t wait_ms, struct rk_error *err)
 	if (wait_ms == 0)
 		worker_notice(w, true, "entry %" PRIu64 " %s; kept as %s",
 			      entry->index, failure, k.failed);
+	else if (r.is_spared)
+		worker_notice(w, false,
+			      "entry %" PRIu64 " %s; this host is failing, so "
+			      "another gets the last try",
+			      entry->index, failure);
 	else
 		worker_notice(w, false,
 			      "entry %" PRIu64 " %s; try %u of %" PRIu64
@@ -256,8 +302,11 @@ store(struct worker *w, size_t i, uint64_t wait_ms, struct rk_error *err)
 static enum rk_code
 hand_over(struct worker *w, struct rk_error *err)
 {
-	const uint64_t wait_ms = is_used_up(w) ? 0 : backoff_ms(w);
 	struct worker_job *j = &w->job;
+	const uint64_t wait_ms =
+		is_used_up(w) ? 0
+			      : job_backoff_ms(&w->options, j->record.failed,
+					       prng_entropy());
 	struct range_plan ignored;
 	size_t i;
 
@@ -273,12 +322,10 @@ hand_over(struct worker *w, struct rk_error *err)
 	if (wait_ms == 0 &&
 	    key_calls_delete(w->client, j->keys.retry, j->record.retry, err))
 		return err->code;
-	if (wait_ms != 0)
-		w->retries.update_ms = 0;
-	if (j->has_run)
-		worker_note_outcome(w, false);
+	if (wait_ms != 0 && clock_boot_ms() + wait_ms < w->retries.update_ms)
+		w->retries.update_ms = clock_boot_ms() + wait_ms;
 	advance(w, j->count);
-	if (w->brake.is_on)
+	if (w->brake.is_untold || brake_until_ms(&w->brake) != 0)
 		cutter_cut(&w->cutter, 0, 0, &ignored);
 	/* Otherwise a repetition of the range would undo a retry or a drop. */
 	return cutter_next(&w->cutter) > 0 ? worker_shrink(w, err) : RK_OK;
@@ -343,8 +390,8 @@ static bool
 enter_gate(struct worker *w)
 {
 	const struct job_record *r = &w->job.record;
-	const bool is_suspect =
-		r->lost == LOST_MOST - 1 || r->stopped == STOPPED_MOST - 1;
+	const bool is_suspect = r->lost == JOB_LOST_MOST - 1 ||
+				r->stopped == JOB_STOPPED_MOST - 1;
 
 	if (w->options.gate == NULL)
 		return true;
@@ -365,23 +412,27 @@ static enum rk_code
 start_run(struct worker *w, struct rk_error *err)
 {
 	struct worker_job *j = &w->job;
-	struct job_record *r = &j->record;
+	struct job_record r = j->record;
+	bool is_saved = true;
 
 	if ((j->is_counted || clock_boot_ms() >= w->checked_ms + ERASED_MS) &&
 	    check_intact(w, err))
 		return err->code;
 	if (w->is_broken)
 		return RK_OK;
-	memcpy(r->host, w->host, sizeof r->host);
-	r->message[0] = '\0';
-	r->end = JOB_RUNNING;
-	if (j->is_counted && save(w, err)) {
-		r->end = JOB_NONE;
+	memcpy(r.host, w->host, sizeof r.host);
+	r.message[0] = '\0';
+	r.end = JOB_RUNNING;
+	r.wait_ms = 0;
+	if (!j->is_counted && !j->is_unclaimed)
+		j->record = r;
+	else if (save_to_begin(w, r, &is_saved, err))
 		return err->code;
-	}
+	if (!is_saved)
+		return RK_OK;
 	j->public = job_queue_describe(&w->queue, w->cutter.done, j->count,
 				       w->options.batch > 1);
-	j->public.failures = r->failed;
+	j->public.failures = r.failed;
 	j->public.lock = w->lease.lock;
 	j->is_running = j->has_run = true;
 	return RK_OK;
@@ -392,13 +443,16 @@ worker_prepare(struct worker *w, struct rk_error *err)
 {
 	struct worker_job *j = &w->job;
 	const uint64_t now_ms = clock_boot_ms();
+	bool is_saved;
 
 	if (j->count == 0 && begin_job(w, err))
 		return err->code;
 	if (j->count == 0)
 		return RK_OK;
 	if (is_used_up(w))
-		return hand_over(w, err);
+		return j->is_unclaimed
+			       ? save_to_begin(w, j->record, &is_saved, err)
+			       : hand_over(w, err);
 	if (worker_check_lease(w, err))
 		return err->code;
 	if (now_ms < j->start_ms) {
@@ -419,7 +473,8 @@ worker_succeed(struct worker *w, struct rk_error *err)
 {
 	w->job.is_running = false;
 	w->job.has_succeeded = true;
-	worker_note_outcome(w, true);
+	w->has_told_brake = false;
+	brake_note_success(&w->brake);
 	advance(w, w->job.count);
 	if (worker_settle(w, err))
 		return err->code;
@@ -442,6 +497,26 @@ note_abort(struct worker *w, enum rk_job_end end)
 	w->is_broken = true;
 }
 
+/* The job has had its last try on this worker. */
+static enum rk_code
+give_up(struct worker *w, struct rk_error *err)
+{
+	struct job_record *r = &w->job.record;
+	struct brake *b = &w->brake;
+	const bool must_know =
+		b->failures == 0 || (b->has_others && is_used_up(w));
+
+	if (worker_list(w, must_know ? 0 : ALONE_MS, err))
+		return err->code;
+	brake_note_failure(b, w->job.is_repeat, clock_boot_ms());
+	if (is_used_up(w) && !r->is_spared && brake_yields(b)) {
+		r->is_spared = true;
+		r->failed--;
+		r->wait_ms = 1;
+	}
+	return hand_over(w, err);
+}
+
 enum rk_code
 worker_fail(struct worker *w, enum rk_job_end end, int number,
 	    const char *message, struct rk_error *err)
@@ -460,13 +535,14 @@ worker_fail(struct worker *w, enum rk_job_end end, int number,
 	r->number = number;
 	r->failed++;
 	if (is_used_up(w) || w->options.backoff_ms != 0)
-		return hand_over(w, err);
+		return give_up(w, err);
 	if (end == RK_JOB_SIGNAL)
 		worker_notice(w, false,
 			      "entry %" PRIu64 " was interrupted; trying again",
 			      first_entry(w)->index);
-	if (save(w, err))
+	r->wait_ms = failure_pause_ms(r->failed);
+	if (save(w, *r, "", err))
 		return err->code;
-	w->job.start_ms = clock_boot_ms() + failure_pause_ms(r->failed);
+	w->job.start_ms = clock_boot_ms() + r->wait_ms;
 	return RK_OK;
 }

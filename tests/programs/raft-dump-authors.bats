@@ -117,7 +117,7 @@ prints() { # WORDS ARG...
 	[ "$(paste -sd ' ' authors)" = 'alice bob bob alice' ]
 }
 
-@test "raft-each: data that a client has put among the failed jobs get no key or author of another entry" {
+@test "raft-each: data that a client has put among the failed jobs get no author, and no key outside -k" {
 	# shellcheck disable=SC2016 # For that shell.
 	local job=(sh -c 'echo "$RAFT_AUTHOR:$RAFT_KEY:$(cat)"') conf own
 	put() { # KEY DATA
@@ -136,8 +136,8 @@ prints() { # WORDS ARG...
 	as alice2 -k "g/failed/$conf" forged
 	as alice2 -k "g/failed/$own" a3
 	record "$own" own
-	[ "$(raft-each -g g --failed -J | jq -r .key | xargs)" = 'null conf null' ]
-	[ "$(retried)" = '::forged bob:conf:b1 ::a3' ]
+	[ "$(raft-each -g g --failed -J | jq -r .key | xargs)" = 'conf conf null' ]
+	[ "$(retried)" = ':conf:forged bob:conf:b1 ::a3' ]
 	put "@each-retry/g/$own" forged
 	[ "$(retried)" = ::forged ]
 	[ "$(raft-dump -k '@each-job/*' --raw | grep -cx own)" = 1 ]

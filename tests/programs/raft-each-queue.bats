@@ -1,61 +1,10 @@
 #!/usr/bin/env bats
-# raft-each: slow jobs, broken workers, --backoff, --grace, --pause and --new-key.
+# raft-each: slow jobs, --backoff, --grace, --pause and --new-key.
 
 # shellcheck disable=SC2016 # The command's own shell expands them.
 
 load helpers
-
-setup() {
-	cd "$BATS_TEST_TMPDIR" || return
-	: >out
-	cluster_start 1
-}
-
-teardown() {
-	local pid
-	for pid in $(jobs -p); do
-		kill -KILL "$pid" 2>/dev/null || true
-	done
-	cluster_stop
-}
-
-each() { # ARGUMENT...
-	raft-each -g g -k jobs "$@"
-}
-
-# Run a worker in the background, and set `worker` to its process.
-start_worker() { # ARGUMENT...
-	raft-each -g g -k jobs "$@" 3>&- &
-	worker=$!
-}
-
-ends_with() { # STATUS PID
-	local status=0
-	wait "$2" || status=$?
-	[ "$status" -eq "$1" ]
-}
-
-add() {
-	raft-append -k jobs --print=none "$@"
-}
-
-has_lines() { # COUNT [FILE]
-	[ "$(wc -l <"${2:-out}")" -ge "$1" ]
-}
-
-queue() { # FILTER
-	reply_holds "$(url_of 1)/v1/work" ".queues[0] | $1"
-}
-
-failed() { # JQ-FILTER
-	raft-each -g g --failed -J | jq -r "$1" | paste -sd,
-}
-
-keys_of_jobs() {
-	raft-dump --latest -k '@each-job/*' && raft-dump --latest -k '@each-retry/*'
-}
-
-WAIT='until [ -e go ]; do sleep 0.05; done'
+load queue
 
 @test "queue: slow jobs behind many quick ones are spread over all workers" {
 	start_worker -j4 -- sh -c 'read -r job; [ "$job" = quick ] || { echo >>out; '"$WAIT"'; }'
@@ -135,57 +84,6 @@ WAIT='until [ -e go ]; do sleep 0.05; done'
 	run -125 each --backoff=1s -- true
 	run -125 each --tries=2 --backoff=2s,1s -- true
 	run -125 raft-each --latest --grace=1s -- true
-}
-
-@test "queue: beside a sound worker, a broken one sets no job aside with --backoff" {
-	local sound
-	start_worker --tries=2 --backoff=100ms -- sh -c 'awk 1 >>out; sleep 0.1'
-	sound=$worker
-	wait_for queue '.workers | length == 1'
-	start_worker --tries=2 --backoff=100ms -j2 -- sh -c 'echo >>broken; exit 1'
-	wait_for queue '.workers | length == 3'
-	seq 30 | add
-	wait_for queue '.left == 0'
-	[ -s broken ]
-	sort -n out | cmp - <(seq 30)
-	queue '.failed == 0 and any(.workers[]; .failing)'
-	raft-status --work | grep "x3; failing: $(uname -n)"
-	kill "$sound" "$worker"
-}
-
-@test "queue: with the defaults, a broken worker sets aside at most a tenth" {
-	start_worker -- sh -c 'read -r n; echo "$n" >>out; sleep 0.01'
-	wait_for queue '.workers | length == 1'
-	start_worker -- false
-	wait_for queue '.workers | length == 2'
-	seq 200 | add
-	wait_for queue '.left == 0'
-	queue '.failed >= 1 and .failed <= 20'
-}
-
-@test "queue: a failing worker says that it waits for a busy one" {
-	start_worker -- sh -c "echo >>out; $WAIT"
-	add slow
-	wait_for has_lines 1
-	add bad good
-	raft-each -g g -k jobs -- grep -q good 2>said 3>&- &
-	wait_for grep 'leaves the next ones to other workers for up to 30 s' said
-	touch go
-	wait_for queue '.left == 0 and .failed == 1'
-	kill "$!" "$worker"
-}
-
-@test "queue: a worker that is alone slows down, gets through, and recovers" {
-	local began
-	seq 60 | add
-	began=$(date +%s%3N)
-	each --drain -- false 2>/dev/null
-	[ $(($(date +%s%3N) - began)) -ge 1700 ]
-	add bad
-	start_worker -- grep -q good
-	wait_for queue '.workers[0].failing'
-	add good
-	wait_for queue '.left == 0 and .workers[0].failing == false'
 }
 
 @test "queue: with --grace, running jobs finish after SIGTERM, and no other starts" {

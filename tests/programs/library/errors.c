@@ -189,6 +189,7 @@ work(struct rk_client *c)
 	KEPT(rk_group_failed(c, "group", &every, e));
 	KEPT(rk_group_retry(c, "group", &every, &count, e));
 	KEPT(rk_group_drop(c, "group", &every, &count, e));
+	KEPT(rk_group_waiting(c, "group", RK_WAITING_DROP, &every, &count, e));
 	KEPT(rk_group_pause(c, "group", e));
 	KEPT(rk_group_resume(c, "group", e));
 	KEPT(rk_group_remove(c, "group", e));

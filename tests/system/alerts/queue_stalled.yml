@@ -21,9 +21,9 @@ tests:
               summary: Queue mail of cluster a has made no progress for half an hour.
               description: >-
                 Entries are waiting. Run raft-status --work: it shows how many, and the
-                hosts of the workers. If there are no workers, start one. Otherwise look
-                for a command that hangs. Delete a group that is no longer needed with
-                raft-each --remove.
+                hosts of the workers. If the group is paused, resume it. If there are no
+                workers, start one. Otherwise look for a command that hangs. Delete a
+                group that is no longer needed with raft-each --remove.
 
   - name: the queue has moved on, and the file of h2 is old
     interval: 1m

@@ -589,9 +589,9 @@ groups:
             progress for half an hour.
           description: >-
             Entries are waiting. Run raft-status --work: it shows how many, and the
-            hosts of the workers. If there are no workers, start one. Otherwise look
-            for a command that hangs. Delete a group that is no longer needed with
-            raft-each --remove.
+            hosts of the workers. If the group is paused, resume it. If there are no
+            workers, start one. Otherwise look for a command that hangs. Delete a
+            group that is no longer needed with raft-each --remove.
 
       # A busy group may seem to have lost jobs for a moment.
       - alert: RaftkitQueueLostJobs

@@ -1,0 +1,106 @@
+/* brake.c - keep a broken host from failing most jobs of its group. */
+
+#include "worker/brake.h"
+
+#include <string.h>
+
+/* A worker is failing after so many failures in a row, or after one if it has
+ * never succeeded. */
+#define FAILURES 2
+
+/* The pause after the first failure. It doubles with each further one. */
+#define PAUSE_MS 100
+
+bool
+brake_is_failing(const struct brake *b)
+{
+	return b->failures >= (b->has_succeeded ? FAILURES : 1);
+}
+
+void
+brake_note_success(struct brake *b)
+{
+	b->is_untold |= brake_is_failing(b) || b->mark != 0;
+	b->has_succeeded = true;
+	b->failures = 0;
+	b->mark = 0;
+}
+
+void
+brake_note_failure(struct brake *b, bool is_repeat, uint64_t now_ms)
+{
+	const bool was_failing = brake_is_failing(b);
+
+	b->failures += is_repeat ? FAILURES : 1;
+	b->failed_ms = now_ms;
+	/* A new mark keeps the teammates waiting. */
+	b->is_untold |= brake_is_failing(b) && (!was_failing || b->has_sound);
+}
+
+void
+brake_note_lease(struct brake *b, rk_index lease)
+{
+	b->is_untold = false;
+	b->lease = lease;
+	b->mark = brake_is_failing(b) ? lease : 0;
+}
+
+/* NULL: the team has no worker. */
+static const struct group_worker *
+newest_of(const struct group_workers *workers, const char *team)
+{
+	size_t i = workers->count;
+
+	while (i-- > 0) {
+		if (strcmp(workers->rows[i].team, team) == 0)
+			return &workers->rows[i];
+	}
+	return NULL;
+}
+
+void
+brake_note_workers(struct brake *b, const struct group_workers *workers,
+		   const char *team, uint64_t now_ms)
+{
+	const struct group_worker *own = newest_of(workers, team);
+	const rk_index mark = own != NULL && own->is_failing ? own->lease : 0;
+	size_t i = workers->count;
+
+	if (mark != b->mark)
+		b->mark_ms = now_ms;
+	b->mark = mark;
+	b->has_others = b->has_sound = false;
+	while (i-- > 0 && !b->has_sound) {
+		const struct group_worker *w = &workers->rows[i];
+
+		/* A worker without a team never says that it is failing. */
+		if (w->team[0] == '\0' || strcmp(w->team, team) == 0)
+			continue;
+		b->has_others = true;
+		b->has_sound =
+			!w->is_failing && newest_of(workers, w->team) == w;
+	}
+}
+
+bool
+brake_yields(const struct brake *b)
+{
+	return b->has_sound && (b->mark != 0 || b->failures >= FAILURES);
+}
+
+uint64_t
+brake_until_ms(const struct brake *b)
+{
+	uint64_t pause_ms = PAUSE_MS;
+	unsigned i;
+
+	if (!b->has_sound || b->mark == 0 || b->failures == 0)
+		return 0;
+	if (b->mark != b->lease)
+		return b->mark_ms + BRAKE_MARK_MS;
+	for (i = 1; i < b->failures && pause_ms < BRAKE_PAUSE_MOST_MS; i++)
+		pause_ms *= 2;
+	return b->failed_ms + (pause_ms < BRAKE_PAUSE_MOST_MS
+				       ? pause_ms
+				       : BRAKE_PAUSE_MOST_MS);
+}

@@ -1,0 +1,55 @@
+/* brake.h - keep a broken host from failing most jobs of its group.
+ *
+ * Jobs fail at once on a host that lacks a mount or a tool, so that host would
+ * take most of them. A host is a team of workers. It is failing if the newest
+ * of their leases says so: that lease is its mark.
+ *
+ * While another team is sound, a failing one tries a job every few seconds, and
+ * leaves each job's last try to the others. Without a sound team the jobs may
+ * be at fault, and nobody is slowed. These rules make no requests. */
+
+#ifndef WORKER_BRAKE_H
+#define WORKER_BRAKE_H
+
+#include "worker/group_state.h"
+
+/* The longest pause of the worker that has set the mark. */
+#define BRAKE_PAUSE_MOST_MS 2000
+
+/* Its teammates try a job when the mark has not changed for so long. */
+#define BRAKE_MARK_MS 5000
+
+/* A zeroed structure is that of a new worker. */
+struct brake {
+	unsigned failures; /* Jobs in a row. */
+	uint64_t failed_ms;
+	bool has_succeeded;
+	bool is_untold; /* The worker must write its lease again. */
+	rk_index lease;
+	/* From the last list of workers. */
+	bool has_others, has_sound; /* Teams. */
+	rk_index mark;              /* Of this team; 0: it is sound. */
+	uint64_t mark_ms;           /* When that was first seen. */
+};
+
+void brake_note_success(struct brake *b);
+
+/* `is_repeat`: this team has also failed the job's previous try. */
+void brake_note_failure(struct brake *b, bool is_repeat, uint64_t now_ms);
+
+/* What the worker's next lease is to say. */
+bool brake_is_failing(const struct brake *b);
+
+/* The worker has written that lease. */
+void brake_note_lease(struct brake *b, rk_index lease);
+
+void brake_note_workers(struct brake *b, const struct group_workers *workers,
+			const char *team, uint64_t now_ms);
+
+/* Whether the worker leaves last tries to another team. */
+bool brake_yields(const struct brake *b);
+
+/* The worker takes no job before then; 0: it is not slowed. */
+uint64_t brake_until_ms(const struct brake *b);
+
+#endif /* WORKER_BRAKE_H */

@@ -1,0 +1,224 @@
+#!/usr/bin/env bats
+# raft-each: broken hosts, bad jobs, and jobs that wait for a try.
+
+# shellcheck disable=SC2016 # The command's own shell expands them.
+
+load helpers
+load queue
+
+requests() {
+	curl -fsS "$(url_of 1)/metrics" |
+		awk '/^raftkit_http_requests_total/ { n += $NF } END { print n }'
+}
+
+waiting() { # JQ-FILTER
+	raft-each -g g --waiting -J | jq -r "$1" | paste -sd,
+}
+
+# Let the jobs of the group fail once, and wait for DUR.
+postpone() { # COUNT DUR
+	start_worker --tries=10 --backoff="$2" --batch="$1" -- sh -c 'echo down >&2; exit 1' 2>log
+	wait_for has_lines $(($1 + 1)) log
+	kill "$worker"
+	ends_with 143 "$worker"
+}
+
+metric() { # NAME
+	raft-status --metrics=.
+	awk -v name="raftkit_queue_$1{" 'index($0, name) == 1 { print $2 }' ./*.prom
+}
+
+# A sound worker that runs one job until the file `go` is there.
+start_busy_worker() {
+	add long
+	start_worker -- sh -c "read -r job; echo \$job >>sound; $WAIT"
+	wait_for test -s sound
+}
+
+@test "brake: beside a sound host, a broken one sets no job aside with --backoff" {
+	start_worker --tries=2 --backoff=100ms -- sh -c 'awk 1 >>out; sleep 0.1'
+	wait_for queue '.workers | length == 1'
+	start_worker --tries=2 --backoff=100ms -j2 -- sh -c 'echo >>broken; exit 1'
+	wait_for queue '.workers | length == 3'
+	seq 30 | add
+	wait_for queue '.left == 0'
+	[ -s broken ]
+	sort -n out | cmp - <(seq 30)
+	queue '.failed == 0 and any(.workers[]; .failing)'
+	raft-status --work | grep "x3; failing: $(uname -n)"
+}
+
+@test "brake: a host that breaks sets aside a job for each slot, and works again when repaired" {
+	start_worker -j4 -- sh -c 'sleep 0.2; echo >>sound'
+	start_worker -j4 -- sh -c '[ ! -e broken ] && sleep 0.2 && echo >>other'
+	wait_for queue '.workers | length == 8'
+	seq 40 | add
+	wait_for queue '.left == 0'
+	touch broken
+	seq 60 | add
+	wait_for queue '.left == 0'
+	queue '.failed <= 4 + 5 and any(.workers[]; .failing)'
+	rm broken
+	: >other
+	seq 1000 | add
+	wait_for has_lines 20 other
+}
+
+@test "brake: a failing host leaves a job's last try to a sound one, once" {
+	start_busy_worker
+	add bad1 bad2 bad3 bad4 bad5 bad6 bad7 good
+	start_worker -- sh -c 'read -r job; echo $job >>out; [ $job = good ]' 2>said
+	wait_for grep good out
+	[ "$(head -n 8 out | xargs)" = 'bad1 bad2 bad3 bad4 bad5 bad6 bad7 good' ]
+	touch go
+	wait_for queue '.left == 0'
+	# The first was set aside at once. Each other one had one more run, on any host.
+	[ "$(cat out sound | grep bad | sort | uniq -c | awk '{ print $1 }' | xargs)" = '1 2 2 2 2 2 2' ]
+	grep 'so another gets the last try' said
+	grep 'tries only one every few seconds' said
+}
+
+@test "brake: a worker that is alone is not slowed, and tries no job twice" {
+	{ seq 300 && echo good; } | add
+	start_worker -q -- sh -c 'read -r job; echo >>out; [ $job = good ]' 2>said
+	wait_for queue '.left == 0 and .failed == 300 and .workers[0].failing == false'
+	[ "$(wc -l <out)" -eq 301 ]
+	fails grep -v 'kept as' said
+	add bad bad
+	wait_for queue '.workers[0].failing'
+}
+
+@test "brake: after an outage, all hosts work on the jobs that wait" {
+	local host
+	touch down
+	for host in a b c; do
+		start_worker --tries=20 --backoff=1s,2s -- \
+			sh -c "[ ! -e down ] && sleep 0.5 && echo $host >>out" 2>/dev/null
+	done
+	wait_for queue '.workers | length == 3'
+	seq 45 | add
+	wait_for queue 'all(.workers[]; .failing)'
+	rm down
+	wait_for queue '.left == 0 and .failed == 0'
+	[ "$(sort -u out | xargs)" = 'a b c' ]
+}
+
+@test "waiting: jobs that are always due do not hold back a new one" {
+	{ seq 100 && echo good; } | add
+	start_worker --tries=1000 --backoff=1ms,1ms -- sh -c 'grep good >>out' 2>/dev/null
+	wait_for has_lines 1
+	queue '.failed == 0'
+}
+
+@test "waiting: a job gets the try that it was promised, from a worker with fewer" {
+	seq 5 | add
+	postpone 5 1s
+	each --drain -- sh -c 'awk 1 >>out'
+	sort out | cmp - <(seq 5)
+	prints_nothing keys_of_jobs
+}
+
+@test "waiting: a pause stops the further tries of a job, which keeps them" {
+	add a
+	start_worker --tries=3 -- sh -c "echo >>out; $WAIT; exit 1" 2>said
+	wait_for has_lines 1
+	raft-each -g g --pause
+	touch go
+	wait_for grep 'is paused' said
+	[ "$(wc -l <out) $(metric paused)" = '1 1' ]
+	raft-each -g g --resume
+	wait_for queue '.failed == 1'
+	[ "$(wc -l <out) $(metric paused)" = '3 0' ]
+}
+
+@test "waiting: jobs are listed, hurried and dropped by their index" {
+	local a b
+	a=$(raft-append -k jobs a)
+	b=$(raft-append -k jobs b)
+	add c
+	postpone 3 1h
+	[ "$(waiting '[.data, .key, .reason, .message] | join(" ")')" = \
+		'a jobs status 1 down,b jobs status 1 down,c jobs status 1 down' ]
+	[ "$(waiting '.time[:19] + "Z" | fromdate > now + 3000')" = true,true,true ]
+	[ "$(raft-each -g g --failed -J "$b" | jq -r .data)" = b ]
+	# Without an index, these are about the jobs that are set aside.
+	[ -z "$(failed .data)" ]
+	raft-each -g g --retry
+	raft-each -g g --drop
+	run -3 raft-each -g g --drop "$a" 9999
+	[ "$(waiting .data)" = a,b,c ]
+
+	start_worker -- sh -c 'cat >>out'
+	raft-each -g g --drop "$a"
+	raft-each -g g --retry "$b"
+	wait_for queue '.left == 1'
+	[ "$(<out) $(waiting .data)" = 'b c' ]
+	run -3 raft-each -g g --waiting "$b"
+	run -125 raft-each -g g --waiting --pause
+}
+
+@test "waiting: --waiting hurries or drops all of them with few requests, and no failed job" {
+	local before
+	add aside
+	each --drain -- false
+	seq 300 | add
+	postpone 300 1h
+	before=$(requests)
+	run -0 raft-each -g g --waiting --retry
+	[ "$output" = 'raft-each: 300 jobs put back' ]
+	[ $(($(requests) - before)) -le 20 ]
+	before=$(requests)
+	each --drain -- sh -c 'awk 1 >>out'
+	cmp out <(seq 300)
+	[ $(($(requests) - before)) -le $((4 * 300)) ]
+
+	seq 300 | add
+	postpone 300 1h
+	before=$(requests)
+	raft-each -g g --waiting --drop
+	[ $(($(requests) - before)) -le 20 ]
+	queue '.left == 0'
+	[ "$(failed .data)" = aside ]
+}
+
+@test "waiting: a job that is not due is no stall, but one that is due is" {
+	add a
+	postpone 1 1h
+	sleep 1
+	[ "$(metric stalled_seconds)" -eq 0 ]
+	raft-each -g g --waiting --retry
+	[ "$(metric stalled_seconds)" -ge 1 ]
+}
+
+@test "waiting: a worker does not download the data of jobs that are not due" {
+	local bytes
+	for _ in {1..20}; do printf '%0100000d\n' 0; done | add
+	postpone 20 1h
+	add new
+	strace -f -o calls -e trace=recvfrom \
+		raft-each -g g -k jobs -- sh -c 'cat >>out; kill "$(head -n 1 calls | cut -d " " -f 1)"' || true
+	[ "$(<out)" = new ]
+	bytes=$(awk '$NF ~ /^[0-9]+$/ { n += $NF } END { print n }' calls)
+	[ "$bytes" -gt 1000 ]
+	[ "$bytes" -lt 100000 ]
+}
+
+@test "waiting: beside many of them, slots that read them in turn drain the group" {
+	seq 1100 | add
+	postpone 1100 1h
+	raft-each -g g --waiting --retry
+	each -j3 --drain -- sh -c 'awk 1 >>out'
+	sort -n out | cmp - <(seq 1100)
+	prints_nothing keys_of_jobs
+}
+
+@test "retry: a job whose data were corrected keeps its key and time" {
+	local index work='echo "$RAFT_KEY $RAFT_TIME" >>out; grep ^v'
+	index=$(raft-append -k jobs 1.4)
+	each --drain -- sh -c "$work"
+	raft-append -k "g/failed/$index" v1.4
+	[ "$(failed .key)" = jobs ]
+	raft-each -g g --retry
+	[ "$(each --drain -- sh -c "$work")" = v1.4 ]
+	[ "$(uniq -c out | awk '{ print $1, $2 }')" = '2 jobs' ]
+}

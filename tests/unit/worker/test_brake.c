@@ -1,0 +1,158 @@
+/* test_brake.c - when a worker of a failing host is slowed. */
+
+#include "unit.h"
+
+#include "base/mem.h"
+#include "worker/brake.h"
+
+#define NOW_MS 100000
+
+/* Show these leases, the oldest first, to a worker of the team "a". */
+#define SEE(b, now_ms, ...)                                                    \
+	do {                                                                   \
+		struct group_worker rows[] = {__VA_ARGS__};                    \
+		const struct group_workers all = {.rows = rows,                \
+						  .count = LEN(rows)};         \
+                                                                               \
+		brake_note_workers(b, &all, "a", now_ms);                      \
+	} while (0)
+
+/* A worker with the lease 1 that has succeeded, beside the sound team "b". */
+static struct brake
+beside_sound(void)
+{
+	struct brake b = {.failures = 0};
+
+	brake_note_lease(&b, 1);
+	brake_note_success(&b);
+	SEE(&b, NOW_MS, {1, "a", false}, {2, "b", false});
+	return b;
+}
+
+static void
+one_bad_job_changes_nothing(void **state)
+{
+	struct brake b = beside_sound();
+
+	(void)state;
+	brake_note_failure(&b, false, NOW_MS);
+	assert_false(brake_is_failing(&b) || brake_yields(&b) || b.is_untold);
+	assert_int_equal(brake_until_ms(&b), 0);
+}
+
+static void
+failed_first_job_makes_a_worker_failing(void **state)
+{
+	struct brake b = {.failures = 0};
+
+	(void)state;
+	brake_note_failure(&b, false, NOW_MS);
+	assert_true(brake_is_failing(&b) && b.is_untold);
+}
+
+static void
+second_failure_of_a_job_on_one_host_makes_it_yield(void **state)
+{
+	struct brake b = beside_sound();
+
+	(void)state;
+	brake_note_failure(&b, true, NOW_MS);
+	assert_true(brake_is_failing(&b) && brake_yields(&b));
+}
+
+static void
+pause_doubles_up_to_its_limit_and_ends_with_a_success(void **state)
+{
+	static const uint64_t pauses_ms[] = {200, 400, 800, 1600, 2000, 2000};
+	struct brake b = beside_sound();
+
+	(void)state;
+	brake_note_failure(&b, false, NOW_MS);
+	for (size_t i = 0; i < LEN(pauses_ms); i++) {
+		brake_note_failure(&b, false, NOW_MS);
+		assert_true(b.is_untold && brake_yields(&b));
+		brake_note_lease(&b, 10 + i);
+		assert_int_equal(brake_until_ms(&b), NOW_MS + pauses_ms[i]);
+	}
+	brake_note_success(&b);
+	assert_true(b.is_untold);
+	assert_false(brake_is_failing(&b) || brake_yields(&b));
+	assert_int_equal(brake_until_ms(&b), 0);
+}
+
+static void
+worker_without_a_sound_team_is_not_slowed(void **state)
+{
+	struct brake b = {.failures = 0};
+
+	(void)state;
+	brake_note_failure(&b, false, NOW_MS);
+	brake_note_lease(&b, 9);
+	/* A teammate, an old version, and a team whose newest lease fails. */
+	SEE(&b, NOW_MS, {1, "a", false}, {2, "", false}, {3, "b", false},
+	    {4, "b", true}, {9, "a", true});
+	for (int i = 0; i < 1000; i++)
+		brake_note_failure(&b, false, NOW_MS);
+	assert_false(brake_yields(&b) || b.is_untold);
+	assert_int_equal(brake_until_ms(&b), 0);
+}
+
+static void
+team_is_sound_again_after_one_success(void **state)
+{
+	struct brake b = beside_sound();
+
+	(void)state;
+	SEE(&b, NOW_MS, {1, "a", false}, {3, "b", true}, {4, "b", false});
+	assert_true(b.has_sound);
+}
+
+static void
+teammate_waits_after_a_failure_while_the_mark_changes(void **state)
+{
+	struct brake b = beside_sound();
+
+	(void)state;
+	SEE(&b, NOW_MS, {1, "a", false}, {2, "b", false}, {5, "a", true});
+	assert_true(brake_yields(&b));
+	assert_int_equal(brake_until_ms(&b), 0);
+	brake_note_failure(&b, false, NOW_MS);
+	SEE(&b, NOW_MS + 900, {1, "a", false}, {2, "b", false}, {5, "a", true});
+	assert_int_equal(brake_until_ms(&b), NOW_MS + BRAKE_MARK_MS);
+	SEE(&b, NOW_MS + 999, {1, "a", false}, {2, "b", false}, {6, "a", true});
+	assert_int_equal(brake_until_ms(&b), NOW_MS + 999 + BRAKE_MARK_MS);
+	SEE(&b, NOW_MS, {1, "a", false}, {2, "b", false}, {7, "a", false});
+	assert_int_equal(brake_until_ms(&b), 0);
+}
+
+static void
+success_of_a_teammate_takes_the_mark_back(void **state)
+{
+	struct brake b = beside_sound();
+
+	(void)state;
+	SEE(&b, NOW_MS, {1, "a", false}, {2, "b", false}, {5, "a", true});
+	brake_note_success(&b);
+	assert_true(b.is_untold);
+	assert_false(brake_is_failing(&b));
+}
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		cmocka_unit_test(one_bad_job_changes_nothing),
+		cmocka_unit_test(failed_first_job_makes_a_worker_failing),
+		cmocka_unit_test(
+			second_failure_of_a_job_on_one_host_makes_it_yield),
+		cmocka_unit_test(
+			pause_doubles_up_to_its_limit_and_ends_with_a_success),
+		cmocka_unit_test(worker_without_a_sound_team_is_not_slowed),
+		cmocka_unit_test(team_is_sound_again_after_one_success),
+		cmocka_unit_test(
+			teammate_waits_after_a_failure_while_the_mark_changes),
+		cmocka_unit_test(success_of_a_teammate_takes_the_mark_back),
+	};
+
+	return unit_run("brake", tests, LEN(tests));
+}
