@@ -264,6 +264,7 @@ install: all
 	$(PLACE) $(DESTDIR)$(LIBDIR)/pkgconfig $B/raftkit.pc
 	$(PLACE) $(DESTDIR)$(INCLUDEDIR) $(HEADERS)
 	$(PLACE) $(DESTDIR)$(PYTHONDIR)/raftkit $(PYTHON)
+	echo '__version__ = "$(VERSION)"' >$(DESTDIR)$(PYTHONDIR)/raftkit/_version.py
 	for n in $(subst .,,$(sort $(suffix $(MAN)))); do \
 		$(PLACE) $(DESTDIR)$(MANDIR)/man$$n man/*.$$n || exit; \
 	done

@@ -1,53 +1,72 @@
 """One replicated log, with keys, locks and queues; see raftkit-python(7).
 
-    for job in raftkit.worker("fetchers", "downloads", tries=3):
-        with job:
-            fetch(job.data)
+    def fetch(job):
+        download(job.data)
 
-The functions are the methods of Client. They use a client for each thread, with
-the settings of raftkit's programs.
+    raftkit.work(fetch, "fetchers", "downloads", jobs=4, tries=3)
+
+The functions are the methods of one Client, which has the settings of raftkit's
+programs.
 """
 
 import functools
-import threading
+import inspect
+import os
 from collections.abc import Callable
 from typing import Concatenate, ParamSpec, TypeVar
 
+from . import _version
 from ._base import (Absent, Corrupt, Denied, Entry, Error, Failed, NoLeader,
                     OutcomeUnknown, Rejected, Unreachable, UsageError)
 from ._client import Client, Member
 from ._follow import Table
 from ._work import Job, Lock
 
+__version__ = _version.__version__
 __all__ = [
     "Absent", "Client", "Corrupt", "Denied", "Entry", "Error", "Failed", "Job",
     "Lock", "Member", "NoLeader", "OutcomeUnknown", "Rejected", "Table",
     "Unreachable", "UsageError", "append", "append_all", "delete", "follow", "get",
-    "keys", "last_seq", "lock", "table", "worker",
+    "keys", "last_seq", "lock", "table", "work", "worker",
 ]
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
-_own = threading.local()
+_SETTINGS = ("RAFT_ENDPOINTS", "RAFT_CLUSTER", "RAFT_TIMEOUT", "RAFT_TLS",
+             "RAFT_TOKEN_FILE", "RAFT_CONFIG")
+_clients: dict[tuple[str | None, ...], Client] = {}
 
 
-def _of_thread(method: Callable[Concatenate[Client, _P], _R]) -> Callable[_P, _R]:
+def _client() -> Client:
+    """The client for the environment. An earlier one lives while it is used."""
+    settings = tuple(map(os.environ.get, _SETTINGS))
+    client = _clients.get(settings)
+    if client is None:
+        client = _clients.setdefault(settings, Client())
+        for earlier in _clients.copy().keys() - {settings}:
+            _clients.pop(earlier, None)
+    return client
+
+
+def _shared(method: Callable[Concatenate[Client, _P], _R]) -> Callable[_P, _R]:
     def function(*args: _P.args, **options: _P.kwargs) -> _R:
-        if not hasattr(_own, "client"):
-            _own.client = Client()
-        return method(_own.client, *args, **options)
+        return method(_client(), *args, **options)
 
     functools.update_wrapper(function, method, ("__name__", "__doc__"))
+    # For pickle and help().
+    function.__qualname__ = function.__name__
+    setattr(function, "__signature__", inspect.signature(functools.partial(method, None)))
     return function
 
 
-append = _of_thread(Client.append)
-append_all = _of_thread(Client.append_all)
-delete = _of_thread(Client.delete)
-follow = _of_thread(Client.follow)
-get = _of_thread(Client.get)
-keys = _of_thread(Client.keys)
-last_seq = _of_thread(Client.last_seq)
-lock = _of_thread(Client.lock)
-table = _of_thread(Client.table)
-worker = _of_thread(Client.worker)
+append = _shared(Client.append)
+append_all = _shared(Client.append_all)
+delete = _shared(Client.delete)
+follow = _shared(Client.follow)
+get = _shared(Client.get)
+keys = _shared(Client.keys)
+last_seq = _shared(Client.last_seq)
+lock = _shared(Client.lock)
+table = _shared(Client.table)
+work = _shared(Client.work)
+worker = _shared(Client.worker)

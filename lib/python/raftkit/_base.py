@@ -2,6 +2,9 @@
 
 import ctypes
 import math
+import os
+import threading
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
@@ -86,6 +89,12 @@ def call(function: Any, *args: Any) -> None:
     err = _c.Error()
     if function(*args, ctypes.byref(err)) != 0:
         raise error_of(err)
+
+
+def mutex() -> "Callable[[], threading.RLock]":
+    """Use it as `with m():`. A forked child gets its own, which is free."""
+    locks: dict[int, threading.RLock] = {}
+    return lambda: locks.setdefault(os.getpid(), threading.RLock())
 
 
 def text_of(text: bytes | None) -> str:

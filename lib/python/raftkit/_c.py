@@ -9,6 +9,9 @@ from ctypes import (CFUNCTYPE, POINTER, Structure, c_bool, c_char, c_char_p,
                     c_int, c_int64, c_size_t, c_uint, c_uint64, c_void_p,
                     py_object)
 
+# The first that has all that the module uses.
+OLDEST_LIBRARY = 3000
+
 FOREVER = 2**64 - 1
 NAME_BYTES = 256  # A key or an author, with its NUL.
 LINEARIZABLE = 0
@@ -16,9 +19,11 @@ ENTRY_DATA, ENTRY_GONE, ENTRY_DELETE = 0, 3, 4
 FOLLOW_ENTRY, FOLLOW_COMPLETE, FOLLOW_RESET, FOLLOW_END = range(4)
 WATCH_ON, WATCH_CANCEL = 0, 2
 JOB_STATUS = 0
+GATE_ENTER_ALONE, GATE_LEAVE = 1, 2
 
 READY = CFUNCTYPE(c_int, c_void_p)
 NOTICE = CFUNCTYPE(None, py_object, c_bool, c_char_p)
+GATE = CFUNCTYPE(c_bool, c_void_p, c_int)
 SPARE = ("spare", c_uint64 * 8)
 
 
@@ -54,6 +59,10 @@ class Batch(Structure):
 class Keyed(Structure):
     _fields_ = [("key", c_char_p), ("separator", c_char_p), ("only_if", c_char_p),
                 ("ttl_ms", c_uint64), ("reserved", c_bool)]
+
+
+class Later(Structure):
+    _fields_ = [("at_ms", c_uint64), ("in_ms", c_uint64), ("is_whole", c_bool), SPARE]
 
 
 class Run(Structure):
@@ -111,7 +120,7 @@ class WorkerOptions(Structure):
                 ("backoff_ms", c_uint64), ("backoff_most_ms", c_uint64),
                 ("ttl_ms", c_uint64), ("team", c_uint64), ("drain", c_bool),
                 ("skip", c_bool), ("new_key", c_bool), ("notice", NOTICE),
-                ("gate", c_void_p), ("user", py_object), SPARE]
+                ("gate", GATE), ("user", py_object), SPARE]
 
 
 class Job(Structure):
@@ -128,10 +137,26 @@ class Member(Structure):
                 ("settings", c_void_p), ("record", c_char_p)]
 
 
-lib = ctypes.CDLL("libraftkit.so.0")
-for _name in ("client_cancelled", "client_config_has_timeout", "follower_take",
-              "worker_is_drained"):
-    getattr(lib, "rk_" + _name).restype = c_bool
-lib.rk_client_set_timeout.restype = c_uint64
-for _name in ("client_cluster", "lock_condition", "member_url"):
-    getattr(lib, "rk_" + _name).restype = c_char_p
+def dotted(number: int) -> str:
+    return f"{number // 1000000}.{number // 1000 % 1000}.{number % 1000}"
+
+
+def _load() -> ctypes.CDLL:
+    try:
+        lib = ctypes.CDLL("libraftkit.so.0")
+        if lib.rk_version_number() < OLDEST_LIBRARY:
+            raise OSError(f"libraftkit.so.0 is version {dotted(lib.rk_version_number())}")
+        for name in ("client_cancelled", "client_config_has_timeout", "follower_take",
+                     "worker_is_drained"):
+            getattr(lib, "rk_" + name).restype = c_bool
+        for name in ("client_cluster", "lock_condition", "member_url"):
+            getattr(lib, "rk_" + name).restype = c_char_p
+    except (OSError, AttributeError) as error:
+        raise ImportError(
+            f"raftkit needs libraftkit {dotted(OLDEST_LIBRARY)} or newer: {error}\n"
+            "  install the package libraftkit0, or run `make install` in raftkit's source; "
+            "for another PREFIX, set LD_LIBRARY_PATH", name="raftkit") from None
+    return lib
+
+
+lib = _load()

@@ -2,17 +2,19 @@
 
 import os
 import secrets
-from collections.abc import Generator, Iterable, Iterator
+import threading
+from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import AbstractContextManager
 from ctypes import byref, c_char_p, c_uint64, c_void_p, cast
 
 from . import _c
-from ._base import (Absent, Entry, Rejected, c_ms, c_number, c_text, call, data_of,
-                    text_of)
+from ._base import (Absent, Entry, Rejected, UsageError, c_ms, c_number, c_text, call,
+                    data_of, mutex, text_of)
 from ._c import lib
-from ._connection import Connection
+from ._connection import Connection, Pool
 from ._follow import Table, entries
-from ._work import Job, Lock, hold, jobs
+from ._slots import run_slots
+from ._work import Holder, Job, Lock, Worker
 
 Path = str | os.PathLike[str]
 
@@ -29,19 +31,59 @@ def _conditions(only_if: str | int | None) -> bytes | None:
     return None if only_if is None else c_text(str(only_if))
 
 
+def _worker_options(key: str | None, tries: int, backoff: float | None,
+                    backoff_max: float | None, batch: int, ttl: float | None,
+                    drain: bool, skip: bool, new_key: bool) -> _c.WorkerOptions:
+    return _c.WorkerOptions(
+        key=c_text(key), batch=c_number(batch, "batch"),
+        tries=c_number(tries, "tries"), backoff_ms=c_ms(backoff, "backoff"),
+        backoff_most_ms=c_ms(backoff_max, "backoff_max"), ttl_ms=c_ms(ttl, "ttl"),
+        drain=drain, skip=skip, new_key=new_key)
+
+
+def _append(connection: Connection, data: list[bytes], keyed: _c.Keyed,
+            later: _c.Later | None, session: str, seq: int, done: _c.Appended) -> list[int]:
+    rows = (_c.Data * len(data))(
+        *[_c.Data(cast(c_char_p(d), c_void_p), len(d)) for d in data])
+    batch = _c.Batch(rows, len(data), c_text(session), c_number(seq, "seq"))
+    if later is None:
+        connection.call(lib.rk_client_append_whole, byref(batch), byref(keyed),
+                        byref(done), None)
+    else:
+        connection.call(lib.rk_client_append_later, byref(batch), byref(keyed),
+                        byref(later), byref(done), None)
+    return [index for run in done.runs[:done.run_count]
+            for index in range(run.first, run.first + run.count)]
+
+
+def _append_once(connection: Connection, data: list[bytes], keyed: _c.Keyed,
+                 later: _c.Later | None) -> list[int]:
+    """Append in the connection's session, or in a new one if that has expired."""
+    while True:
+        if connection.process != os.getpid():
+            connection.session, connection.seq = secrets.token_hex(8), 1
+            connection.process = os.getpid()
+        seq, done = connection.seq, _c.Appended()
+        connection.seq += len(data)
+        try:
+            return _append(connection, data, keyed, later, connection.session, seq, done)
+        except Rejected:
+            if not done.expired or seq == 1:
+                raise
+            connection.process = 0
+
+
 class Client:
-    """A client for one thread at a time. What is None is as for the programs."""
+    """A client that threads can share. What is None is as for the programs."""
 
     def __init__(self, endpoints: str | None = None, *, tls: Path | None = None,
                  token_file: Path | None = None, cluster: str | None = None,
                  timeout: float | None = None) -> None:
         files = _c.Tls(dir=_c_path(tls), token_file=_c_path(token_file))
-        self._connection = Connection(endpoints, cluster, files, timeout)
-        # Its own session, so that an append can be sent again.
-        self._session, self._seq, self._process = "", 1, 0
+        self._pool = Pool(endpoints, cluster, files, timeout)
 
     def close(self) -> None:
-        self._connection.close()
+        self._pool.close()
 
     def __enter__(self) -> "Client":
         return self
@@ -49,80 +91,64 @@ class Client:
     def __exit__(self, *exception: object) -> None:
         self.close()
 
-    def _append(self, data: list[bytes], keyed: _c.Keyed, session: str, seq: int,
-                done: _c.Appended) -> list[int]:
-        rows = (_c.Data * len(data))(
-            *[_c.Data(cast(c_char_p(d), c_void_p), len(d)) for d in data])
-        batch = _c.Batch(rows, len(data), c_text(session), c_number(seq, "seq"))
-        self._connection.call(lib.rk_client_append_whole, byref(batch), byref(keyed),
-                              byref(done), None)
-        return [index for run in done.runs[:done.run_count]
-                for index in range(run.first, run.first + run.count)]
-
     def append_all(self, data: Iterable[bytes | str], *, key: str | None = None,
                    only_if: str | int | None = None, ttl: float | None = None,
-                   session: str | None = None, seq: int = 1) -> list[int]:
+                   session: str | None = None, seq: int = 1,
+                   delay: float | None = None) -> list[int]:
         """Append up to 65,536 entries with one request; return their indexes."""
         if isinstance(data, (str, bytes)):
             raise TypeError("append() takes a single entry")
         rows = [_bytes_of(d) for d in data]
         keyed = _c.Keyed(key=c_text(key), only_if=_conditions(only_if),
                          ttl_ms=c_ms(ttl, "ttl"))
+        later = None if delay is None else _c.Later(in_ms=c_ms(delay, "delay"), is_whole=True)
         if not rows:
             return []
-        if session is not None:
-            return self._append(rows, keyed, session, seq, _c.Appended())
-        while True:
-            if self._process != os.getpid():
-                self._session, self._seq = secrets.token_hex(8), 1
-                self._process = os.getpid()
-            seq, done = self._seq, _c.Appended()
-            self._seq += len(rows)
-            try:
-                return self._append(rows, keyed, self._session, seq, done)
-            except Rejected:
-                if not done.expired or seq == 1:
-                    raise
-                self._process = 0
+        with self._pool.borrow() as connection:
+            if session is None:
+                return _append_once(connection, rows, keyed, later)
+            return _append(connection, rows, keyed, later, session, seq, _c.Appended())
 
     def append(self, data: bytes | str, *, key: str | None = None,
                only_if: str | int | None = None, ttl: float | None = None,
-               session: str | None = None, seq: int = 1) -> int:
+               session: str | None = None, seq: int = 1,
+               delay: float | None = None) -> int:
         """Append an entry, and return its index once it is safe."""
         return self.append_all([data], key=key, only_if=only_if, ttl=ttl,
-                               session=session, seq=seq)[0]
+                               session=session, seq=seq, delay=delay)[0]
 
     def last_seq(self, session: str) -> int:
         """The highest number that was applied in a session; 0: none."""
         seq = c_uint64()
-        self._connection.call(lib.rk_client_last_seq, c_text(session) or b"", byref(seq))
+        self._pool.call(lib.rk_client_last_seq, c_text(session) or b"", byref(seq))
         return seq.value
 
     def get(self, key: str) -> Entry | None:
         """The newest entry of a key. Absent: its data were erased."""
         value = _c.KeyValue()
-        try:
-            self._connection.call(lib.rk_client_key_get, c_text(key) or b"", _c.LINEARIZABLE,
-                                  c_uint64(0), c_uint64(0), byref(value))
-        except Absent:
-            if value.index != 0:
-                raise
-            return None
-        return Entry(value.index, value.time_ms / 1000, key,
-                     self._connection.key_author(), data_of(value.data, value.len))
+        with self._pool.borrow() as connection:
+            try:
+                connection.call(lib.rk_client_key_get, c_text(key) or b"", _c.LINEARIZABLE,
+                                c_uint64(0), c_uint64(0), byref(value))
+            except Absent:
+                if value.index != 0:
+                    raise
+                return None
+            return Entry(value.index, value.time_ms / 1000, key,
+                         connection.key_author(), data_of(value.data, value.len))
 
     def delete(self, key: str, *, only_if: str | int | None = None) -> bool:
         """Delete a key. False: it did not exist."""
         keyed = _c.Keyed(key=c_text(key), only_if=_conditions(only_if))
         try:
-            self._connection.call(lib.rk_client_key_delete, byref(keyed), None)
+            self._pool.call(lib.rk_client_key_delete, byref(keyed), None)
         except Absent:
             return False
         return True
 
     def table(self, pattern: str = "*") -> Table:
         """Load the keys of a pattern, and follow their changes."""
-        return Table(self._connection, c_text(pattern))
+        return Table(self._pool, c_text(pattern))
 
     def keys(self, pattern: str = "*") -> dict[str, Entry]:
         """The newest entry of each key of a pattern."""
@@ -133,25 +159,42 @@ class Client:
         """The entries from the index `start` on, and then the new ones."""
         options = _c.FollowerOptions(keys=_c.KeyRead(key=c_text(key)))
         setattr(options.what, "from", c_number(start, "start"))
-        return entries(self._connection, options)
+        return entries(self._pool, options)
 
     def lock(self, name: str, *, wait: float | None = None, ttl: float | None = None,
              data: str | None = None) -> AbstractContextManager[Lock]:
         """Hold the lock of raft-lock(1) during a `with` block."""
-        return hold(self._connection, c_text(name), _c.LockOptions(
+        return Holder(self._pool, c_text(name), _c.LockOptions(
             wait_ms=c_ms(wait, "wait", _c.FOREVER), ttl_ms=c_ms(ttl, "ttl"),
             data=c_text(data)))
 
     def worker(self, group: str, key: str | None = None, *, tries: int = 1,
                backoff: float | None = None, backoff_max: float | None = None,
                batch: int = 1, ttl: float | None = None, drain: bool = False,
-               skip: bool = False, new_key: bool = False) -> Generator[Job, None, None]:
-        """The jobs of a group, which it shares with the workers of raft-each(1)."""
-        return jobs(self._connection, c_text(group), _c.WorkerOptions(
-            key=c_text(key), batch=c_number(batch, "batch"),
-            tries=c_number(tries, "tries"), backoff_ms=c_ms(backoff, "backoff"),
-            backoff_most_ms=c_ms(backoff_max, "backoff_max"), ttl_ms=c_ms(ttl, "ttl"),
-            drain=drain, skip=skip, new_key=new_key))
+               skip: bool = False, new_key: bool = False,
+               stop: threading.Event | None = None) -> Generator[Job, None, None]:
+        """The jobs of a group, one at a time; see work(). No `key`: all entries."""
+        options = _worker_options(key, tries, backoff, backoff_max, batch, ttl, drain,
+                                  skip, new_key)
+        return Worker(self._pool, c_text(group), options).jobs(
+            (stop or threading.Event()).is_set)
+
+    def work(self, handler: Callable[[Job], object], group: str, key: str | None, *,
+             jobs: int = 1, grace: float | None = None, tries: int = 1,
+             backoff: float | None = None, backoff_max: float | None = None,
+             batch: int = 1, ttl: float | None = None, drain: bool = False,
+             skip: bool = False, new_key: bool = False,
+             stop: threading.Event | None = None) -> None:
+        """Call `handler` for each job of a group, in `jobs` threads, until SIGTERM."""
+        if not callable(handler):
+            raise TypeError(f"{handler!r} is not callable")
+        if jobs < 1:
+            raise UsageError(f"jobs={jobs!r} is out of range")
+        workers = [Worker(self._pool, c_text(group), _worker_options(
+            key, tries, backoff, backoff_max, batch, ttl, drain, skip, new_key))
+            for _ in range(jobs)]
+        run_slots(handler, workers, stop or threading.Event(),
+                  c_ms(grace, "grace", _c.FOREVER) / 1000)
 
 
 class Member:
@@ -161,12 +204,13 @@ class Member:
                  members: str | None = None) -> None:
         self._settings = _c.Member(dir=_c_path(directory), id=c_number(id, "id"),
                                    listen=c_text(listen), cluster=c_text(members))
-        self._handle, self._process = c_void_p(), os.getpid()
+        self._handle, self._process, self._mutex = c_void_p(), os.getpid(), mutex()
         call(lib.rk_member_start, byref(self._settings), None, byref(self._handle))
         self.url = text_of(lib.rk_member_url(self._handle))
 
     def close(self) -> None:
-        handle, self._handle = self._handle, c_void_p()
+        with self._mutex():
+            handle, self._handle = self._handle, c_void_p()
         if handle and os.getpid() == self._process:
             call(lib.rk_member_stop, handle)
 

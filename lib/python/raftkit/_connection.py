@@ -1,4 +1,4 @@
-"""A client of the library, whose calls Ctrl-C interrupts.
+"""Clients of the library, whose calls Ctrl-C interrupts, and a pool of them.
 
 Python runs a signal's handler only between its own instructions. So a timer
 makes a waiting call resume a generator ten times a second. If a handler raises
@@ -9,23 +9,30 @@ exception.
 
 import ctypes
 import os
+import threading
 import time
 import weakref
-from collections.abc import Iterator
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from ctypes import POINTER, byref, c_long, c_uint64, c_void_p
 from functools import partial
 from itertools import chain, repeat
+from queue import Empty, SimpleQueue
 from typing import Any
 
 from . import _c
-from ._base import c_ms, c_text, call, error_of, text_of
+from ._base import Unreachable, c_ms, c_text, call, error_of, text_of
 from ._c import lib
 
 TICK_NS = 100_000_000
 
 # The time to clean up for a program that is leaving.
 HASTY_MS = 2000
+
+# How many calls of a client run at a time, without those of locks and workers.
+POOL_SIZE = 8
+
+Test = Callable[[], bool]
 
 
 def _open_timer() -> int:
@@ -37,9 +44,9 @@ def _open_timer() -> int:
     return fd
 
 
-def _watch(timer: int, raised: list[BaseException]) -> Iterator[int]:
+def _watch(timer: int, cancel_if: list[Test], raised: list[BaseException]) -> Iterator[int]:
     try:
-        while True:
+        while not any(test() for test in cancel_if):
             yield _c.WATCH_ON
             with suppress(BlockingIOError):
                 os.read(timer, 8)
@@ -49,97 +56,173 @@ def _watch(timer: int, raised: list[BaseException]) -> Iterator[int]:
         raised.append(exception)
 
 
-def _close(handle: c_void_p) -> None:
+def _close(handle: c_void_p, timer: int) -> None:
     lib.rk_client_close(handle)
-    handle.value = None
+    os.close(timer)
 
 
 class Connection:
-    def __init__(self, endpoints: str | None, cluster: str | None,
-                 tls: _c.Tls, timeout: float | None) -> None:
-        self._arguments = endpoints, cluster, tls, timeout
-        self._endpoints, self._cluster = c_text(endpoints), c_text(cluster)
-        self._tls, self._timeout = tls, timeout
-        self._raised: list[BaseException] = []
-        self._handle = c_void_p()
-        self._timer = _open_timer()
-        self.close = weakref.finalize(self, _close, self._handle)
-        # After close(), and at the exit, another thread may still be in a call.
-        self.close.atexit = weakref.finalize(self, os.close, self._timer).atexit = False
-        self._open()
+    """A client of the library. Its results are valid until its next call."""
 
-    def _open(self) -> None:
-        config = POINTER(_c.ClientConfig)()
-        call(lib.rk_client_config_read, self._endpoints, self._cluster,
-             byref(self._tls), byref(config))
-        try:
-            options, tls = config.contents.options, config.contents.tls
-            if any(getattr(tls, field[0]) for field in tls._fields_):
-                call(lib.rk_client_open_tls, byref(options), byref(tls),
-                     byref(self._handle))
-            else:
-                call(lib.rk_client_open, byref(options), byref(self._handle))
-            self._has_default_timeout = (
-                self._timeout is None and not lib.rk_client_config_has_timeout(config))
-            if self._has_default_timeout:
-                lib.rk_client_use_idle_timeout(self._handle)
-            else:
-                lib.rk_client_use_full_timeout(self._handle)
-        finally:
-            lib.rk_client_config_free(config)
-        if self._timeout is not None:
-            lib.rk_client_set_timeout(self._handle,
-                                      c_uint64(c_ms(self._timeout, "timeout")))
-        self._raised.clear()
-        answers = chain(_watch(self._timer, self._raised), repeat(_c.WATCH_CANCEL))
+    def __init__(self, options: _c.ClientOptions, tls: _c.Tls, has_timeout: bool) -> None:
+        self.handle, timer = c_void_p(), _open_timer()
+        self.close = weakref.finalize(self, _close, self.handle, timer)
+        # At the exit, another thread may still be in a call.
+        self.close.atexit = False
+        if any(getattr(tls, field[0]) for field in tls._fields_):
+            call(lib.rk_client_open_tls, byref(options), byref(tls), byref(self.handle))
+        else:
+            call(lib.rk_client_open, byref(options), byref(self.handle))
+        self._timeout_ms, self._has_timeout = options.timeout_ms, has_timeout
+        if has_timeout:
+            lib.rk_client_use_full_timeout(self.handle)
+        self.restore_timeout()
+        # Its own session, so that an append can be sent again.
+        self.session, self.seq, self.process = "", 1, 0
+        self.cancel_if: list[Test] = []
+        self._raised: list[BaseException] = []
+        answers = chain(_watch(timer, self.cancel_if, self._raised), repeat(_c.WATCH_CANCEL))
         next(answers)
         self._ready = _c.READY(partial(next, answers))
-        lib.rk_client_watch(self._handle, self._timer, self._ready, None)
-
-    def handle(self) -> c_void_p:
-        """The library's client. One that was cancelled is replaced."""
-        if not self.close.alive:
-            raise ValueError("the client is closed")
-        if self._handle and lib.rk_client_cancelled(self._handle):
-            self._cluster = lib.rk_client_cluster(self._handle) or self._cluster
-            lib.rk_client_close(self._handle)
-            self._handle.value = None
-        if not self._handle:
-            self._open()
-        return self._handle
+        lib.rk_client_watch(self.handle, timer, self._ready, None)
 
     def call(self, function: Any, *args: Any) -> None:
         """Call a function that takes a client first, and raise its error."""
         err = _c.Error()
-        code = function(self.handle(), *args, byref(err))
+        code = function(self.handle, *args, byref(err))
         if self._raised:
             raise self._raised.pop()
-        if code != 0 and self._handle and lib.rk_client_cancelled(self._handle):
+        if code == 0:
+            return
+        if lib.rk_client_cancelled(self.handle) and not any(t() for t in self.cancel_if):
             raise KeyboardInterrupt  # A second signal has hidden the first.
-        if code != 0:
-            raise error_of(err)
+        raise error_of(err)
 
-    def finish(self, function: Any, handle: c_void_p, is_hasty: bool) -> None:
-        """Release a lock or close a worker, also after close()."""
-        connection = self
-        if not self.close.alive:
-            connection = Connection(*self._arguments)
-        client = connection.handle()
-        before = lib.rk_client_set_timeout(client, c_uint64(HASTY_MS))
-        if not is_hasty:
-            connection._restore_timeout(before)
-        try:
-            connection.call(function, handle)
-        finally:
-            if client:
-                connection._restore_timeout(before)
-
-    def _restore_timeout(self, timeout_ms: int) -> None:
-        lib.rk_client_set_timeout(self._handle, c_uint64(timeout_ms))
-        if self._has_default_timeout:
-            lib.rk_client_use_idle_timeout(self._handle)
+    def restore_timeout(self) -> None:
+        lib.rk_client_set_timeout(self.handle, c_uint64(self._timeout_ms))
+        if not self._has_timeout:
+            lib.rk_client_use_idle_timeout(self.handle)
 
     def key_author(self) -> str:
         author = ctypes.create_string_buffer(_c.NAME_BYTES)
-        lib.rk_client_key_author(self._handle, author)
+        lib.rk_client_key_author(self.handle, author)
         return text_of(author.value)
+
+
+class Pool:
+    """Connections with the same settings, each lent to one call at a time.
+
+    It has no mutex, which a signal's handler, a finalizer or a forked child
+    could find locked. Each step is one atomic operation on a list.
+    """
+
+    def __init__(self, endpoints: str | None, cluster: str | None,
+                 tls: _c.Tls, timeout: float | None) -> None:
+        self._configure(c_text(endpoints), c_text(cluster), tls)
+        if timeout is not None:
+            self._options.timeout_ms, self._has_timeout = c_ms(timeout, "timeout"), True
+        # The pool keeps one more connection for each of these.
+        self.workers: weakref.WeakSet[object] = weakref.WeakSet()
+        self._closed = threading.Event()
+        # By process, the calls that run, and then those that wait.
+        self._lines: dict[int, list[SimpleQueue[None]]] = {}
+        self._idle = [self._open()]
+
+    def _configure(self, endpoints: bytes | None, cluster: bytes | None, tls: _c.Tls) -> None:
+        """Copy the settings, as the environment and the directory may change."""
+        config = POINTER(_c.ClientConfig)()
+        call(lib.rk_client_config_read, endpoints, cluster, byref(tls), byref(config))
+        try:
+            options, tls = config.contents.options, config.contents.tls
+            self._options = _c.ClientOptions(options.endpoints, options.timeout_ms,
+                                             options.cluster)
+            files = [getattr(tls, field[0]) for field in tls._fields_]
+            self._tls = _c.Tls(*[os.path.join(os.getcwdb(), f) if f and not os.path.isabs(f)
+                                 and os.path.exists(f) else f for f in files])
+            self._has_timeout = bool(lib.rk_client_config_has_timeout(config))
+        finally:
+            lib.rk_client_config_free(config)
+        self._cluster: bytes | None = self._options.cluster
+
+    def _open(self) -> Connection:
+        options = _c.ClientOptions(self._options.endpoints, self._options.timeout_ms,
+                                   self._cluster)
+        return Connection(options, self._tls, self._has_timeout)
+
+    def _check(self) -> None:
+        if self._closed.is_set():
+            raise ValueError("the client is closed")
+
+    def _trim(self) -> None:
+        with suppress(IndexError):
+            while len(self._idle) > (0 if self._closed.is_set() else
+                                     POOL_SIZE + len(self.workers)):
+                self._idle.pop(0).close()
+
+    def close(self) -> None:
+        """Cancel the running calls; their connections close when they come back."""
+        self._closed.set()
+        self._trim()
+
+    @contextmanager
+    def _lend(self, *cancel_if: Test) -> Iterator[Connection]:
+        connection = None
+        with suppress(IndexError):
+            connection = self._idle.pop()
+        connection = connection or self._open()
+        connection.cancel_if[:] = cancel_if
+        try:
+            yield connection
+        finally:
+            connection.cancel_if.clear()
+            self._cluster = self._cluster or lib.rk_client_cluster(connection.handle)
+            if lib.rk_client_cancelled(connection.handle):
+                connection.close()
+            else:
+                self._idle.append(connection)
+                self._trim()
+
+    @contextmanager
+    def borrow(self) -> Iterator[Connection]:
+        """Wait in line for a connection. A semaphore would let busy threads starve others."""
+        line = self._lines.setdefault(os.getpid(), [])
+        turn: SimpleQueue[None] = SimpleQueue()
+        began = time.monotonic()
+        try:
+            line.append(turn)
+            while turn not in line[:POOL_SIZE] and not self._closed.is_set():
+                if 0 < self._options.timeout_ms < (time.monotonic() - began) * 1000:
+                    raise Unreachable(f"all {POOL_SIZE} connections of the client stayed busy",
+                                      "the cluster is down or slow; nothing was sent")
+                with suppress(Empty):
+                    turn.get(timeout=TICK_NS / 1e9)
+            self._check()
+            with self._lend(self._closed.is_set) as connection:
+                yield connection
+        finally:
+            if turn in line:
+                line.remove(turn)
+            for other in line[:POOL_SIZE]:
+                if other.empty():
+                    other.put(None)
+
+    def call(self, function: Any, *args: Any) -> None:
+        """Make a call whose result does not point into the connection."""
+        with self.borrow() as connection:
+            connection.call(function, *args)
+
+    def call_long(self, function: Any, *args: Any, cancel_if: Test = lambda: False) -> None:
+        """Like call(), but beside the line, as it may wait for one of those calls."""
+        self._check()
+        with self._lend(self._closed.is_set, cancel_if) as connection:
+            connection.call(function, *args)
+
+    def finish(self, function: Any, handle: c_void_p, is_hasty: bool) -> None:
+        """Release a lock or close a worker, also after close()."""
+        with self._lend() as connection:
+            try:
+                if is_hasty:
+                    lib.rk_client_set_timeout(connection.handle, c_uint64(HASTY_MS))
+                connection.call(function, handle)
+            finally:
+                connection.restore_timeout()

@@ -8,39 +8,62 @@ from collections.abc import Iterator, Mapping
 from ctypes import byref, c_void_p
 
 from . import _c
-from ._base import Entry, UsageError, data_of, error_of, text_of
+from ._base import Entry, UsageError, data_of, error_of, mutex, text_of
 from ._c import lib
-from ._connection import Connection
+from ._connection import Pool
+
+# How soon a waiting thread notices that another has closed its table.
+POLL_MS = 1000
+
+
+class _Handle(c_void_p):
+    """A follower, which is freed when the last call has let go of it."""
 
 
 class _Events:
-    def __init__(self, connection: Connection, options: _c.FollowerOptions) -> None:
-        self._handle, self._process = c_void_p(), os.getpid()
-        self.close = weakref.finalize(self, lib.rk_follower_close, self._handle)
-        self.close.atexit = False
-        connection.call(lib.rk_follower_open, byref(options), byref(self._handle))
+    def __init__(self, pool: Pool, options: _c.FollowerOptions) -> None:
+        follower = c_void_p()
+        pool.call(lib.rk_follower_open, byref(options), byref(follower))
+        self._handle: _Handle | None = _Handle(follower.value)
+        weakref.finalize(self._handle, lib.rk_follower_close, follower).atexit = False
+        self._process = os.getpid()
         self._end: _c.Error | None = None
 
-    def fileno(self) -> int:
-        if not self.close.alive:
+    def close(self) -> None:
+        self._handle = None
+
+    def _held(self) -> _Handle:
+        handle = self._handle
+        if handle is None:
             raise ValueError("the follower is closed")
         if os.getpid() != self._process:
             raise UsageError(f"the follower belongs to process {self._process}")
-        return int(lib.rk_follower_fd(self._handle))
+        return handle
 
-    def take(self, waits: bool) -> _c.FollowEvent | None:
-        """The next event, which is valid until the next call."""
-        event, fd = _c.FollowEvent(), self.fileno()
-        while self._end is None and not lib.rk_follower_take(self._handle, byref(event)):
-            if not waits:
-                return None
-            poll = select.poll()
-            poll.register(fd, select.POLLIN)
-            poll.poll()
-        if self._end is None and event.type == _c.FOLLOW_END:
+    def fileno(self) -> int:
+        return int(lib.rk_follower_fd(self._held()))
+
+    def _take(self) -> tuple[int, Entry | None] | None:
+        handle, event = self._held(), _c.FollowEvent()
+        if self._end is not None or not lib.rk_follower_take(handle, byref(event)):
+            return None
+        if event.type == _c.FOLLOW_END:
             self._end = _c.Error.from_buffer_copy(event.error.contents)
-        if self._end is not None:
-            raise error_of(self._end)
+            return None
+        if event.type != _c.FOLLOW_ENTRY:
+            return event.type, None
+        return event.entry.contents.type, _entry_of(event)
+
+    def take(self, waits: bool) -> tuple[int, Entry | None] | None:
+        """The next entry with its type, or the type of an event without one."""
+        while (event := self._take()) is None:
+            if self._end is not None:
+                raise error_of(self._end)
+            if not waits:
+                break
+            poll = select.poll()
+            poll.register(self.fileno(), select.POLLIN)
+            poll.poll(POLL_MS)
         return event
 
 
@@ -52,14 +75,15 @@ def _entry_of(event: _c.FollowEvent) -> Entry:
                  text_of(author.value), data_of(entry.data, entry.len))
 
 
-def entries(connection: Connection, options: _c.FollowerOptions) -> Iterator[Entry]:
-    events = _Events(connection, options)
+def entries(pool: Pool, options: _c.FollowerOptions) -> Iterator[Entry]:
+    events = _Events(pool, options)
 
     def generate() -> Iterator[Entry]:
         try:
             while event := events.take(True):
-                if event.entry.contents.type == _c.ENTRY_DATA:
-                    yield _entry_of(event)
+                kind, entry = event
+                if entry is not None and kind == _c.ENTRY_DATA:
+                    yield entry
         finally:
             events.close()
 
@@ -69,26 +93,37 @@ def entries(connection: Connection, options: _c.FollowerOptions) -> Iterator[Ent
 class Table(Mapping[str, Entry]):
     """The newest entry of each key, in memory. update() applies the changes."""
 
-    def __init__(self, connection: Connection, pattern: bytes | None) -> None:
-        self._events = _Events(connection, _c.FollowerOptions(
+    def __init__(self, pool: Pool, pattern: bytes | None) -> None:
+        self._events = _Events(pool, _c.FollowerOptions(
             keys=_c.KeyRead(key=pattern, latest=True)))
         self._entries: dict[str, Entry] = {}
         # The next table, while that is loaded.
         self._loading: dict[str, Entry] | None = {}
+        self._mutex, self._is_updating = mutex(), False
         self.update()
 
     def update(self) -> None:
         """Apply the changes that have arrived. This waits only for a whole table."""
-        while event := self._events.take(self._loading is not None):
-            entries = self._entries if self._loading is None else self._loading
-            if event.type == _c.FOLLOW_RESET:
-                self._loading = {}
-            elif event.type == _c.FOLLOW_COMPLETE:
-                self._entries, self._loading = entries, None
-            elif event.entry.contents.type == _c.ENTRY_DATA:
-                entries[text_of(event.key)] = _entry_of(event)
-            else:
-                entries.pop(text_of(event.key), None)
+        with self._mutex():
+            if self._is_updating:
+                return  # A signal's handler; it would free the event that is being copied.
+            try:
+                self._is_updating = True
+                while event := self._events.take(self._loading is not None):
+                    self._apply(*event)
+            finally:
+                self._is_updating = False
+
+    def _apply(self, kind: int, entry: Entry | None) -> None:
+        entries = self._entries if self._loading is None else self._loading
+        if entry is None and kind == _c.FOLLOW_RESET:
+            self._loading = {}
+        elif entry is None:
+            self._entries, self._loading = entries, None
+        elif kind == _c.ENTRY_DATA:
+            entries[entry.key] = entry
+        else:
+            entries.pop(entry.key, None)
 
     def fileno(self) -> int:
         """A descriptor that is readable while update() has something to do."""

@@ -2,17 +2,18 @@
 
 import logging
 import os
+import threading
 from collections.abc import Generator, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, ContextDecorator, contextmanager, suppress
 from ctypes import POINTER, byref, c_uint64, c_void_p
 from types import TracebackType
 from typing import Any
 
 from . import _c
 from ._base import (Error, NoLeader, OutcomeUnknown, Rejected, Unreachable,
-                    UsageError, call, data_of, text_of)
+                    UsageError, call, data_of, mutex, text_of)
 from ._c import lib
-from ._connection import Connection
+from ._connection import Pool, Test
 
 # How long a worker waits for a job before it logs its notices.
 WAIT_MS = 1000
@@ -25,29 +26,35 @@ class Lock:
 
     def __init__(self, handle: c_void_p) -> None:
         self._handle: c_void_p | None = handle
+        self._mutex = mutex()
         self.condition = text_of(lib.rk_lock_condition(handle))
 
     def check(self) -> None:
         """Raise Rejected unless the lock is surely held."""
-        if self._handle is None:
-            raise Rejected("the lock is no longer held")
-        call(lib.rk_lock_check, self._handle, None)
+        with self._mutex():
+            if self._handle is None:
+                raise Rejected("the lock is no longer held")
+            call(lib.rk_lock_check, self._handle, None)
+
+    def _forget(self) -> None:
+        """Call this before the library frees the lock."""
+        with self._mutex():
+            self._handle = None
 
 
 @contextmanager
-def hold(connection: Connection, name: bytes | None,
-         options: _c.LockOptions) -> Iterator[Lock]:
+def _hold(pool: Pool, name: bytes | None, options: _c.LockOptions) -> Iterator[Lock]:
     handle, process = c_void_p(), os.getpid()
     lock = None
 
     def release(is_hasty: bool) -> None:
         if lock is not None:
-            lock._handle = None
+            lock._forget()
         if handle and os.getpid() == process:
-            connection.finish(lib.rk_lock_release, handle, is_hasty)
+            pool.finish(lib.rk_lock_release, handle, is_hasty)
 
     try:
-        connection.call(lib.rk_lock_take, name, byref(options), None, byref(handle))
+        pool.call_long(lib.rk_lock_take, name, byref(options), None, byref(handle))
         lock = Lock(handle)
         yield lock
     except BaseException as exception:
@@ -57,11 +64,33 @@ def hold(connection: Connection, name: bytes | None,
     release(False)
 
 
-class Job:
-    """A job of a worker. It is done when the loop asks for the next one."""
+class Holder(ContextDecorator):
+    """Takes a lock anew for each `with` block, in any thread."""
 
-    def __init__(self, connection: Connection, worker: c_void_p, job: _c.Job) -> None:
-        self._connection, self._worker = connection, worker
+    def __init__(self, pool: Pool, name: bytes | None, options: _c.LockOptions) -> None:
+        self._arguments = pool, name, options
+        self._blocks: list[tuple[int, AbstractContextManager[Lock]]] = []
+
+    def __enter__(self) -> Lock:
+        block = _hold(*self._arguments)
+        lock = block.__enter__()
+        self._blocks.append((threading.get_ident(), block))
+        return lock
+
+    def __exit__(self, *exception: Any) -> None:
+        # There are several if a thread has lost the lock.
+        blocks = self._blocks.copy()
+        own = ([b for b in blocks if b[0] == threading.get_ident()] or blocks)[-1]
+        self._blocks.remove(own)
+        own[1].__exit__(*exception)
+
+
+class Job:
+    """A job. It is done when its handler returns, or its loop asks for the next one."""
+
+    def __init__(self, worker: "Worker", job: _c.Job) -> None:
+        self._worker = worker
+        self._is_left_behind = False
         self.index: int = job.index
         self.time: float = job.time_ms / 1000
         self.key, self.author = text_of(job.key), text_of(job.author)
@@ -71,14 +100,22 @@ class Job:
         self.lock = Lock(c_void_p(job.lock))
 
     def _end(self, function: Any, *args: Any) -> None:
-        self.__enter__()
-        self.lock._handle = None
-        try:
-            self._connection.call(function, self._worker, *args)
-        except UsageError:
-            raise
-        except Error as error:
-            log.warning("%s; entry %d may run again", error.text, self.index)
+        with self.lock._mutex():
+            self.__enter__()
+            self.lock._forget()
+            try:
+                self._worker.call(function, *args)
+            except UsageError:
+                raise
+            except Error as error:
+                log.warning("%s; entry %d may run again", error.text, self.index)
+
+    def _has_ended(self) -> bool:
+        # A pool of threads would hide an exception.
+        if self._is_left_behind:
+            log.error("entry %d is used after its loop has moved on, and counts as done; "
+                      "to run jobs in parallel, use raftkit.work()", self.index)
+        return self.lock._handle is None
 
     def done(self) -> None:
         self._end(lib.rk_worker_done)
@@ -91,54 +128,101 @@ class Job:
         self._end(lib.rk_worker_failed, _c.JOB_STATUS, status, text)
 
     def __enter__(self) -> "Job":
-        if self.lock._handle is None:
+        if self._has_ended():
             raise UsageError("the job has ended, or its worker was closed")
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
                  traceback: TracebackType | None) -> bool:
         """An Exception fails the job, and is logged instead of raised."""
-        if self.lock._handle is None:
-            return False
-        if error is None:
-            self.done()
-        elif isinstance(error, Exception):
-            log.error("entry %d has failed", self.index, exc_info=error)
-            self.fail(f"{type(error).__name__}: {error}")
+        with self.lock._mutex():
+            if self._has_ended():
+                return False
+            if error is None:
+                self.done()
+            elif isinstance(error, Exception):
+                log.error("entry %d has failed", self.index, exc_info=error)
+                self.fail(f"{type(error).__name__}: {error}")
         return isinstance(error, Exception)
 
 
-def _log(notices: list[bytes]) -> None:
-    while notices:
-        log.warning("%s", text_of(notices.pop()))
+class Worker:
+    """A worker of the library. Any thread may end its job, or close it.
 
+    The mutex of the job's lock guards the calls that end the job. The worker passes
+    through it before it goes on.
+    """
 
-def jobs(connection: Connection, group: bytes | None,
-         options: _c.WorkerOptions) -> Generator[Job, None, None]:
-    # No Python code may run in the callback; see _connection.py.
-    notices: list[bytes] = []
-    options.notice, options.user = _c.NOTICE(list.insert), notices
-    worker, found = c_void_p(), POINTER(_c.Job)()
-    job = None
-    try:
-        connection.call(lib.rk_worker_open, group, byref(options), byref(worker))
-        while not lib.rk_worker_is_drained(worker):
+    def __init__(self, pool: Pool, group: bytes | None, options: _c.WorkerOptions) -> None:
+        self._pool, self._group, self.options = pool, group, options
+        # No Python code may run in the callback; see _connection.py.
+        self._notices: list[bytes] = []
+        options.notice, options.user = _c.NOTICE(list.insert), self._notices
+        self._mutex = mutex()
+        self._handle, self._is_closed = c_void_p(), False
+        self._lock: Lock | None = None
+
+    def _log(self) -> None:
+        while self._notices:
+            log.warning("%s", text_of(self._notices.pop()))
+
+    def call(self, function: Any, *args: Any) -> None:
+        self._pool.call_long(function, self._handle, *args, cancel_if=lambda: self._is_closed)
+
+    def _next(self, is_stopped: Test) -> Job | None:
+        found = POINTER(_c.Job)()
+        try:
+            if not self._handle:
+                self._pool.workers.add(self)
+                self._pool.call_long(lib.rk_worker_open, self._group, byref(self.options),
+                                     byref(self._handle), cancel_if=is_stopped)
+                return None
             # The worker has noted these errors, and tries again.
             with suppress(Unreachable, NoLeader, OutcomeUnknown, Rejected):
-                connection.call(lib.rk_worker_next, worker, c_uint64(WAIT_MS), byref(found))
-            _log(notices)
-            if found:
-                job = Job(connection, worker, found.contents)
-                yield job
-                if job.lock._handle is not None:
-                    job.done()
-    finally:
-        if job is not None:
-            job.lock._handle = None
+                self._pool.call_long(lib.rk_worker_next, self._handle, c_uint64(WAIT_MS),
+                                     byref(found), cancel_if=is_stopped)
+        except Error:
+            if not is_stopped():
+                raise
+        self._log()
+        if not found:
+            return None
+        job = Job(self, found.contents)
+        self._lock = job.lock
+        return job
+
+    def _is_drained(self) -> bool:
+        return bool(self._handle and lib.rk_worker_is_drained(self._handle))
+
+    def jobs(self, is_stopped: Test) -> Generator[Job, None, None]:
         try:
-            if worker:
-                connection.finish(lib.rk_worker_close, worker,
-                                  not lib.rk_worker_is_drained(worker))
-        except Error as error:
-            log.warning("%s; others take over when the lease has expired", error.text)
-        _log(notices)
+            while True:
+                with self._mutex():
+                    if self._is_closed or is_stopped() or self._is_drained():
+                        return
+                    job = self._next(is_stopped)
+                if job is None:
+                    continue
+                yield job
+                with job.lock._mutex():
+                    if job.lock._handle is not None:
+                        job.done()
+                        job._is_left_behind = True
+        finally:
+            self.close()
+
+    def close(self) -> None:
+        """Return the jobs to the group, also one that is running."""
+        self._is_closed = True
+        with self._mutex():
+            if self._lock is not None:
+                self._lock._forget()
+            is_hasty = not self._is_drained()
+            handle, self._handle = self._handle, c_void_p()
+            self._pool.workers.discard(self)
+            try:
+                if handle:
+                    self._pool.finish(lib.rk_worker_close, handle, is_hasty)
+            except Error as error:
+                log.warning("%s; others take over when the lease has expired", error.text)
+            self._log()

@@ -34,8 +34,22 @@ call() { # FUNCTION
 	call signals
 }
 
-@test "python: the worker of the manual shares a group with raft-each, and ends with Ctrl-C" {
-	local pid status=0
+@test "python: an entry can be delayed" {
+	cluster_start 1
+	call delay
+}
+
+@test "python: the functions follow RAFT_ENDPOINTS, and can be pickled" {
+	call functions
+}
+
+@test "python: a job that is used after its loop has moved on logs an error" {
+	cluster_start 1
+	call left_behind
+}
+
+@test "python: the worker of the manual shares a group with raft-each, and ends with SIGTERM" {
+	local pid
 	cluster_start 1
 	awk '/^\.Sh DESCRIPTION/ { on = 1 } on && /^\.Ed/ { exit } on == 2; on && /^\.Bd/ { on = 2 }' \
 		"$ROOT/man/raftkit-python.7" >worker.py
@@ -43,12 +57,11 @@ call() { # FUNCTION
 	raft-append -k names ann
 	[ "$(raft-each -g greeters -k names --drain -- cat)" = ann ]
 	raft-append -k names bob
-	env --default-signal=INT python3 worker.py 3>&- 2>said &
+	python3 worker.py 3>&- 2>said &
 	pid=$!
 	wait_for eval '[ "$(raft-dump --raw -k greetings)" = "hello, bob" ]'
-	kill -INT "$pid"
-	wait "$pid" || status=$?
-	[ "$status" -eq 130 ]
-	grep KeyboardInterrupt said
+	kill "$pid"
+	wait "$pid"
+	[ ! -s said ]
 	prints_nothing raft-dump --latest -k '@each/@workers/*'
 }

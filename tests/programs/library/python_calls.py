@@ -1,14 +1,21 @@
 """python_calls.py FUNCTION - use the module raftkit; see python.bats."""
 
+import asyncio
 import contextlib
+import inspect
 import itertools
 import json
+import logging.handlers
+import multiprocessing
 import os
+import pickle
 import signal
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 import raftkit
 
@@ -32,6 +39,27 @@ def raises(kind: type[BaseException], function: Callable[[], object]) -> None:
 def hold(name: str, wait: float | None = None) -> None:
     with raftkit.lock(name, wait=wait):
         pass
+
+
+def wait_for(test: Callable[[], object]) -> None:
+    end = time.monotonic() + 60
+    while not test():
+        assert time.monotonic() < end
+        time.sleep(0.01)
+
+
+def connections() -> int:
+    """Each has a timer that ticks ten times a second."""
+    count = 0
+    for fd in os.listdir("/proc/self/fdinfo"):
+        with contextlib.suppress(OSError), open(f"/proc/self/fdinfo/{fd}") as info:
+            count += "it_interval: (0, 100000000)" in info.read()
+    return count
+
+
+def left(group: str) -> list[bytes]:
+    assert not sh("raft-dump --latest -k '@each/@workers/*'")
+    return sorted(job.data for job in raftkit.worker(group, "jobs", drain=True))
 
 
 def log_and_keys() -> None:
@@ -142,6 +170,222 @@ def signals() -> None:
         signal.signal(signal.SIGALRM, lambda *_: sh("raft-cluster resume all"))
         signal.setitimer(signal.ITIMER_REAL, 0.3)
         assert client.get("none") is None
+
+
+def delay() -> None:
+    waiting = raftkit.append("never", key="d", delay=3600)
+    raftkit.append_all(["a", "b"], key="d", delay=0.3)
+    assert [e.data for e in itertools.islice(raftkit.follow("d"), 2)] == [b"a", b"b"]
+    sh(f"raft-append --cancel {waiting}")
+    raises(raftkit.UsageError, lambda: raftkit.append("x", delay=-1))
+
+
+def functions() -> None:
+    assert pickle.loads(pickle.dumps(raftkit.append)) is raftkit.append
+    assert list(inspect.signature(raftkit.get).parameters) == ["key"]
+    assert sh("raft-append --version").split()[1] == raftkit.__version__
+    for name in "ab":
+        with raftkit.Member(name, listen="127.0.0.1:0") as member:
+            os.environ["RAFT_ENDPOINTS"] = member.url
+            assert raftkit.append(name, key="k", only_if=0)
+            assert connections() == 1
+
+
+def shared_client() -> None:
+    def request(n: int) -> int:
+        key, data = f"user/{n}", b"%d," % n * (n + 1)
+        index = raftkit.append(data, key=key)
+        for _ in range(3):
+            entry = raftkit.get(key)
+            assert entry and (entry.index, entry.data) == (index, data)
+        table.update()
+        return connections() if n % 20 == 0 else 0
+
+    sys.setswitchinterval(1e-5)
+    with raftkit.table() as table, ThreadPoolExecutor(24) as pool:
+        assert 1 < max(pool.map(request, range(240))) <= 8
+    assert len({json.loads(row)["session"] for row in sh("raft-dump -J").splitlines()}) <= 8
+
+
+def long_calls() -> None:
+    def count(_: int) -> None:
+        with lock:
+            entry = client.get("count")
+            client.append(str(int(entry.data) + 1 if entry else 1), key="count")
+
+    client, stop = raftkit.Client(), threading.Event()
+    os.environ["RAFT_ENDPOINTS"] = "unix:nobody"  # Later connections ignore this.
+    lock = client.lock("l")
+    with ThreadPoolExecutor(30) as pool:
+        idle = [pool.submit(list, client.worker("g", "none", stop=stop)) for _ in range(9)]
+        idle += [pool.submit(next, client.follow("end")) for _ in range(9)]
+        with lock:
+            counts = pool.map(count, range(10))
+            wait_for(lambda: connections() >= 19)
+            assert client.get("count") is None
+        list(counts)
+        stop.set()
+        client.append("", key="end")
+        assert [bool(f.result()) for f in idle] == [False] * 9 + [True] * 9
+    assert client.lock("l")(lambda: client.get("count").data)() == b"10"
+    assert connections() <= 8
+
+
+def closing() -> None:
+    def repeat(function: Callable[[], object]) -> None:
+        with contextlib.suppress(ValueError, raftkit.Error):
+            while True:
+                function()
+
+    for _ in range(3):
+        with ThreadPoolExecutor(20) as pool, raftkit.Client() as client:
+            with client.lock("l") as held, client.table() as table:
+                calls = [held.check, table.update, lambda: client.get("k"),
+                         lambda: client.append("x", key="k"), client.lock("m")(int),
+                         lambda: list(client.worker("g", "none")),
+                         lambda: client.work(id, "h", "k", jobs=2)]
+                futures = [pool.submit(repeat, call) for call in calls * 2]
+                time.sleep(0.3)
+        assert not any(future.result() for future in futures)
+        assert connections() == 0
+
+
+def full_pool() -> None:
+    raftkit.append("parent")
+    sh("raft-cluster pause all")
+    with ThreadPoolExecutor(50) as pool:
+        with raftkit.Client(timeout=0.3) as client:
+            errors = [f.exception() for f in [pool.submit(client.get, "k") for _ in range(50)]]
+        assert all(errors) and any("stayed busy" in str(error) for error in errors)
+        futures = [pool.submit(raftkit.append, "parent") for _ in range(10)]
+        wait_for(lambda: connections() == 8)
+        time.sleep(0.2)
+        sh("raft-cluster resume all")
+        assert len({future.result() for future in futures}) == 10
+    # The child inherits a pool whose connections are all lent.
+    with contextlib.ExitStack() as stack:
+        raftkit.append("parent")
+        for _ in range(8):
+            stack.enter_context(raftkit._client()._pool.borrow())
+        in_child(lambda: raftkit.append("child"))
+    in_child(lambda: raftkit.append("child"))
+    raftkit.append("parent")
+    assert sorted(sh("raft-dump --raw").split()) == ["child"] * 2 + ["parent"] * 13
+
+
+def in_child(function: Callable[[], object]) -> None:
+    child = multiprocessing.get_context("fork").Process(target=function)
+    child.start()
+    child.join()
+    assert child.exitcode == 0
+
+
+def work() -> None:
+    def handle(job: raftkit.Job) -> None:
+        if not met.is_set() and job.data == b"meet":
+            together.wait(60)
+        runs.append(job.data)
+        if job.data == b"bad":
+            raise OSError("no disk")
+
+    async def handle_later(job: raftkit.Job) -> None:
+        await asyncio.sleep(0)
+        runs.append(job.data)
+
+    met, runs = threading.Event(), list[bytes]()
+    together = threading.Barrier(3, met.set)
+    data = [b"meet"] * 3 + [b"bad"] + [b"%d" % n for n in range(30)]
+    raftkit.append_all(data, key="jobs")
+    raftkit.work(handle, "g", "jobs", jobs=3, tries=2, drain=True)
+    assert met.is_set() and sorted(runs) == sorted(data + [b"bad"])
+    assert json.loads(sh("raft-each -g g --failed -J"))["message"] == "OSError: no disk"
+    runs.clear()
+    raftkit.work(handle_later, "h", "jobs", drain=True)
+    assert runs == data
+    raises(SystemExit, lambda: raftkit.work(sys.exit, "i", "jobs", jobs=2))
+    assert left("i") == sorted(data)
+    raises(raftkit.UsageError, lambda: raftkit.work(id, "g", "other", jobs=2))
+    raises(raftkit.UsageError, lambda: raftkit.work(id, "g", "jobs", jobs=0))
+
+
+def work_ends() -> None:
+    def finish(job: raftkit.Job) -> None:
+        os.kill(os.getpid(), signal.SIGTERM)
+        assert stop.wait(60)
+        os.kill(os.getpid(), signal.SIGTERM)
+        time.sleep(0.2)
+        job.lock.check()
+
+    def hang(number: int) -> Callable[[raftkit.Job], None]:
+        def handle(job: raftkit.Job) -> None:
+            hung.append(job)
+            os.kill(os.getpid(), number)
+            time.sleep(600)
+        return handle
+
+    stop, hung = threading.Event(), list[raftkit.Job]()
+    raftkit.append_all(["a", "b"], key="jobs")
+    raftkit.work(finish, "g", "jobs", stop=stop)
+    assert left("g") == [b"b"] and not sh("raft-each -g g --failed")
+    assert signal.getsignal(signal.SIGTERM) == signal.SIG_DFL
+    raftkit.work(hang(signal.SIGTERM), "h", "jobs", grace=0.2)
+    raises(raftkit.Rejected, hung[0].lock.check)
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    raises(KeyboardInterrupt, lambda: raftkit.work(hang(signal.SIGINT), "i", "jobs"))
+    assert left("h") == left("i") == [b"a", b"b"]
+    stop.clear()
+    for job in raftkit.worker("j", "jobs", stop=stop):
+        stop.set()
+    assert left("j") == [b"b"]
+    # Also while the cluster is silent, and without a timeout.
+    stop.clear()
+    with ThreadPoolExecutor() as pool, raftkit.Client(timeout=0) as client:
+        idle = pool.submit(client.work, id, "k", "none", jobs=2, stop=stop)
+        wait_for(lambda: len(sh("raft-dump --latest -k '@each/@workers/*'").splitlines()) == 2)
+        sh("raft-cluster pause all")
+        stop.set()
+        idle.result(60)
+    sh("raft-cluster resume all")
+
+
+def work_child() -> None:
+    def handle(job: raftkit.Job) -> None:
+        child = multiprocessing.get_context("fork").Process(
+            target=signal.raise_signal, args=[signal.SIGTERM])
+        child.start()
+        child.join()
+        statuses.append(child.exitcode)
+
+    statuses: list[int | None] = []
+    raftkit.append("a", key="jobs")
+    raftkit.work(handle, "g", "jobs", drain=True)
+    assert statuses == [-signal.SIGTERM]
+
+
+def work_killed() -> None:
+    def handle(job: raftkit.Job) -> None:
+        time.sleep(0.5 if job.data == b"kills" else 1)
+        if job.data == b"kills":
+            os.kill(os.getpid(), signal.SIGKILL)
+        raftkit.append(job.data, key="done")
+
+    raftkit.work(handle, "g", "jobs", jobs=2, ttl=3, drain=True)
+
+
+def left_behind() -> None:
+    said = logging.handlers.BufferingHandler(100)
+    logging.getLogger("raftkit").addHandler(said)
+    raftkit.append_all(["a", "b"], key="jobs")
+    for job in raftkit.worker("g", "jobs", drain=True):
+        with job:
+            pass
+    assert not said.buffer
+    loop = raftkit.worker("h", "jobs", drain=True)
+    with next(loop):
+        [late] = loop
+    raises(raftkit.UsageError, late.__enter__)
+    assert [(r.levelname, "work()" in r.getMessage()) for r in said.buffer] == [
+        ("ERROR", True)] * 2
 
 
 globals()[sys.argv[1]]()

@@ -1,0 +1,124 @@
+"""Run a handler for several workers, each in a thread."""
+
+import inspect
+import math
+import os
+import signal
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
+from functools import partial
+
+from . import _c
+from ._work import Job, Worker, log
+
+TICK_S = 0.05
+
+
+class _Gate:
+    """Gives a job that may have killed the process its last run alone.
+
+    Otherwise the jobs that ran beside it would be set aside with it.
+    """
+
+    def __init__(self) -> None:
+        self._mutex = threading.Lock()
+        self._running: set[int] = set()
+        self._alone: int | None = None
+
+    def ask(self, slot: int, user: object, gate: int) -> bool:
+        with self._mutex:
+            self._running.discard(slot)
+            if self._alone == slot:
+                self._alone = None
+            if gate == _c.GATE_LEAVE or self._alone is not None:
+                return False
+            if gate == _c.GATE_ENTER_ALONE:
+                self._alone = slot
+                if self._running:
+                    return False
+            self._running.add(slot)
+            return True
+
+
+@contextmanager
+def _on_sigterm(function: Callable[[], None]) -> Iterator[None]:
+    if threading.current_thread() is not threading.main_thread():
+        yield
+        return
+    process, before = os.getpid(), signal.getsignal(signal.SIGTERM) or signal.SIG_DFL
+
+    def on_signal(*_: object) -> None:
+        if os.getpid() == process:
+            function()
+        else:  # A handler's child, such as one of multiprocessing.
+            signal.signal(signal.SIGTERM, before)
+            signal.raise_signal(signal.SIGTERM)
+
+    signal.signal(signal.SIGTERM, on_signal)
+    try:
+        yield
+    finally:
+        signal.signal(signal.SIGTERM, before)
+
+
+def _handle(handler: Callable[[Job], object], job: Job) -> None:
+    with job:
+        result = handler(job)
+        if inspect.iscoroutine(result):
+            import asyncio  # It takes longer to load than this module.
+            asyncio.run(result)
+
+
+def _start(function: Callable[[], None]) -> threading.Thread:
+    # A handler that has outlasted the grace must not keep the program alive.
+    thread = threading.Thread(target=function, name="raftkit", daemon=True)
+    thread.start()
+    return thread
+
+
+def run_slots(handler: Callable[[Job], object], workers: list[Worker],
+              stop: threading.Event, grace_s: float) -> None:
+    errors: list[BaseException] = []
+    is_ending = is_terminated = False
+
+    def is_stopped() -> bool:
+        return is_ending or is_terminated or stop.is_set() or bool(errors)
+
+    def terminate() -> None:
+        # Not stop.set(), which deadlocks if a second signal interrupts it.
+        nonlocal is_terminated
+        is_terminated = True
+
+    def run(worker: Worker) -> None:
+        try:
+            with closing(worker.jobs(is_stopped)) as jobs:
+                for job in jobs:
+                    _handle(handler, job)
+        except BaseException as error:
+            if not is_ending:
+                errors.append(error)
+
+    gate, end = _Gate(), math.inf
+    for slot, worker in enumerate(workers):
+        worker.options.gate = _c.GATE(partial(gate.ask, slot))
+    with _on_sigterm(terminate):
+        try:
+            threads = [_start(partial(run, worker)) for worker in workers]
+            while threads and time.monotonic() < end:
+                threads[0].join(TICK_S)
+                threads = [thread for thread in threads if thread.is_alive()]
+                if is_terminated:
+                    stop.set()
+                if is_stopped():
+                    end = min(end, time.monotonic() + grace_s)
+            if threads:
+                log.warning("the grace has ended; running jobs go back to the group")
+        finally:
+            is_ending = True
+            # All at once, as each may wait for a silent cluster.
+            for thread in [_start(worker.close) for worker in workers]:
+                thread.join()
+    if errors:
+        raise errors[0]

@@ -1,0 +1,28 @@
+#!/usr/bin/env bats
+# python-threads: one client in many threads; see python_calls.py.
+
+load examples
+
+call() { # FUNCTION
+	python3 "$BATS_TEST_DIRNAME/python_calls.py" "$1"
+}
+
+@test "python: threads get their own results, from at most 8 connections" {
+	cluster_start 1
+	call shared_client
+}
+
+@test "python: locks, workers and followers that wait hold up no other call" {
+	cluster_start 1
+	call long_calls
+}
+
+@test "python: a client, table or lock can be closed while threads use it" {
+	cluster_start 1
+	call closing
+}
+
+@test "python: a full pool keeps the timeout, and does not hold up a forked child" {
+	cluster_start 1
+	call full_pool
+}
