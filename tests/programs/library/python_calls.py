@@ -341,7 +341,9 @@ def work_ends() -> None:
     stop.clear()
     with ThreadPoolExecutor() as pool, raftkit.Client(timeout=0) as client:
         idle = pool.submit(client.work, id, "k", "none", jobs=2, stop=stop)
-        wait_for(lambda: len(sh("raft-dump --latest -k '@each/@workers/*'").splitlines()) == 2)
+        wait_for(lambda: idle.done() or
+                 sh("raft-dump --latest -k '@each/@workers/*'").count("/k/") == 2)
+        assert not idle.done(), idle.exception()
         sh("raft-cluster pause all")
         stop.set()
         idle.result(60)
