@@ -34,7 +34,6 @@ import_fails() { # TEXT
 
 @test "python: pip installs the module into a venv, from git and from a wheel" {
 	local url=git+file://$PWD/source#subdirectory=lib/python
-	! ldd "$LIB/libraftkit.so.0" | grep -q 'lib[at]san' || skip 'Python has no sanitizer'
 	mkdir -p source/lib
 	cp -R "$ROOT"/lib/{include,python} source/lib
 	git -C source init -q

@@ -18,7 +18,6 @@ call() { # FUNCTION
 }
 
 @test "python: SIGTERM ends the forked child of a handler" {
-	[[ "${RAFTKIT_CC-}" != *thread* ]] || skip 'the thread sanitizer drops signals after a fork'
 	cluster_start 1
 	call work_child
 }

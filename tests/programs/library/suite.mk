@@ -32,8 +32,10 @@ check-library-now: export BATS_ASAN_OPTIONS = include_if_exists="$(abspath $B)/a
 NO_LEAK_CHECK = $(CMD_BIN:$B/bin/%=$B/asan/%)
 $(NO_LEAK_CHECK):
 	@mkdir -p $(@D) && echo detect_leaks=0 >$@
+# The thread sanitizer drops signals after a fork, which a test of work() needs.
+UNSANITIZED = %/install.bats $(if $(filter thread,$(SANITIZE)),%/python-work.bats)
 check-library-now: $(CMD_BIN) $(CMD_SH) $(LIBRARY_BIN) $(PRELOADED) $(NO_LEAK_CHECK)
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) --jobs $(JOBS) \
-		$(filter-out %/install.bats,$(wildcard tests/programs/library/*.bats))
+		$(filter-out $(UNSANITIZED),$(wildcard tests/programs/library/*.bats))
 
 .PHONY: check-library check-library-now

@@ -12,7 +12,7 @@ some = $(if $(SOME),$(shell sh tests/tools/sample.sh $(SEED) $(SOME) $1),$1)
 # and what check-library runs.
 SANITIZED = $(UNIT_BIN) $(SCENARIOS) \
 	$(filter-out tests/programs/cluster-% tests/programs/operations% %/rows.bats \
-		tests/programs/library/%,$(BATS))
+		%/python-pip.bats tests/programs/library/%,$(BATS))
 
 check-sanitize: sanitize
 	@$(MAKE) --no-print-directory $(SANITIZED_KIND) check-sanitize-now
