@@ -459,8 +459,8 @@ client_end(struct client **held)
 }
 
 enum rk_code
-client_copy(struct rk_client *client, struct rk_client **copy,
-	    struct rk_error *err)
+rk_client_copy(struct rk_client *client, struct rk_client **copy,
+	       struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct client *s = c != NULL ? clone_new(c, err) : NULL;

@@ -5,7 +5,7 @@
  *
  * A new setting of all clients is a row in the table of client_config.c, and an
  * option in cmd/shared/option.c. A call whose results go to the event loop of
- * its caller needs a thread with client_copy(), and a descriptor from
+ * its caller needs a thread with rk_client_copy(), and a descriptor from
  * base/wakeup.h, as in client_async.c. */
 
 #ifndef CLIENT_CLIENT_H
@@ -20,6 +20,7 @@
 #include "base/prng.h"
 #include "raftkit.h"
 #include "raftkit_authors.h"
+#include "raftkit_config.h"
 #include "raftkit_lock.h"
 #include "records/own_session.h"
 #include "wire/outbound.h"
@@ -190,14 +191,6 @@ void client_end(struct client **held);
 /* Like client_begin(), for operations that a callback may do on `c` itself.
  * False: another thread is using it. The caller must release `*taken`. */
 bool client_borrow(struct client *c, struct client **taken);
-
-/* Open a second client for a thread of the library, with the endpoints, leader,
- * cluster, timeout and credentials of `client`, but without its watched
- * descriptors and callbacks. It may outlive that; close it with
- * rk_client_close(). */
-RK_CHECKED enum rk_code client_copy(struct rk_client *client,
-				    struct rk_client **copy,
-				    struct rk_error *err);
 
 /* Exchange `session` with the client's own. While a write has that, calls from
  * a callback begin another one. */

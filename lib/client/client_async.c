@@ -370,7 +370,7 @@ start(struct rk_queue *q, struct rk_client *c, struct rk_error *err)
 	if (error_check_spare(q->options.spare, "rk_queue_options", err) ||
 	    wakeup_open(&q->has_results, err) ||
 	    wakeup_open(&q->cancelled, err) ||
-	    client_copy(c, &q->sender.client, err))
+	    rk_client_copy(c, &q->sender.client, err))
 		return err->code;
 	rk_client_watch(q->sender.client, q->cancelled.fd, wakeup_cancels,
 			NULL);

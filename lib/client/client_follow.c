@@ -240,7 +240,7 @@ rk_follower_open(struct rk_client *c, const struct rk_follower_options *options,
 	if (check_options(options, err))
 		return err->code;
 	f = follower_new(options);
-	if (client_copy(c, &f->c, err) || wakeup_open(&f->stop, err) ||
+	if (rk_client_copy(c, &f->c, err) || wakeup_open(&f->stop, err) ||
 	    (options->event == NULL && wakeup_open(&f->ready, err))) {
 		follower_free(f);
 		return err->code;

@@ -495,7 +495,7 @@ take(struct rk_client *c, struct rk_lock *l, const struct rk_lock_options *o,
 		return rc;
 	is_late = !rk_client_cancelled(c) ||
 		  (o->wait_ms != 0 && clock_boot_ms() - began_ms >= o->wait_ms);
-	if (client_copy(c, &l->client, rc ? &ignored : err))
+	if (rk_client_copy(c, &l->client, rc ? &ignored : err))
 		return err->code;
 	if (!rc)
 		rc = thread_start(&l->thread, keep_renewing, l, err);
@@ -701,7 +701,7 @@ release_by_copy(struct rk_client *client, struct rk_lock *l,
 	struct client *c;
 	enum rk_code rc;
 
-	if (client_copy(client, &copy, err))
+	if (rk_client_copy(client, &copy, err))
 		return err->code;
 	c = client_of(copy);
 	if (c->timeout_ms == 0 || c->timeout_ms > l->ttl_ms)

@@ -55,6 +55,12 @@ RK_API void rk_client_use_full_timeout(struct rk_client *c);
  * the default timeout, as rk_client_open_env() does. */
 RK_API void rk_client_use_idle_timeout(struct rk_client *c);
 
+/* Open a client for another thread, with the endpoints, cluster, timeout and
+ * credentials of `c`, but without its watched descriptors. This reads no file.
+ * The copy may outlive `c`. */
+RK_CALL rk_client_copy(struct rk_client *c, struct rk_client **copy,
+		       struct rk_error *err);
+
 #ifdef __cplusplus
 }
 #endif

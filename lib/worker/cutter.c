@@ -110,7 +110,7 @@ start_thread(struct cutter *t, struct rk_client *client,
 	if (t->timer < 0)
 		error_set(err, RK_FAILED, "create a timer: %s",
 			  strerror(errno));
-	else if (!client_copy(client, &t->client, err) &&
+	else if (!rk_client_copy(client, &t->client, err) &&
 		 !thread_start(&t->thread, run, t, err))
 		return RK_OK;
 	free_thread(t, true);

@@ -275,7 +275,7 @@ leave_for_good(struct worker *w, struct rk_error *err)
 	enum rk_code rc;
 
 	if (rk_client_cancelled(w->client)) {
-		if (client_copy(w->client, &copy, err))
+		if (rk_client_copy(w->client, &copy, err))
 			return err->code;
 		w->client = copy;
 		if (client_of(copy)->timeout_ms == 0)

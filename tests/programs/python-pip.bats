@@ -28,7 +28,7 @@ is_installed() { # VENV
 
 import_fails() { # TEXT
 	run -1 env LD_LIBRARY_PATH="$PWD" PYTHONPATH="$ROOT/lib/python" python3 -c 'import raftkit'
-	[[ "$output" == *"ImportError: raftkit needs libraftkit 0.3.0 or newer: "*"$1"* ]]
+	[[ "$output" == *"ImportError: raftkit needs a libraftkit that is as new as the module: "*"$1"* ]]
 	[[ "$output" == *"install the package libraftkit0"* ]]
 }
 
@@ -56,7 +56,5 @@ import_fails() { # TEXT
 	: >libraftkit.so.0
 	import_fails 'libraftkit.so.0'
 	echo 'int rk_version;' | cc -shared -o libraftkit.so.0 -x c -
-	import_fails 'rk_version_number'
-	echo 'int rk_version_number(void) { return 2001; }' | cc -shared -o libraftkit.so.0 -x c -
-	import_fails 'is version 0.2.1'
+	import_fails 'undefined symbol'
 }

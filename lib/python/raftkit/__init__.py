@@ -11,7 +11,6 @@ programs.
 
 import functools
 import inspect
-import os
 from collections.abc import Callable
 from typing import Concatenate, ParamSpec, TypeVar
 
@@ -19,6 +18,7 @@ from . import _version
 from ._base import (Absent, Corrupt, Denied, Entry, Error, Failed, NoLeader,
                     OutcomeUnknown, Rejected, Unreachable, UsageError)
 from ._client import Client, Member
+from ._client import shared as _shared
 from ._follow import Table
 from ._work import Job, Lock
 
@@ -32,25 +32,15 @@ __all__ = [
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
-_SETTINGS = ("RAFT_ENDPOINTS", "RAFT_CLUSTER", "RAFT_TIMEOUT", "RAFT_TLS",
-             "RAFT_TOKEN_FILE", "RAFT_CONFIG")
-_clients: dict[tuple[str | None, ...], Client] = {}
 
 
-def _client() -> Client:
-    """The client for the environment. An earlier one lives while it is used."""
-    settings = tuple(map(os.environ.get, _SETTINGS))
-    client = _clients.get(settings)
-    if client is None:
-        client = _clients.setdefault(settings, Client())
-        for earlier in _clients.copy().keys() - {settings}:
-            _clients.pop(earlier, None)
-    return client
-
-
-def _shared(method: Callable[Concatenate[Client, _P], _R]) -> Callable[_P, _R]:
+def _function_of(method: Callable[Concatenate[Client, _P], _R]) -> Callable[_P, _R]:
     def function(*args: _P.args, **options: _P.kwargs) -> _R:
-        return method(_client(), *args, **options)
+        try:
+            return method(_shared.get(), *args, **options)
+        except Denied:
+            _shared.retire()
+            raise
 
     functools.update_wrapper(function, method, ("__name__", "__doc__"))
     # For pickle and help().
@@ -59,14 +49,14 @@ def _shared(method: Callable[Concatenate[Client, _P], _R]) -> Callable[_P, _R]:
     return function
 
 
-append = _shared(Client.append)
-append_all = _shared(Client.append_all)
-delete = _shared(Client.delete)
-follow = _shared(Client.follow)
-get = _shared(Client.get)
-keys = _shared(Client.keys)
-last_seq = _shared(Client.last_seq)
-lock = _shared(Client.lock)
-table = _shared(Client.table)
-work = _shared(Client.work)
-worker = _shared(Client.worker)
+append = _function_of(Client.append)
+append_all = _function_of(Client.append_all)
+delete = _function_of(Client.delete)
+follow = _function_of(Client.follow)
+get = _function_of(Client.get)
+keys = _function_of(Client.keys)
+last_seq = _function_of(Client.last_seq)
+lock = _function_of(Client.lock)
+table = _function_of(Client.table)
+work = _function_of(Client.work)
+worker = _function_of(Client.worker)

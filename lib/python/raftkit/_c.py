@@ -9,9 +9,6 @@ from ctypes import (CFUNCTYPE, POINTER, Structure, c_bool, c_char, c_char_p,
                     c_int, c_int64, c_size_t, c_uint, c_uint64, c_void_p,
                     py_object)
 
-# The first that has all that the module uses.
-OLDEST_LIBRARY = 3000
-
 FOREVER = 2**64 - 1
 NAME_BYTES = 256  # A key or an author, with its NUL.
 LINEARIZABLE = 0
@@ -137,15 +134,10 @@ class Member(Structure):
                 ("settings", c_void_p), ("record", c_char_p)]
 
 
-def dotted(number: int) -> str:
-    return f"{number // 1000000}.{number // 1000 % 1000}.{number % 1000}"
-
-
-def _load() -> ctypes.CDLL:
+def _load(kind: type[ctypes.CDLL]) -> ctypes.CDLL:
     try:
-        lib = ctypes.CDLL("libraftkit.so.0")
-        if lib.rk_version_number() < OLDEST_LIBRARY:
-            raise OSError(f"libraftkit.so.0 is version {dotted(lib.rk_version_number())}")
+        lib = kind("libraftkit.so.0")
+        lib.rk_client_copy  # The newest function that the module uses.
         for name in ("client_cancelled", "client_config_has_timeout", "follower_take",
                      "worker_is_drained"):
             getattr(lib, "rk_" + name).restype = c_bool
@@ -153,10 +145,12 @@ def _load() -> ctypes.CDLL:
             getattr(lib, "rk_" + name).restype = c_char_p
     except (OSError, AttributeError) as error:
         raise ImportError(
-            f"raftkit needs libraftkit {dotted(OLDEST_LIBRARY)} or newer: {error}\n"
+            f"raftkit needs a libraftkit that is as new as the module: {error}\n"
             "  install the package libraftkit0, or run `make install` in raftkit's source; "
             "for another PREFIX, set LD_LIBRARY_PATH", name="raftkit") from None
     return lib
 
 
-lib = _load()
+lib = _load(ctypes.CDLL)
+# No other thread runs during its calls.
+atomic_lib = _load(ctypes.PyDLL)

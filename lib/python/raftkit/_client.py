@@ -1,5 +1,6 @@
 """The client of a cluster, and a member inside this process."""
 
+import inspect
 import os
 import secrets
 import threading
@@ -188,6 +189,8 @@ class Client:
         """Call `handler` for each job of a group, in `jobs` threads, until SIGTERM."""
         if not callable(handler):
             raise TypeError(f"{handler!r} is not callable")
+        if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+            raise TypeError(f"{handler!r} yields, so a call would not run it")
         if jobs < 1:
             raise UsageError(f"jobs={jobs!r} is out of range")
         workers = [Worker(self._pool, c_text(group), _worker_options(
@@ -195,6 +198,38 @@ class Client:
             for _ in range(jobs)]
         run_slots(handler, workers, stop or threading.Event(),
                   c_ms(grace, "grace", _c.FOREVER) / 1000)
+
+
+class _Shared:
+    """The client of the module's functions. A thread keeps the one of its first call."""
+
+    SETTINGS = ("RAFT_ENDPOINTS", "RAFT_CLUSTER", "RAFT_TIMEOUT", "RAFT_TLS",
+                "RAFT_TOKEN_FILE", "RAFT_CONFIG")
+
+    def __init__(self) -> None:
+        self.reset()
+
+    def reset(self) -> None:
+        """All threads begin anew."""
+        self.retire()
+        self._own = threading.local()
+
+    def retire(self) -> None:
+        """New threads get a new client."""
+        self._clients: dict[tuple[str | None, ...], Client] = {}
+
+    def get(self) -> Client:
+        own = self._own
+        if not hasattr(own, "client"):
+            settings, clients = tuple(map(os.environ.get, self.SETTINGS)), self._clients
+            own.client = clients.get(settings) or clients.setdefault(settings, Client())
+            for earlier in clients.copy().keys() - {settings}:
+                clients.pop(earlier, None)
+        client: Client = own.client
+        return client
+
+
+shared = _Shared()
 
 
 class Member:
@@ -212,6 +247,7 @@ class Member:
         with self._mutex():
             handle, self._handle = self._handle, c_void_p()
         if handle and os.getpid() == self._process:
+            shared.reset()  # For the next test, and its member.
             call(lib.rk_member_stop, handle)
 
     def __enter__(self) -> "Member":

@@ -13,7 +13,7 @@ import threading
 import time
 import weakref
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from ctypes import POINTER, byref, c_long, c_uint64, c_void_p
 from functools import partial
 from itertools import chain, repeat
@@ -21,8 +21,8 @@ from queue import Empty, SimpleQueue
 from typing import Any
 
 from . import _c
-from ._base import Unreachable, c_ms, c_text, call, error_of, text_of
-from ._c import lib
+from ._base import Error, Unreachable, c_ms, c_text, call, error_of, text_of
+from ._c import atomic_lib, lib
 
 TICK_NS = 100_000_000
 
@@ -61,19 +61,26 @@ def _close(handle: c_void_p, timer: int) -> None:
     os.close(timer)
 
 
+class _Template:
+    """A client to copy. So a program that has dropped its privileges needs no file."""
+
+    def __init__(self, function: Any, *args: Any) -> None:
+        self.handle = c_void_p()
+        weakref.finalize(self, lib.rk_client_close, self.handle).atexit = False
+        call(function, *args, byref(self.handle))
+        self.knows_cluster = bool(lib.rk_client_cluster(self.handle))
+
+
 class Connection:
     """A client of the library. Its results are valid until its next call."""
 
-    def __init__(self, options: _c.ClientOptions, tls: _c.Tls, has_timeout: bool) -> None:
+    def __init__(self, template: _Template, timeout_ms: int, has_timeout: bool) -> None:
         self.handle, timer = c_void_p(), _open_timer()
         self.close = weakref.finalize(self, _close, self.handle, timer)
         # At the exit, another thread may still be in a call.
         self.close.atexit = False
-        if any(getattr(tls, field[0]) for field in tls._fields_):
-            call(lib.rk_client_open_tls, byref(options), byref(tls), byref(self.handle))
-        else:
-            call(lib.rk_client_open, byref(options), byref(self.handle))
-        self._timeout_ms, self._has_timeout = options.timeout_ms, has_timeout
+        call(atomic_lib.rk_client_copy, template.handle, byref(self.handle))
+        self._timeout_ms, self._has_timeout = timeout_ms, has_timeout
         if has_timeout:
             lib.rk_client_use_full_timeout(self.handle)
         self.restore_timeout()
@@ -120,7 +127,7 @@ class Pool:
                  tls: _c.Tls, timeout: float | None) -> None:
         self._configure(c_text(endpoints), c_text(cluster), tls)
         if timeout is not None:
-            self._options.timeout_ms, self._has_timeout = c_ms(timeout, "timeout"), True
+            self._timeout_ms, self._has_timeout = c_ms(timeout, "timeout"), True
         # The pool keeps one more connection for each of these.
         self.workers: weakref.WeakSet[object] = weakref.WeakSet()
         self._closed = threading.Event()
@@ -129,25 +136,21 @@ class Pool:
         self._idle = [self._open()]
 
     def _configure(self, endpoints: bytes | None, cluster: bytes | None, tls: _c.Tls) -> None:
-        """Copy the settings, as the environment and the directory may change."""
         config = POINTER(_c.ClientConfig)()
         call(lib.rk_client_config_read, endpoints, cluster, byref(tls), byref(config))
         try:
             options, tls = config.contents.options, config.contents.tls
-            self._options = _c.ClientOptions(options.endpoints, options.timeout_ms,
-                                             options.cluster)
-            files = [getattr(tls, field[0]) for field in tls._fields_]
-            self._tls = _c.Tls(*[os.path.join(os.getcwdb(), f) if f and not os.path.isabs(f)
-                                 and os.path.exists(f) else f for f in files])
+            if any(getattr(tls, field[0]) for field in tls._fields_):
+                self._template = _Template(lib.rk_client_open_tls, byref(options), byref(tls))
+            else:
+                self._template = _Template(lib.rk_client_open, byref(options))
+            self._timeout_ms: int = options.timeout_ms
             self._has_timeout = bool(lib.rk_client_config_has_timeout(config))
         finally:
             lib.rk_client_config_free(config)
-        self._cluster: bytes | None = self._options.cluster
 
     def _open(self) -> Connection:
-        options = _c.ClientOptions(self._options.endpoints, self._options.timeout_ms,
-                                   self._cluster)
-        return Connection(options, self._tls, self._has_timeout)
+        return Connection(self._template, self._timeout_ms, self._has_timeout)
 
     def _check(self) -> None:
         if self._closed.is_set():
@@ -175,7 +178,9 @@ class Pool:
             yield connection
         finally:
             connection.cancel_if.clear()
-            self._cluster = self._cluster or lib.rk_client_cluster(connection.handle)
+            if not self._template.knows_cluster and lib.rk_client_cluster(connection.handle):
+                with suppress(Error):
+                    self._template = _Template(lib.rk_client_copy, connection.handle)
             if lib.rk_client_cancelled(connection.handle):
                 connection.close()
             else:
@@ -191,7 +196,7 @@ class Pool:
         try:
             line.append(turn)
             while turn not in line[:POOL_SIZE] and not self._closed.is_set():
-                if 0 < self._options.timeout_ms < (time.monotonic() - began) * 1000:
+                if 0 < self._timeout_ms < (time.monotonic() - began) * 1000:
                     raise Unreachable(f"all {POOL_SIZE} connections of the client stayed busy",
                                       "the cluster is down or slow; nothing was sent")
                 with suppress(Empty):
@@ -219,7 +224,12 @@ class Pool:
 
     def finish(self, function: Any, handle: c_void_p, is_hasty: bool) -> None:
         """Release a lock or close a worker, also after close()."""
-        with self._lend() as connection:
+        with ExitStack() as stack:
+            try:
+                connection = stack.enter_context(self._lend())
+            except (Error, OSError):  # No descriptor is left, but the renewals must end.
+                template = self._template
+                return call(function, template.handle, handle)
             try:
                 if is_hasty:
                     lib.rk_client_set_timeout(connection.handle, c_uint64(HASTY_MS))

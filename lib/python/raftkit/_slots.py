@@ -6,14 +6,20 @@ import os
 import signal
 import threading
 import time
-from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
+from collections.abc import Awaitable, Callable, Iterator
+from concurrent.futures import Future
+from contextlib import closing, contextmanager, suppress
 from functools import partial
+from types import FrameType
 
 from . import _c
+from ._connection import Test
 from ._work import Job, Worker, log
 
 TICK_S = 0.05
+
+# The time for the main thread to notice a signal.
+SIGNAL_S = 0.02
 
 
 class _Gate:
@@ -49,9 +55,11 @@ def _on_sigterm(function: Callable[[], None]) -> Iterator[None]:
         return
     process, before = os.getpid(), signal.getsignal(signal.SIGTERM) or signal.SIG_DFL
 
-    def on_signal(*_: object) -> None:
+    def on_signal(number: int, frame: FrameType | None) -> None:
         if os.getpid() == process:
             function()
+            if callable(before):
+                before(number, frame)
         else:  # A handler's child, such as one of multiprocessing.
             signal.signal(signal.SIGTERM, before)
             signal.raise_signal(signal.SIGTERM)
@@ -63,12 +71,37 @@ def _on_sigterm(function: Callable[[], None]) -> Iterator[None]:
         signal.signal(signal.SIGTERM, before)
 
 
-def _handle(handler: Callable[[Job], object], job: Job) -> None:
+def _call(handler: Callable[[Job], object], job: Job) -> None:
+    """Return only when the work is done, also if the handler has passed it on."""
+    result = handler(job)
+    if inspect.isawaitable(result):
+        import asyncio  # It takes longer to load than this module.
+        asyncio.run(_await(result))
+    elif isinstance(result, Future):
+        result.result()
+    elif inspect.isgenerator(result) or inspect.isasyncgen(result):
+        raise TypeError("the handler has returned a generator, which has not run")
+
+
+async def _await(result: Awaitable[object]) -> None:
+    await result
+
+
+class _Interrupted(BaseException):
+    """Leaves a job without using up a try."""
+
+
+def _handle(handler: Callable[[Job], object], job: Job, is_signalled: Test) -> None:
     with job:
-        result = handler(job)
-        if inspect.iscoroutine(result):
-            import asyncio  # It takes longer to load than this module.
-            asyncio.run(result)
+        try:
+            _call(handler, job)
+        except Exception as error:
+            # A signal to the process group also ends the handler's children.
+            time.sleep(SIGNAL_S)
+            if not is_signalled():
+                raise
+            log.warning("entry %d was interrupted, and runs again: %r", job.index, error)
+            raise _Interrupted from None
 
 
 def _start(function: Callable[[], None]) -> threading.Thread:
@@ -93,9 +126,9 @@ def run_slots(handler: Callable[[Job], object], workers: list[Worker],
 
     def run(worker: Worker) -> None:
         try:
-            with closing(worker.jobs(is_stopped)) as jobs:
+            with suppress(_Interrupted), closing(worker.jobs(is_stopped)) as jobs:
                 for job in jobs:
-                    _handle(handler, job)
+                    _handle(handler, job, lambda: is_ending or is_terminated)
         except BaseException as error:
             if not is_ending:
                 errors.append(error)

@@ -90,11 +90,11 @@ class Job:
 
     def __init__(self, worker: "Worker", job: _c.Job) -> None:
         self._worker = worker
-        self._is_left_behind = False
+        self._is_left_behind, self._thread = False, threading.get_ident()
         self.index: int = job.index
         self.time: float = job.time_ms / 1000
         self.key, self.author = text_of(job.key), text_of(job.author)
-        self.data = data_of(job.data, job.len)
+        self._data = data_of(job.data, job.len)
         self.entries = [data_of(e.data, e.len) for e in job.entries[:job.count]]
         self.failures: int = job.failures
         self.lock = Lock(c_void_p(job.lock))
@@ -110,11 +110,25 @@ class Job:
             except Error as error:
                 log.warning("%s; entry %d may run again", error.text, self.index)
 
-    def _has_ended(self) -> bool:
+    def _note_use(self) -> None:
         # A pool of threads would hide an exception.
         if self._is_left_behind:
+            self._is_left_behind = False
             log.error("entry %d is used after its loop has moved on, and counts as done; "
                       "to run jobs in parallel, use raftkit.work()", self.index)
+
+    @property
+    def data(self) -> bytes:
+        if threading.get_ident() != self._thread:
+            self._note_use()
+        return self._data
+
+    @data.setter
+    def data(self, data: bytes) -> None:
+        self._data = data
+
+    def _has_ended(self) -> bool:
+        self._note_use()
         return self.lock._handle is None
 
     def done(self) -> None:

@@ -269,7 +269,7 @@ static void
 try_client(void)
 {
 	struct rk_client_config *config;
-	struct rk_client *c;
+	struct rk_client *c, *copy;
 
 	KEPT(rk_client_config_read(NULL, NULL, NULL, &config, e));
 	KEPT(rk_client_open(&(struct rk_client_options){0}, &c, e));
@@ -279,7 +279,9 @@ try_client(void)
 		rk_client_use_full_timeout(c);
 	else
 		rk_client_use_idle_timeout(c);
+	KEPT(rk_client_copy(c, &copy, e));
 	rk_client_close(c);
+	rk_client_close(copy);
 	rk_client_config_free(config);
 	KEPT(rk_client_open_env(&c, e));
 	use_log(c);

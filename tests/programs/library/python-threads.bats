@@ -26,3 +26,8 @@ call() { # FUNCTION
 	cluster_start 1
 	call full_pool
 }
+
+@test "python: new connections need no file, and a lock is released without one" {
+	SAFE=1 cluster_start 1
+	call without_files
+}

@@ -39,7 +39,7 @@ call() { # FUNCTION
 	call delay
 }
 
-@test "python: the functions follow RAFT_ENDPOINTS, and can be pickled" {
+@test "python: the functions begin anew after a member is closed, and can be pickled" {
 	call functions
 }
 

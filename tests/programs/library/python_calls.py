@@ -188,7 +188,19 @@ def functions() -> None:
         with raftkit.Member(name, listen="127.0.0.1:0") as member:
             os.environ["RAFT_ENDPOINTS"] = member.url
             assert raftkit.append(name, key="k", only_if=0)
-            assert connections() == 1
+            os.environ["RAFT_ENDPOINTS"] = "unix:child"  # The thread keeps its client.
+            assert raftkit.get("k") and connections() == 1
+
+
+def without_files() -> None:
+    sh(f"cp -RL {os.environ['RAFT_TLS']} own")
+    with raftkit.Client(tls="own") as client, ThreadPoolExecutor(8) as pool:
+        sh("rm -r own")
+        assert len(set(pool.map(client.append, ["x"] * 50))) == 50 and connections() > 1
+        with client.lock("l"):  # Its release gets no connection.
+            client._pool._idle.clear()
+            setattr(client._pool, "_open", lambda: os.open("none/left", os.O_RDONLY))
+    hold("l", 0)
 
 
 def shared_client() -> None:
@@ -266,7 +278,7 @@ def full_pool() -> None:
     with contextlib.ExitStack() as stack:
         raftkit.append("parent")
         for _ in range(8):
-            stack.enter_context(raftkit._client()._pool.borrow())
+            stack.enter_context(raftkit._shared.get()._pool.borrow())
         in_child(lambda: raftkit.append("child"))
     in_child(lambda: raftkit.append("child"))
     raftkit.append("parent")
@@ -302,6 +314,11 @@ def work() -> None:
     runs.clear()
     raftkit.work(handle_later, "h", "jobs", drain=True)
     assert runs == data
+    runs.clear()
+    with ThreadPoolExecutor() as pool:
+        raftkit.work(lambda job: pool.submit(handle, job), "pooled", "jobs", drain=True)
+    assert runs == data and sh("raft-each -g pooled --failed")
+    raises(TypeError, lambda: raftkit.work(lambda job: (yield), "i", "jobs"))
     raises(SystemExit, lambda: raftkit.work(sys.exit, "i", "jobs", jobs=2))
     assert left("i") == sorted(data)
     raises(raftkit.UsageError, lambda: raftkit.work(id, "g", "other", jobs=2))
@@ -332,7 +349,9 @@ def work_ends() -> None:
     raises(raftkit.Rejected, hung[0].lock.check)
     signal.signal(signal.SIGINT, signal.default_int_handler)
     raises(KeyboardInterrupt, lambda: raftkit.work(hang(signal.SIGINT), "i", "jobs"))
-    assert left("h") == left("i") == [b"a", b"b"]
+    # The signal also ends a child of the handler, which then raises.
+    raftkit.work(lambda job: sh(f"kill {os.getpid()}; exit 1"), "child", "jobs")
+    assert left("h") == left("i") == left("child") == [b"a", b"b"]
     stop.clear()
     for job in raftkit.worker("j", "jobs", stop=stop):
         stop.set()
@@ -388,6 +407,10 @@ def left_behind() -> None:
     raises(raftkit.UsageError, late.__enter__)
     assert [(r.levelname, "work()" in r.getMessage()) for r in said.buffer] == [
         ("ERROR", True)] * 2
+    jobs = list(raftkit.worker("i", "jobs", drain=True))
+    assert jobs[0].data == b"a" and len(said.buffer) == 2
+    with ThreadPoolExecutor() as pool:
+        assert pool.submit(lambda: jobs[0].data).result() == b"a" and len(said.buffer) == 3
 
 
 globals()[sys.argv[1]]()
