@@ -85,7 +85,13 @@ brake_note_workers(struct brake *b, const struct group_workers *workers,
 bool
 brake_yields(const struct brake *b)
 {
-	return b->has_sound && (b->mark != 0 || b->failures >= FAILURES);
+	return b->has_others && (b->mark != 0 || b->failures >= FAILURES);
+}
+
+bool
+brake_skips(const struct brake *b, bool is_own_team)
+{
+	return brake_yields(b) && (is_own_team || b->has_sound);
 }
 
 uint64_t

@@ -4,9 +4,10 @@
  * take most of them. A host is a team of workers. It is failing if the newest
  * of their leases says so: that lease is its mark.
  *
- * While another team is sound, a failing one tries a job every few seconds, and
- * leaves each job's last try to the others. Without a sound team the jobs may
- * be at fault, and nobody is slowed. These rules make no requests. */
+ * A failing team leaves each job's last try to another, even to a failing one:
+ * that may only have met a bad job. While another team is sound, it also tries
+ * only one job every few seconds. Otherwise the jobs may be at fault, and
+ * nobody is slowed. These rules make no requests. */
 
 #ifndef WORKER_BRAKE_H
 #define WORKER_BRAKE_H
@@ -48,6 +49,9 @@ void brake_note_workers(struct brake *b, const struct group_workers *workers,
 
 /* Whether the worker leaves last tries to another team. */
 bool brake_yields(const struct brake *b);
+
+/* Whether it must not run a job whose last try a team has left to others. */
+bool brake_skips(const struct brake *b, bool is_own_team);
 
 /* The worker takes no job before then; 0: it is not slowed. */
 uint64_t brake_until_ms(const struct brake *b);

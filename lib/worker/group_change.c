@@ -104,7 +104,8 @@ describe_waiting(const struct job_keys *k, const struct failed_row *row,
 /* ---- putting jobs back ----
  *
  * A failed job's data are copied to its retry key. A waiting job has that key,
- * and gets a record without a wait, which its row has in place of the data. */
+ * and gets a record whose wait is over, which its row has in place of the data.
+ */
 
 static enum rk_code
 end_waits(struct group_change *c, struct rk_error *err)
@@ -120,7 +121,7 @@ end_waits(struct group_change *c, struct rk_error *err)
 			continue;
 		if (failed_list_record(&c->of, row->job, &r, err))
 			return err->code;
-		r.wait_ms = r.retry = 0;
+		r.wait_ms = 1;
 		failed_list_forget(row);
 		row->value.len = job_record_format(&r, text).len;
 		row->value.data = mem_dup(text, row->value.len);
@@ -315,11 +316,17 @@ drop_waiting(struct group_change *c, const struct job_keys *k,
 	     const struct failed_row *row, struct rk_error *err)
 {
 	char only_if[KEY_CALLS_CONDITIONS_BYTES];
+	enum rk_code rc;
 
 	snprintf(only_if, sizeof only_if, "%" PRIu64 "\n%s=%" PRIu64,
 		 row->value.index, k->record, row->record);
-	if (key_calls_delete_if(c->of.client, k->retry, only_if, err))
-		return err->code == RK_ABSENT ? RK_OK : err->code;
+	rc = key_calls_delete_if(c->of.client, k->retry, only_if, err);
+	if (rc == RK_ABSENT && c->of.which->count > 0)
+		return error_set(err, RK_REJECTED,
+				 "job %" PRIu64 " has just begun a try",
+				 row->job);
+	if (rc)
+		return rc == RK_ABSENT ? RK_OK : rc;
 	c->count++;
 	return key_calls_delete(c->of.client, k->record, row->record, err);
 }

@@ -130,19 +130,11 @@ on_key(void *user, const struct rk_entry *entry)
 }
 
 static int
-compare_jobs(const void *a, const void *b)
-{
-	const struct mirror_row *p = a, *q = b;
-
-	return (p->job > q->job) - (p->job < q->job);
-}
-
-static int
 compare_rows(const void *a, const void *b)
 {
 	const struct mirror_row *p = a, *q = b;
 
-	return p->job != q->job ? compare_jobs(a, b)
+	return p->job != q->job ? (p->job > q->job) - (p->job < q->job)
 				: (p->index > q->index) - (p->index < q->index);
 }
 
@@ -238,12 +230,26 @@ job_mirror_is_large(struct rk_client *client, const char *group)
 	       count == LARGE;
 }
 
+size_t
+job_mirror_seek(const struct job_mirror *m, rk_index job)
+{
+	size_t low = 0, high = m->count;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (m->rows[middle].job < job)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
 const struct mirror_row *
 job_mirror_find(const struct job_mirror *m, rk_index job)
 {
-	const struct mirror_row wanted = {.job = job};
+	const size_t i = job_mirror_seek(m, job);
 
-	return m->count > 0 ? bsearch(&wanted, m->rows, m->count, sizeof wanted,
-				      compare_jobs)
-			    : NULL;
+	return i < m->count && m->rows[i].job == job ? &m->rows[i] : NULL;
 }

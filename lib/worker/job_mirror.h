@@ -49,6 +49,9 @@ RK_CHECKED enum rk_code job_mirror_update(struct job_mirror *m,
 /* Whether `group` has so many retry keys that reading them takes a while. */
 bool job_mirror_is_large(struct rk_client *client, const char *group);
 
+/* The number of rows before this job. */
+size_t job_mirror_seek(const struct job_mirror *m, rk_index job);
+
 /* NULL: the mirror lacks this job. */
 const struct mirror_row *job_mirror_find(const struct job_mirror *m,
 					 rk_index job);

@@ -85,8 +85,7 @@ struct worker_retries {
 	uint64_t load_ms;   /* The first update is not before; 0: it is done. */
 	uint64_t update_ms; /* When to update both. */
 	uint64_t race_ms;   /* The same after a lost race for a job. */
-	bool has_lost;      /* Such a race, since the last update. */
-	size_t at;          /* The row to try first. */
+	rk_index cursor;    /* The job to try first, or the next after it. */
 	uint64_t soonest_ms; /* No row is due before. */
 	uint64_t look_ms;    /* When fresh jobs have their turn. */
 	uint64_t shown_ms;   /* When the position was last written unchanged. */

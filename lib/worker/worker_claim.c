@@ -223,15 +223,21 @@ end_range(struct worker *w, struct rk_error *err)
 	if (w->source == SOURCE_FRESH)
 		adapt_span(w);
 	c->asked_ms = clock_boot_ms();
-	if (worker_update_retries(w, false, err))
+	if (scan_ms > SCAN_MOST_MS)
+		scan_ms = SCAN_MOST_MS;
+	if (worker_update_retries(w, false, err) ||
+	    (w->workers.count != 1 && worker_list(w, scan_ms, err)))
 		return err->code;
+	/* The success counts for a team whose mark is only now known. */
+	if (w->job.has_succeeded)
+		brake_note_success(&w->brake);
 	/* Jobs that are due get as much time as the range has had. */
 	w->retries.look_ms =
 		clock_boot_ms() + c->asked_ms - c->began_ms + RANGE_MS;
 	if (w->brake.is_untold || brake_until_ms(&w->brake) != 0 ||
 	    worker_has_retry(w))
 		return send_step(w, 0, err);
-	if (choose(w, scan_ms < SCAN_MOST_MS ? scan_ms : SCAN_MOST_MS, err))
+	if (choose(w, scan_ms, err))
 		return err->code;
 	return send_step(w, span_of(w), err);
 }

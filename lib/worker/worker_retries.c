@@ -103,10 +103,6 @@ worker_update_retries(struct worker *w, bool is_urgent, struct rk_error *err)
 		return err->code;
 	for (i = 0; i < r->keys.count; i++)
 		r->keys.rows[i].is_tried = false;
-	/* A single worker keeps their order. */
-	if (!r->has_lost)
-		r->at = 0;
-	r->has_lost = false;
 	r->load_ms = r->soonest_ms = 0;
 	took_ms = clock_boot_ms() - began_ms;
 	pause_ms = UPDATE_MS + took_ms * UPDATE_PART;
@@ -135,7 +131,7 @@ due_ms(const struct worker *w, const struct mirror_row *record)
 	if (record == NULL)
 		return 0;
 	if (group_workers_have(&w->workers, record->lease) ||
-	    (record->is_spared && brake_yields(&w->brake)))
+	    (record->is_spared && brake_skips(&w->brake, record->is_own)))
 		return UINT64_MAX;
 	return record->due_ms;
 }
@@ -145,26 +141,29 @@ worker_has_retry(struct worker *w)
 {
 	struct worker_retries *r = &w->retries;
 	const uint64_t now_ms = clock_boot_ms();
-	size_t left;
+	const size_t first = job_mirror_seek(&r->keys, r->cursor);
+	size_t i;
 
 	if (now_ms < r->soonest_ms)
 		return false;
 	r->soonest_ms = UINT64_MAX;
-	for (left = r->keys.count; left > 0; left--, r->at++) {
-		const struct mirror_row *key, *record;
+	for (i = 0; i < r->keys.count; i++) {
+		const struct mirror_row *record;
+		const struct mirror_row *key =
+			&r->keys.rows[(first + i) % r->keys.count];
 		uint64_t start_ms;
 
-		r->at %= r->keys.count;
-		key = &r->keys.rows[r->at];
 		if (key->is_tried)
 			continue;
-		record = record_of(w, key);
+		r->cursor = key->job;
+		record = key->is_erased ? NULL : record_of(w, key);
 		start_ms = due_ms(w, record);
 		if (start_ms < r->soonest_ms)
 			r->soonest_ms = start_ms;
 		if (start_ms <= now_ms)
 			return record == NULL || now_ms < r->look_ms;
 	}
+	r->cursor = 0; /* A single worker keeps their order. */
 	return false;
 }
 
@@ -323,31 +322,45 @@ worker_miss_retry(struct worker *w, struct rk_error *err)
 	struct worker_retries *r = &w->retries;
 
 	/* Otherwise all workers would race for each job in turn. */
-	r->at = (size_t)(prng_entropy() % r->keys.count);
-	r->has_lost = true;
+	r->cursor = r->keys.rows[prng_entropy() % r->keys.count].job;
 	if (r->race_ms < r->update_ms)
 		r->update_ms = r->race_ms;
 	return delete_older(w, w->job.record.retry, err);
 }
 
+static enum rk_code
+delete_erased(struct worker *w, const struct mirror_row *key,
+	      struct rk_error *err)
+{
+	const struct job_keys *k = &w->job.keys;
+	const struct mirror_row *record =
+		job_mirror_find(&w->retries.records, key->job);
+
+	if (delete_older(w, key->index, err) ||
+	    key_calls_delete(w->client, k->retry, key->index, err))
+		return err->code;
+	return key_calls_delete(w->client, k->record,
+				record != NULL ? record->index : 0, err);
+}
+
 enum rk_code
 worker_take_retry(struct worker *w, struct rk_error *err)
 {
-	struct mirror_row *key = &w->retries.keys.rows[w->retries.at];
+	struct worker_retries *r = &w->retries;
+	struct mirror_row *key =
+		&r->keys.rows[job_mirror_seek(&r->keys, r->cursor)];
 	enum rk_code rc;
 
 	worker_clear_queue(w);
 	job_keys_init(&w->job.keys, w->group.name, key->job);
 	/* Whatever becomes of the job shows in the next update. */
 	key->is_tried = true;
+	r->cursor++;
 	rc = fetch_retry(w, key, err);
 	if (rc)
 		return rc == RK_ABSENT ? worker_miss_retry(w, err) : rc;
 	if (w->queue.count == 0)
-		return delete_older(w, key->index, err)
-			       ? err->code
-			       : key_calls_delete(w->client, w->job.keys.retry,
-						  key->index, err);
+		return delete_erased(w, key, err);
 	show_progress(w);
 	cutter_begin(&w->cutter);
 	worker_adopt(w);

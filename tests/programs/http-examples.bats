@@ -54,7 +54,7 @@ start_handler_and_worker() { # FAILURES
 }
 
 queue_has() { # FILTER
-	curl -fsS "$url/v1/work" | jq -e ".queues[0] | $1"
+	curl -fsS "$url/v1/work" | holds ".queues[0] | $1"
 }
 
 @test "http examples: they work with the cluster that the first one starts" {

@@ -21,6 +21,7 @@ each() { # ARGUMENT...
 # Run a worker in the background, and set `worker` to its process.
 start_worker() { # ARGUMENT...
 	raft-each -g g -k jobs "$@" 3>&- &
+	# shellcheck disable=SC2034 # For the tests.
 	worker=$!
 }
 

@@ -78,6 +78,38 @@ start_busy_worker() {
 	grep 'tries only one every few seconds' said
 }
 
+@test "brake: a sound host that has met a bad job still gets the jobs of a broken one" {
+	start_worker -- sh -c "read -r job; [ \$job != bad ] && $WAIT"
+	add bad
+	wait_for queue '.workers[0].failing'
+	start_worker -- sh -c 'echo >>out; exit 1' 2>/dev/null
+	seq 30 | add
+	wait_for has_lines 20
+	touch go
+	wait_for queue '.left == 0'
+	queue '.failed <= 2'
+}
+
+@test "waiting: jobs that are due take turns" {
+	seq 12 | add
+	start_worker --tries=1000 --backoff=1ms,1ms -- sh -c 'awk 1 >>out; sleep 0.2; exit 1' 2>/dev/null
+	all_ran_twice() { [ "$(sort out | uniq -d | wc -l)" -eq 12 ]; }
+	wait_for all_ran_twice
+}
+
+@test "waiting: a hurried job keeps its count of tries, and an erased one does not wait" {
+	local erased
+	erased=$(raft-append -k jobs secret)
+	add a
+	postpone 2 1h
+	raft-forget --yes --erase "$erased"
+	raft-each -g g --waiting --retry
+	each --drain --tries=2 --backoff=1h -- sh -c 'cat >>out; exit 1'
+	[ "$(<out) $(failed .data)" = 'a a' ]
+	raft-each -g g --drop
+	prints_nothing keys_of_jobs
+}
+
 @test "brake: a worker that is alone is not slowed, and tries no job twice" {
 	{ seq 300 && echo good; } | add
 	start_worker -q -- sh -c 'read -r job; echo >>out; [ $job = good ]' 2>said
@@ -187,7 +219,8 @@ start_busy_worker() {
 	sleep 1
 	[ "$(metric stalled_seconds)" -eq 0 ]
 	raft-each -g g --waiting --retry
-	[ "$(metric stalled_seconds)" -ge 1 ]
+	has_stalled() { [ "$(metric stalled_seconds)" -ge 1 ]; }
+	wait_for has_stalled
 }
 
 @test "waiting: a worker does not download the data of jobs that are not due" {
@@ -195,9 +228,8 @@ start_busy_worker() {
 	for _ in {1..20}; do printf '%0100000d\n' 0; done | add
 	postpone 20 1h
 	add new
-	strace -f -o calls -e trace=recvfrom \
-		raft-each -g g -k jobs -- sh -c 'cat >>out; kill "$(head -n 1 calls | cut -d " " -f 1)"' || true
-	[ "$(<out)" = new ]
+	strace -D -f -o calls -e trace=recvfrom raft-each -g g -k jobs -- sh -c 'awk 1 >>out' 3>&- &
+	wait_for has_lines 1
 	bytes=$(awk '$NF ~ /^[0-9]+$/ { n += $NF } END { print n }' calls)
 	[ "$bytes" -gt 1000 ]
 	[ "$bytes" -lt 100000 ]

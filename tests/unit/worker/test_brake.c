@@ -93,8 +93,23 @@ worker_without_a_sound_team_is_not_slowed(void **state)
 	    {4, "b", true}, {9, "a", true});
 	for (int i = 0; i < 1000; i++)
 		brake_note_failure(&b, false, NOW_MS);
-	assert_false(brake_yields(&b) || b.is_untold);
+	assert_false(b.is_untold);
 	assert_int_equal(brake_until_ms(&b), 0);
+}
+
+static void
+last_try_goes_to_any_other_team_but_to_a_sound_one_first(void **state)
+{
+	struct brake b = beside_sound();
+
+	(void)state;
+	brake_note_failure(&b, true, NOW_MS);
+	assert_true(brake_skips(&b, true) && brake_skips(&b, false));
+	SEE(&b, NOW_MS, {1, "a", true}, {2, "b", true});
+	assert_true(brake_yields(&b) && brake_skips(&b, true));
+	assert_false(brake_skips(&b, false));
+	SEE(&b, NOW_MS, {1, "a", true}, {2, "", false});
+	assert_false(brake_yields(&b) || brake_skips(&b, true));
 }
 
 static void
@@ -148,6 +163,8 @@ main(void)
 		cmocka_unit_test(
 			pause_doubles_up_to_its_limit_and_ends_with_a_success),
 		cmocka_unit_test(worker_without_a_sound_team_is_not_slowed),
+		cmocka_unit_test(
+			last_try_goes_to_any_other_team_but_to_a_sound_one_first),
 		cmocka_unit_test(team_is_sound_again_after_one_success),
 		cmocka_unit_test(
 			teammate_waits_after_a_failure_while_the_mark_changes),
