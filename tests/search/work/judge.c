@@ -630,14 +630,15 @@ has_failed_run(const struct judge *j, const struct event *e)
 }
 
 /* --retry puts a job back once for each time that it was set aside. With
- * --backoff a worker does so, too, after a run that has failed. */
+ * --backoff a worker does so, too, after a run that has failed; and so does a
+ * failing host, in place of setting the job aside. */
 static void
 check_back(struct judge *j, const struct event *e)
 {
 	const struct event *aside = find_in_log(j, EVENT_ASIDE, e, e->fence);
 	const struct event *back = find_in_log(j, EVENT_BACK, e, e->fence);
 
-	if (work_of(j, e)->postpones && has_failed_run(j, e))
+	if ((work_of(j, e)->postpones || aside == NULL) && has_failed_run(j, e))
 		return;
 	if (aside == NULL || (back != NULL && back->fence > aside->fence))
 		report(j, VIOLATION_REPEATED, e,

@@ -497,6 +497,24 @@ job_that_is_put_back_twice_is_found(void **state)
 }
 
 static void
+job_is_left_to_another_host_only_after_a_failure(void **state)
+{
+	struct fixture *f = *state;
+
+	add_jobs(f, 1, 2);
+	run(f, EACH, 10, 1, 1);
+	add(f,
+	    (struct event){
+		    .what = EVENT_BACK, .work = EACH, .job = 1, .fence = 11});
+	assert_int_equal(count_found(f, VIOLATION_REPEATED), 0);
+	run(f, EACH, 10, 2, 0);
+	add(f,
+	    (struct event){
+		    .what = EVENT_BACK, .work = EACH, .job = 2, .fence = 12});
+	assert_int_equal(count_found(f, VIOLATION_REPEATED), 1);
+}
+
+static void
 delayed_job_that_comes_early_is_found(void **state)
 {
 	add(*state,
@@ -815,6 +833,7 @@ main(void)
 		TEST(job_that_is_blamed_for_one_lost_worker_is_found),
 		TEST(job_that_is_lost_after_retry_is_found),
 		TEST(job_that_is_put_back_twice_is_found),
+		TEST(job_is_left_to_another_host_only_after_a_failure),
 		TEST(delayed_job_that_comes_early_is_found),
 		TEST(job_that_a_worker_does_twice_is_found),
 		TEST(job_that_a_worker_leaves_for_later_is_found),
