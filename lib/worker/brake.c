@@ -8,8 +8,9 @@
  * never succeeded. */
 #define FAILURES 2
 
-/* The pause after the first failure. It doubles with each further one. */
-#define PAUSE_MS 100
+/* The pause of the worker that has set the mark doubles so often, up to 2 s. */
+#define PAUSE_MS  125U
+#define DOUBLINGS 4
 
 bool
 brake_is_failing(const struct brake *b)
@@ -97,16 +98,11 @@ brake_skips(const struct brake *b, bool is_own_team)
 uint64_t
 brake_until_ms(const struct brake *b)
 {
-	uint64_t pause_ms = PAUSE_MS;
-	unsigned i;
-
 	if (!b->has_sound || b->mark == 0 || b->failures == 0)
 		return 0;
 	if (b->mark != b->lease)
 		return b->mark_ms + BRAKE_MARK_MS;
-	for (i = 1; i < b->failures && pause_ms < BRAKE_PAUSE_MOST_MS; i++)
-		pause_ms *= 2;
-	return b->failed_ms + (pause_ms < BRAKE_PAUSE_MOST_MS
-				       ? pause_ms
-				       : BRAKE_PAUSE_MOST_MS);
+	return b->failed_ms +
+	       (PAUSE_MS << (b->failures > DOUBLINGS ? DOUBLINGS
+						     : b->failures - 1));
 }

@@ -14,10 +14,7 @@
 
 #include "worker/group_state.h"
 
-/* The longest pause of the worker that has set the mark. */
-#define BRAKE_PAUSE_MOST_MS 2000
-
-/* Its teammates try a job when the mark has not changed for so long. */
+/* Teammates of the mark's worker try a job if it stays the same for so long. */
 #define BRAKE_MARK_MS 5000
 
 /* A zeroed structure is that of a new worker. */

@@ -119,7 +119,6 @@ struct worker {
 	struct worker_job job;
 	struct worker_retries retries;
 	struct brake brake;
-	bool has_told_brake; /* Since the last success. */
 };
 
 /* ---- worker.c ---- */

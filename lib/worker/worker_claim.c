@@ -391,31 +391,11 @@ stand_by(struct worker *w, uint64_t wait_ms, struct rk_error *err)
 	return RK_OK;
 }
 
-/* How long a worker of a failing host must still wait. */
-static enum rk_code
-check_brake(struct worker *w, uint64_t *wait_ms, struct rk_error *err)
-{
-	const struct brake *b = &w->brake;
-	uint64_t now_ms;
-
-	if (brake_until_ms(b) != 0 && worker_list(w, BRAKE_LOOK_MS, err))
-		return err->code;
-	now_ms = clock_boot_ms();
-	*wait_ms = brake_until_ms(b) > now_ms ? brake_until_ms(b) - now_ms : 0;
-	if (*wait_ms > WORKER_WAIT_MS && !w->has_told_brake)
-		worker_notice(w, false,
-			      "the last jobs on this host failed, so it tries "
-			      "only one every few seconds while another is "
-			      "sound");
-	w->has_told_brake |= *wait_ms > WORKER_WAIT_MS;
-	return RK_OK;
-}
-
 static enum rk_code
 claim_anew(struct worker *w, struct rk_error *err)
 {
 	struct worker_claim *c = &w->claim;
-	uint64_t wait_ms = 0;
+	uint64_t now_ms;
 	enum rk_code rc;
 
 	c->asked_ms = 0;
@@ -427,10 +407,12 @@ claim_anew(struct worker *w, struct rk_error *err)
 		return RK_OK;
 	if (w->brake.is_untold)
 		return worker_take_lease(w, err);
-	if (check_brake(w, &wait_ms, err))
+	if (brake_until_ms(&w->brake) != 0 &&
+	    worker_list(w, BRAKE_LOOK_MS, err))
 		return err->code;
-	if (wait_ms > 0 || w->group.is_paused)
-		return stand_by(w, wait_ms, err);
+	now_ms = clock_boot_ms();
+	if (w->group.is_paused || now_ms < brake_until_ms(&w->brake))
+		return stand_by(w, brake_until_ms(&w->brake) - now_ms, err);
 	if (worker_update_retries(w, false, err))
 		return err->code;
 	if (worker_has_retry(w))

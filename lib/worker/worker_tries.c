@@ -473,7 +473,6 @@ worker_succeed(struct worker *w, struct rk_error *err)
 {
 	w->job.is_running = false;
 	w->job.has_succeeded = true;
-	w->has_told_brake = false;
 	brake_note_success(&w->brake);
 	advance(w, w->job.count);
 	if (worker_settle(w, err))

@@ -75,7 +75,6 @@ start_busy_worker() {
 	# The first was set aside at once. Each other one had one more run, on any host.
 	[ "$(cat out sound | grep bad | sort | uniq -c | awk '{ print $1 }' | xargs)" = '1 2 2 2 2 2 2' ]
 	grep 'so another gets the last try' said
-	grep 'tries only one every few seconds' said
 }
 
 @test "brake: a sound host that has met a bad job still gets the jobs of a broken one" {

@@ -63,7 +63,7 @@ second_failure_of_a_job_on_one_host_makes_it_yield(void **state)
 static void
 pause_doubles_up_to_its_limit_and_ends_with_a_success(void **state)
 {
-	static const uint64_t pauses_ms[] = {200, 400, 800, 1600, 2000, 2000};
+	static const uint64_t pauses_ms[] = {250, 500, 1000, 2000, 2000};
 	struct brake b = beside_sound();
 
 	(void)state;
