@@ -69,7 +69,9 @@ seconds_since(uint64_t then_ms, uint64_t now_ms)
 static uint64_t
 stalled_seconds(const struct rk_work_row *r, uint64_t now_ms)
 {
-	uint64_t waited = seconds_since(r->oldest_ms, now_ms);
+	/* An older member does not say when a job was due. */
+	uint64_t waited = seconds_since(
+		r->due_ms != RK_WORK_NONE ? r->due_ms : r->oldest_ms, now_ms);
 	uint64_t rested = seconds_since(r->moved_ms, now_ms);
 
 	if (r->left == 0 || r->left == RK_WORK_NONE)

@@ -45,7 +45,7 @@ struct rk_work_row {
 	uint64_t began_ms, changed_ms, succeeded_ms, due_ms;
 	bool overdue;
 
-	/* A queue. */
+	/* A queue. It has `due_ms`, too: since when a job could have run. */
 	uint64_t left, failed;
 	uint64_t oldest_ms, moved_ms;
 	const char *const *workers; /* The host of each. */

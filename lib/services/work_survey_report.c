@@ -185,8 +185,9 @@ due_ms(const struct report *p, const struct queue *q)
 		       : p->now_ms;
 }
 
+/* `retried_ms` stands for the jobs with retry keys. */
 static uint64_t
-oldest_ms(const struct report *p, const struct queue *q)
+oldest_ms(const struct queue *q, uint64_t retried_ms)
 {
 	uint64_t time_ms = UNKNOWN;
 
@@ -196,8 +197,8 @@ oldest_ms(const struct report *p, const struct queue *q)
 		time_ms = q->claimed_ms;
 	else if (q->rest.count > 0)
 		time_ms = q->rest.oldest_ms;
-	if (q->retried.count > 0 && due_ms(p, q) < time_ms)
-		time_ms = due_ms(p, q);
+	if (q->retried.count > 0 && retried_ms < time_ms)
+		time_ms = retried_ms;
 	return time_ms;
 }
 
@@ -289,11 +290,12 @@ put_queue(const struct report *p, size_t i)
 	put_number(out, "failed", q->failed.count);
 	put_time(out, "last_failure",
 		 q->failed.count > 0 ? q->failed.shown.time_ms : UNKNOWN);
-	put_time(out, "oldest", oldest_ms(p, q));
+	put_time(out, "oldest", oldest_ms(q, q->retried.shown.time_ms));
 	put_time(out, "moved",
 		 q->position != NULL ? q->position->time_ms : UNKNOWN);
 	json_put_bool(out, "paused", q->is_paused);
 	put_workers(p, q);
+	put_time(out, "due", oldest_ms(q, due_ms(p, q)));
 }
 
 static enum rank
