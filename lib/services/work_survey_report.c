@@ -9,9 +9,9 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "records/age.h"
+#include "records/group_key.h"
 #include "records/selection_text.h"
 #include "services/work_survey_parts.h"
-#include "worker/job_record.h"
 
 #define UNKNOWN UINT64_MAX
 
@@ -173,16 +173,12 @@ left_of(const struct queue *q)
 static uint64_t
 due_ms(const struct report *p, const struct queue *q)
 {
-	const struct rk_data text = work_record_data(&q->tries);
-	const struct rk_key_value value = {.data = text.data, .len = text.len};
-	struct job_record r;
+	const uint64_t wait_ms = group_key_wait_ms(q->tries.text);
+	const uint64_t time_ms = q->tries.time_ms + wait_ms;
 
-	job_record_parse(&r, &value);
-	if (r.wait_ms == 0)
+	if (wait_ms == 0)
 		return q->retried.shown.time_ms;
-	return q->tries.time_ms + r.wait_ms < p->now_ms
-		       ? q->tries.time_ms + r.wait_ms
-		       : p->now_ms;
+	return time_ms < p->now_ms ? time_ms : p->now_ms;
 }
 
 /* `retried_ms` stands for the jobs with retry keys. */

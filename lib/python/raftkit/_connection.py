@@ -144,7 +144,7 @@ class Pool:
                 self._template = _Template(lib.rk_client_open_tls, byref(options), byref(tls))
             else:
                 self._template = _Template(lib.rk_client_open, byref(options))
-            self._timeout_ms: int = options.timeout_ms
+            self._timeout_ms = options.timeout_ms
             self._has_timeout = bool(lib.rk_client_config_has_timeout(config))
         finally:
             lib.rk_client_config_free(config)

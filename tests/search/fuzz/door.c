@@ -439,6 +439,13 @@ inbound_member(const struct inbound_request *r)
 }
 
 bool
+inbound_is_encrypted(const struct inbound_request *r)
+{
+	(void)r;
+	return false;
+}
+
+bool
 inbound_speaks_for(const struct inbound_request *r, rk_id member)
 {
 	(void)r;

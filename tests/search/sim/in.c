@@ -503,6 +503,12 @@ inbound_member(const struct inbound_request *r)
 }
 
 bool
+inbound_is_encrypted(const struct inbound_request *r)
+{
+	return r->parcel->who.name[0] != '\0';
+}
+
+bool
 inbound_speaks_for(const struct inbound_request *r, rk_id member)
 {
 	return r->parcel->who.member == member;

@@ -1,4 +1,4 @@
-/* group_failed.c - list the jobs that are set aside or wait, and why. */
+/* failed_list_report.c - list jobs that are set aside or wait, and why. */
 
 #include <stdio.h>
 #include <string.h>
