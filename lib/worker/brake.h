@@ -47,7 +47,8 @@ void brake_note_workers(struct brake *b, const struct group_workers *workers,
 /* Whether the worker leaves last tries to another team. */
 bool brake_yields(const struct brake *b);
 
-/* Whether it must not run a job whose last try a team has left to others. */
+/* Whether it must not make a job's last try, after the previous one of a team.
+ */
 bool brake_skips(const struct brake *b, bool is_own_team);
 
 /* The worker takes no job before then; 0: it is not slowed. */

@@ -508,7 +508,8 @@ give_up(struct worker *w, struct rk_error *err)
 	if (worker_list(w, must_know ? 0 : ALONE_MS, err))
 		return err->code;
 	brake_note_failure(b, w->job.is_repeat, clock_boot_ms());
-	if (is_used_up(w) && !r->is_spared && brake_yields(b)) {
+	/* With a backoff, a failing host does not begin a last try. */
+	if (w->options.backoff_ms == 0 && !r->is_spared && brake_yields(b)) {
 		r->is_spared = true;
 		r->failed--;
 		r->wait_ms = 1;

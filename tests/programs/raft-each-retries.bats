@@ -109,6 +109,15 @@ start_busy_worker() {
 	prints_nothing keys_of_jobs
 }
 
+@test "brake: with --backoff, a bad job runs exactly as often as --tries says" {
+	start_worker --tries=3 --backoff=100ms -- sh -c 'echo >>out; exit 1' 2>/dev/null
+	start_worker --tries=3 --backoff=100ms -- sh -c 'echo >>out; exit 1' 2>/dev/null
+	wait_for queue '.workers | length == 2'
+	seq 5 | add
+	wait_for queue '.left == 0 and .failed == 5'
+	[ "$(wc -l <out)" -eq 15 ]
+}
+
 @test "brake: a worker that is alone is not slowed, and tries no job twice" {
 	{ seq 300 && echo good; } | add
 	start_worker -q -- sh -c 'read -r job; echo >>out; [ $job = good ]' 2>said
