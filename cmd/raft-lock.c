@@ -20,8 +20,7 @@
 #define NEIGHBOUR_MS 200
 
 enum {
-	OPTION_NO_WAIT = 0x2000,
-	OPTION_TTL,
+	OPTION_TTL = 0x2000,
 	OPTION_DATA,
 	OPTION_AFTER,
 	OPTION_SLOTS,
@@ -31,7 +30,7 @@ enum {
 };
 
 static const struct cmd_option options[] = {
-	{OPTION_NO_WAIT, "no-wait", NULL, "exit 124 if the lock is held"},
+	{'n', "no-wait", NULL, "exit 124 if the lock is held"},
 	{'w', "max-wait", "SEC", "how long to wait for the lock (for ever)"},
 	{'w', "wait", "SEC", ""},
 	{OPTION_TTL, "ttl", "DUR",
@@ -74,7 +73,8 @@ static const struct cmd_spec spec = {
 		    "  raft-lock --no-wait report -- make report\n"
 		    "  raft-lock --data=10.0.0.5:80 web -- ./serve\n"
 		    "  raft-lock --slots=2 --until-back reboot -- systemctl "
-		    "reboot\n",
+		    "reboot\n"
+		    "  raft-status --work\n",
 };
 
 struct lock {
@@ -148,7 +148,7 @@ parse(struct lock *l, int argc, char **argv)
 	while ((option = cmd_option_or_name(&l->cmd, argc, argv, &l->name)) !=
 	       -1) {
 		switch (option) {
-		case OPTION_NO_WAIT:
+		case 'n':
 			l->no_wait = true;
 			break;
 		case 'w':

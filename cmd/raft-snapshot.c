@@ -434,10 +434,11 @@ save(void *program, char **args, struct rk_error *err)
 			   .client = open_client(o),
 			   .stale = o->stale,
 			   .fd = STDOUT_FILENO};
-	const char *file = o->output;
+	const char *file = args[0] != NULL ? args[0] : o->output;
 	enum rk_code rc;
 
-	(void)args;
+	if (args[0] != NULL && o->output != NULL)
+		cmd_usage(&o->cmd, "save: give either FILE or -o");
 	if (file != NULL && strcmp(file, "-") == 0)
 		rc = save_to_output(&t, err);
 	else if (file != NULL &&
@@ -790,7 +791,8 @@ static const struct cmd_command commands[] = {
 	{"take", "", "take a snapshot of all entries, and print its id", take},
 	{"list", "", "list the snapshots of the first member that answers",
 	 list},
-	{"save", "", "take a snapshot, copy it to a file, and verify it", save},
+	{"save", "[FILE]", "take a snapshot, copy it to a file, and verify it",
+	 save},
 	{"inspect", "FILE|-", "print what a saved snapshot covers", inspect},
 	{"extract", "FILE|-", "print its entries as JSON Lines", extract},
 	{"restore", "FILE|-|OLD-DIR...",

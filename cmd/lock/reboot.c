@@ -166,6 +166,7 @@ struct finds {
 	bool wants_erased; /* Instead, those that are erased and have no lease.
 			    */
 	bool has_current;  /* This host has taken a slot in this boot. */
+	bool has_other;    /* A slot is held that does not match. */
 	size_t count;
 	rk_index entries[SLOTS_MOST + 1]; /* To delete, by slot; or 0. */
 };
@@ -192,8 +193,12 @@ on_entry(void *user, const struct rk_entry *entry)
 	const struct reboot *r = f->reboot;
 	unsigned slot = slots_find(f->name, entry);
 
-	if (slot == 0 || !matches(f, entry))
+	if (slot == 0)
 		return true;
+	if (!matches(f, entry)) {
+		f->has_other = true;
+		return true;
+	}
 	f->count++;
 	if (r != NULL && memcmp(entry->data, r->value, entry->len) == 0)
 		f->has_current = true;
@@ -261,6 +266,9 @@ reboot_release(const struct reboot *r, const struct cmd *c, const char *name,
 	if (f.has_current)
 		cmd_note(c, "this host has not rebooted since it took the "
 			    "lock, so it keeps it; see --break");
+	else if (!rc && f.count == 0 && f.has_other)
+		cmd_note(c, "the lock stays held: this host has not taken it "
+			    "with --until-back; see raft-status --work");
 	return rc;
 }
 

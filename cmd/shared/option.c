@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "shared/cmd.h"
+#include "shared/hints.h"
 #include "shared/released.h"
 
 #define LEN(array)  (sizeof(array) / sizeof(array)[0])
@@ -611,27 +612,34 @@ refuse_value(const struct cmd *c, const struct option_set *o, const char *word,
 _Noreturn static void
 refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 {
-	const char *best = NULL;
-	size_t best_distance = 4;
+	const bool is_long = strncmp(word, "--", 2) == 0;
+	const char *best = NULL, *hint;
+	size_t best_distance, distance, i;
 	char name[NAME_BYTES];
-	size_t distance;
-	size_t i;
 
-	if (strncmp(word, "--", 2) != 0)
-		cmd_usage(c, "unknown option -%c%s", optopt, data_hint(c));
+	if (is_long)
+		snprintf(name, sizeof name, "%.*s", (int)strcspn(word, "="),
+			 word);
+	else
+		snprintf(name, sizeof name, "-%c", optopt);
+	hint = hints_find(c->spec->name, name);
+	if (hint != NULL)
+		cmd_usage(c, "unknown option %s; %s", name, hint);
+	if (!is_long)
+		cmd_usage(c, "unknown option %s%s", name, data_hint(c));
 	refuse_ambiguous(c, o, word);
-	snprintf(name, sizeof name, "%.*s", (int)strcspn(word + 2, "="),
-		 word + 2);
+	/* With more edits than a third of the word, it is another word. */
+	best_distance = strlen(name + 2) / 3 + 1;
 	for (i = 0; o->longs[i].name != NULL; i++) {
-		distance = edit_distance(name, o->longs[i].name);
+		distance = edit_distance(name + 2, o->longs[i].name);
 		if (distance < best_distance) {
 			best_distance = distance;
 			best = o->longs[i].name;
 		}
 	}
 	if (best == NULL)
-		cmd_usage(c, "unknown option --%s%s", name, data_hint(c));
-	cmd_usage(c, "unknown option --%s%s; did you mean --%s?", name,
+		cmd_usage(c, "unknown option %s%s", name, data_hint(c));
+	cmd_usage(c, "unknown option %s%s; did you mean --%s?", name,
 		  data_hint(c), best);
 }
 

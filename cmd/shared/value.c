@@ -73,6 +73,8 @@ cmd_time_ms(const struct cmd *c, const char *what, const char *text)
 	uint64_t time_ms, ago_ms, now_ms = cmd_unix_ms();
 	char ago[64], *end;
 
+	if (strcmp(text, "now") == 0)
+		return now_ms;
 	if (parse_date(text, &time_ms) || parse_unix(text, &time_ms) ||
 	    parse_day(text, (time_t)(now_ms / 1000), &time_ms))
 		return time_ms;

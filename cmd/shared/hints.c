@@ -1,0 +1,80 @@
+/* hints.c - the right way for what users of other programs type first.
+ *
+ * These are the habits of flock, xargs, tail and journalctl. */
+
+#include "shared/hints.h"
+
+#include <string.h>
+
+#define SEE_WORK "raft-status --work shows "
+
+static const struct hint {
+	const char *program;
+	const char *words; /* Each has a blank before and after it. */
+	const char *text;
+} hints[] = {
+	{"raft-lock", " -c --command ",
+	 "for a shell command: raft-lock NAME -- sh -c COMMAND"},
+	{"raft-lock", " -E --conflict-exit-code ",
+	 "the exit status is always 124 if the lock is held; see --no-wait"},
+	{"raft-lock", " -s --shared ",
+	 "there are no shared locks, but --slots=N allows N holders"},
+	{"raft-lock", " -u --unlock ",
+	 "a lock is released when its command ends; after --until-back, use "
+	 "--release"},
+	{"raft-lock", " --nonblock ", "use -n or --no-wait"},
+	{"raft-lock", " -l --list --status ", SEE_WORK "the locks"},
+	{"raft-each", " -P --max-procs ", "-j N runs N commands at a time"},
+	{"raft-each", " -I -i --replace {} ",
+	 "the job is on standard input; to get it as an argument: raft-each "
+	 "... -- xargs -0 COMMAND"},
+	{"raft-each", " -n -L --max-args ",
+	 "each command gets one job; --batch=N gives it N"},
+	{"raft-each", " --count --list --status ",
+	 SEE_WORK "how many jobs are left"},
+	{"raft-dump", " -1 -2 -3 -4 -5 -6 -7 -8 -9 --tail --lines ",
+	 "-n N or --last=N prints the last N entries"},
+	{"raft-dump", " -F ", "-f follows the log, also through restarts"},
+	{"raft-dump", " -r --reverse ",
+	 "the newest first: raft-dump | tac; only the data: --raw"},
+	{"raft-dump", " -c --cursor --cursor-file --after-cursor ",
+	 "-i INDEX: begins at an index; to resume by itself: raft-each -g NAME "
+	 "-- cat"},
+	{"raft-dump", " -D --directory --file ",
+	 "give the directory or file as an argument: raft-dump DIR"},
+	{"raft-dump", " -o --output ",
+	 "choose the form with -J, --raw or --format; to write a file, use >"},
+	{"raft-dump", " -g --grep ", "use raft-dump | grep, or -k for a key"},
+	{"raft-dump", " --count ", "--stats counts the entries"},
+	{"raft-dump", " --keys ", "--latest lists the keys and their values"},
+	{"raft-dump", " --prefix ", "-k 'PREFIX*' selects keys by a prefix"},
+	{"raft-dump", " SOURCE ",
+	 "an argument is a directory, a file or an address; for a key, use -k"},
+	{"raft-status", " jobs queues locks work ",
+	 SEE_WORK "jobs, queues and locks"},
+	{"raft-forget", " -k --entry-key ",
+	 "--keep=SIZE keeps the newest entries; raft-append --delete -k KEY "
+	 "deletes a key"},
+	{"raft-append", " JSON ",
+	 "-J reads objects with \"data\", as from raft-dump -J; to append each "
+	 "line as it is, leave out -J"},
+};
+
+const char *
+hints_find(const char *program, const char *word)
+{
+	const size_t len = strlen(word);
+	const struct hint *h;
+	const char *at;
+
+	for (h = hints; h < hints + sizeof hints / sizeof *hints; h++) {
+		if (strcmp(h->program, program) != 0)
+			continue;
+		for (at = h->words + 1; *at != '\0'; at = strchr(at, ' ') + 1) {
+			if (strcspn(at, " ") == len &&
+			    strncmp(at, word, len) == 0)
+				return h->text;
+		}
+	}
+	return NULL;
+}

@@ -1,0 +1,10 @@
+/* hints.h - the right way for what users of other programs type first. */
+
+#ifndef SHARED_HINTS_H
+#define SHARED_HINTS_H
+
+/* The advice for an option or argument that `program` has refused, such as
+ * `-P` or `--tail`; NULL: there is none. */
+const char *hints_find(const char *program, const char *word);
+
+#endif /* SHARED_HINTS_H */
