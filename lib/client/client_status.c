@@ -210,7 +210,8 @@ rk_client_status_wait(struct rk_client *client,
 			is_done = o.err.code == RK_DENIED ||
 				  (is_final == NULL && census_trusts_none(s));
 		else if (is_final == NULL)
-			is_done = !census_has_silent(s);
+			is_done = !census_has_silent(s) ||
+				  status_are_absent_down(o.status);
 		else
 			is_done = is_final(user, o.status);
 		if (is_done || !may_go_on(c, &deadline))

@@ -329,8 +329,9 @@ RK_API void rk_cluster_signer_text(const struct rk_cluster_status *status,
 RK_CALL rk_client_status(struct rk_client *c, struct rk_cluster_status **status,
 			 struct rk_error *err);
 /* Like rk_client_status(), repeated until `is_final` accepts the status; if
- * that is NULL, until no member is silent. Slow members get as long as they
- * need. At the timeout the result is the last status, or the last error. */
+ * that is NULL, until no member is silent that the leader hears. Slow members
+ * get as long as they need. At the timeout the result is the last status, or
+ * the last error. */
 RK_CALL rk_client_status_wait(
 	struct rk_client *c,
 	bool (*is_final)(void *user, const struct rk_cluster_status *status),

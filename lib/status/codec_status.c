@@ -355,6 +355,19 @@ add_down(struct rk_cluster_status *s, const struct rk_member_status *named)
 	}
 }
 
+bool
+status_are_absent_down(const struct rk_cluster_status *s)
+{
+	const struct rk_member_status *m;
+
+	for (m = s->members; m < s->members + s->count; m++) {
+		if (m->id != 0 && !m->reachable &&
+		    (!m->has_stream || m->stream.contact_ms_ago <= SILENT_MS))
+			return false;
+	}
+	return true;
+}
+
 /* Append who cannot reach whom. The problem of `named` is in the reason
  * already.
  */

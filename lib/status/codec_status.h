@@ -43,4 +43,8 @@ bool status_has_lost_signer(const struct rk_cluster_status *s);
 /* Whether the member says that raft-setup manages it. */
 bool status_is_by_setup(const struct rk_member_status *m);
 
+/* Whether the leader has not heard for seconds from any member that has not
+ * answered. Otherwise one may only be slow. */
+bool status_are_absent_down(const struct rk_cluster_status *s);
+
 #endif /* STATUS_CODEC_STATUS_H */

@@ -65,22 +65,17 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	wait_for gives 5 'LAST KNOWN STATE' through 1 raft-status --work
 }
 
-@test "raft-status: -t holds for a silent member, and only -t" {
-	local id waiter
+@test "raft-status: -t does not wait for a member that the leader misses, too" {
+	local id
 	cluster_start 3 "$STEADY"
 	raft-status --wait=healthy
 	id=$(follower_id)
 	raft-cluster pause "$id"
-	wait_for gives 1 "^degraded: member $id: " raft-status
-	raft-status -t 0 >patient 3>&- &
-	waiter=$!
-	# These do not wait for it, or they would never return.
-	RAFT_TIMEOUT=0 wait_for gives 1 "^degraded: member $id: " raft-status
+	gives 1 "^degraded: member $id: " timeout "${PATIENCE:-120}" raft-status -t 0
+	gives 1 WARNING timeout "${PATIENCE:-120}" raft-status --plugin -t 1h
+	timeout "${PATIENCE:-120}" raft-member list -t 1h
+	RAFT_TIMEOUT=0 gives 1 "^degraded: member $id: " raft-status
 	raft-status -t 0 --wait=leader
-	kill -0 "$waiter"
-	raft-cluster resume "$id"
-	wait "$waiter" || [ $? -eq 1 ] # It may have yet to catch up.
-	grep '3 of 3 members up' patient
 }
 
 @test "raft-status: -t holds while no member is up" {
