@@ -18,6 +18,10 @@
  * while a search finds nothing. Otherwise it would give up on the member. */
 #define SEARCH_PING_MS 1000
 
+/* A stream that has passed entries tells its position after this time, or at
+ * once if they are forgotten. Otherwise its client could not resume there. */
+#define TELL_MS 1000
+
 /* If this member has not heard from the leader, or a leader from a majority,
  * for this many of the longest election timeouts, the library's clients that
  * follow the log must switch to another member. Others, such as curl, would
@@ -35,6 +39,8 @@ struct watcher {
 	bool has_more;  /* There is more to read in the next pass. */
 	bool ping_due;  /* Send at least a blank line. */
 	bool marks_end; /* See HEADER_END. */
+	bool tells;     /* See NEXT_LINE. */
+	rk_index told;
 	uint64_t ping_ms;
 	uint64_t ping_every_ms; /* 0: never. */
 	uint64_t begun_ms;
@@ -127,6 +133,24 @@ watcher_is_small(const void *user)
 		       INBOUND_SMALL_BYTES;
 }
 
+static void
+tell_position(struct watcher *f, struct bytes *out)
+{
+	const struct log_reader *r = &f->reader;
+	struct node *n = r->node;
+
+	if (!f->tells || r->next <= f->told || r->list.count != 0)
+		return;
+	if (f->ping_due || f->told < log_reader_first(n, r)) {
+		bytes_printf(out, NEXT_LINE "%" PRIu64 "}\n", r->next);
+		f->told = r->next;
+	} else if (f->ping_ms > n->now_ms + TELL_MS && out->len == 0) {
+		f->ping_ms = n->now_ms + TELL_MS;
+		n->watchers->due_ms = 0;
+		node_wake(n);
+	}
+}
+
 static bool
 watcher_next(void *user, struct bytes *out)
 {
@@ -158,6 +182,7 @@ watcher_next(void *user, struct bytes *out)
 		n->watchers->due_ms = 0;
 		node_wake(n);
 	}
+	tell_position(f, out);
 	if (out->len == 0 && f->ping_due)
 		bytes_append_char(out, '\n');
 	f->ping_due = false;
@@ -215,6 +240,7 @@ watchers_add(struct node *n, struct inbound_request *r,
 	n->watchers->first = f;
 	n->watchers->due_ms = 0;
 	f->marks_end = !f->reader.raw && inbound_header(r, HEADER_END) != NULL;
+	f->tells = !f->reader.raw && inbound_query(r, "positions") != NULL;
 	if (f->marks_end)
 		inbound_add_header(r, HEADER_END, "1");
 	reply_add_headers(n, r);

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "client/key_set.h"
 #include "entry/author_pattern.h"
 #include "entry/line.h"
 #include "entry/older_copy.h"
@@ -48,6 +49,9 @@ struct reader {
 	/* Only for rk_client_follow_table(). */
 	bool (*state)(void *user, enum rk_table_state state, rk_index index);
 	void *user;
+	/* For a followed table without `state`: its keys; else NULL. */
+	struct key_set *known;
+	rk_index unseen; /* Entries before this one were delivered earlier. */
 	/* The incomplete last line. */
 	struct bytes line;
 	struct bytes data;
@@ -140,6 +144,21 @@ is_line(const uint8_t *text, size_t len, const char *line)
 	return len == strlen(line) && memcmp(text, line, len) == 0;
 }
 
+static bool
+take_position(struct reader *r, const uint8_t *text, size_t len)
+{
+	const size_t skip = strlen(NEXT_LINE);
+	rk_index next;
+
+	if (len < skip + 2 || memcmp(text, NEXT_LINE, skip) != 0 ||
+	    !bytes_parse_u64((const char *)text + skip, len - skip - 2,
+			     LIMIT_NUMBER, &next))
+		return false;
+	if (next > r->next)
+		r->next = next;
+	return true;
+}
+
 /* Handle a complete line; false ends the read. */
 static bool
 take_line(struct reader *r, const uint8_t *text, size_t len)
@@ -151,14 +170,16 @@ take_line(struct reader *r, const uint8_t *text, size_t len)
 		return true;
 	r->has_ended = is_line(text, len, END_LINE);
 	r->has_more = r->most > 0 && is_line(text, len, MORE_LINE);
-	if (r->has_ended || r->has_more)
+	if (r->has_ended || r->has_more || take_position(r, text, len))
 		return true;
 	r->is_bad = !line_scan(text, len, true, &l) || l.index < r->next;
 	if (r->is_bad)
 		return false;
 	r->last = l.index;
 	r->next = l.index + 1;
-	if (!is_selected(r, &l))
+	if (r->known != NULL)
+		key_set_note(r->known, l.key, l.type != RK_ENTRY_DELETE);
+	if (!is_selected(r, &l) || l.index < r->unseen)
 		return true;
 	if (r->skip > 0) {
 		r->skip--;
@@ -293,7 +314,7 @@ path_encode(const struct reader *r, struct bytes *path)
 	if (r->wants_digests)
 		bytes_append_text(path, "&digest=1");
 	if (r->what->follow)
-		bytes_append_text(path, "&follow=1");
+		bytes_append_text(path, "&follow=1&positions=1");
 	if (r->most > 0)
 		bytes_printf(path, "&limit=%llu&wait=%llums&partial=1",
 			     (unsigned long long)r->most,
@@ -586,6 +607,19 @@ tell_state(struct reader *r, enum rk_table_state state)
 			r->c->use == CLIENT_CLOSING;
 }
 
+static bool
+lacks_known_key(const struct key_set *known, const struct bytes *table)
+{
+	size_t found = 0, at;
+	struct line l;
+
+	for (at = 0; at < table->len &&
+		     line_scan(table->data + at, table->len - at, true, &l);
+	     at += l.len)
+		found += key_set_has(known, l.key);
+	return found < known->count;
+}
+
 /* Read the newest entry of each key. Later changes are read from the log, so
  * any member can serve them. */
 static enum rk_code
@@ -594,6 +628,12 @@ read_latest(struct reader *r, bool is_again, struct rk_error *err)
 	struct bytes table = {.data = NULL};
 	enum rk_code rc = get_table(r, &table, err);
 
+	if (!rc && r->known != NULL && lacks_known_key(r->known, &table))
+		rc = error_set(err, RK_ABSENT,
+			       "entries from %llu on were forgotten, and with "
+			       "them the deletion of a key",
+			       (unsigned long long)r->next);
+	r->unseen = r->state == NULL ? r->next : 0;
 	r->next = 0;
 	r->line.len = 0;
 	if (!rc && is_again)
@@ -610,17 +650,69 @@ read_latest(struct reader *r, bool is_again, struct rk_error *err)
 	return r->is_stopped ? RK_OK : read_all(r, err);
 }
 
+static bool
+has_fallen_behind(const struct reader *r, enum rk_code rc)
+{
+	return rc == RK_ABSENT && r->what->follow &&
+	       problem_is(client_body(r->c), PROBLEM_FORGOTTEN);
+}
+
 /* A forgotten change may have been a deletion, so only a new table is right.
- * Without `state` the caller could not be told to drop the old one. */
+ * Without `state` the caller cannot be told to drop the old one. It gets the
+ * rows that have changed, unless it would miss a deletion. */
 static enum rk_code
 read_table(struct reader *r, struct rk_error *err)
 {
+	struct key_set known = {.count = 0};
 	struct rk_error last;
-	enum rk_code rc = read_latest(r, false, &last);
+	enum rk_code rc;
 
-	while (rc == RK_ABSENT && r->state != NULL &&
-	       problem_is(client_body(r->c), PROBLEM_FORGOTTEN))
+	if (r->state == NULL && r->what->follow &&
+	    (types_of(r->what) >> RK_ENTRY_DELETE & 1) != 0)
+		r->known = &known;
+	rc = read_latest(r, false, &last);
+	while (has_fallen_behind(r, rc))
 		rc = read_latest(r, true, &last);
+	key_set_close(&known);
+	r->known = NULL;
+	if (rc)
+		*err = last;
+	return rc;
+}
+
+/* Whether a follower of one key has seen its newest entry. If so, it continues
+ * after the entries that were forgotten. */
+static bool
+skip_forgotten(struct reader *r)
+{
+	const char *key = r->keys != NULL ? r->keys->key : NULL;
+	const struct rk_read now = {.level = RK_LINEARIZABLE};
+	struct rk_key_value newest;
+	struct rk_error ignored;
+	rk_index first;
+
+	if (key == NULL || strchr(key, '*') != NULL ||
+	    r->next <= (rk_index)(r->what->from > 0 ? r->what->from : 0) ||
+	    rk_client_first(client_handle(r->c), &now, &first, &ignored) ||
+	    first <= r->next ||
+	    rk_client_key_get(client_handle(r->c), key, RK_LINEARIZABLE, 0, 0,
+			      &newest, &ignored) ||
+	    newest.index >= r->next)
+		return false;
+	r->next = first;
+	return true;
+}
+
+static enum rk_code
+read_log(struct reader *r, struct rk_error *err)
+{
+	struct rk_error last;
+	enum rk_code rc = find_start(r, &last);
+
+	if (!rc)
+		rc = read_all(r, &last);
+	while (has_fallen_behind(r, rc) && skip_forgotten(r))
+		rc = read_all(r, &last);
 	if (rc)
 		*err = last;
 	return rc;
@@ -650,9 +742,7 @@ read_selected(struct rk_client *client, struct reader r, struct rk_error *err)
 	r.to = r.what->to;
 	if (r.what->follow && r.what->level != RK_STALE)
 		client_discover(c);
-	rc = latest ? read_table(&r, err) : find_start(&r, err);
-	if (!rc && !latest)
-		rc = read_all(&r, err);
+	rc = latest ? read_table(&r, err) : read_log(&r, err);
 	bytes_close(&r.line);
 	bytes_close(&r.data);
 	return rc;

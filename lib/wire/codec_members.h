@@ -134,6 +134,10 @@ url_is_path(const char *url)
 #define HEADER_END "Raft-End"
 #define END_LINE   "{\"end\":true}\n"
 
+/* With positions=1, a followed log has such lines: it has been searched up to
+ * this index, which is not included. A number and "}" follow. */
+#define NEXT_LINE "{\"next\":"
+
 /* The whole reply to a poll with partial=1 whose search is not finished. */
 #define MORE_LINE "{\"more\":true}\n"
 

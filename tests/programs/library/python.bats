@@ -65,3 +65,8 @@ call() { # FUNCTION
 	[ ! -s said ]
 	prints_nothing raft-dump --latest -k '@each/@workers/*'
 }
+
+@test "python: a follower resumes behind forgotten entries that it has passed" {
+	cluster_start 1
+	call quiet_follower
+}

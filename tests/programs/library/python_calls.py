@@ -180,6 +180,16 @@ def delay() -> None:
     raises(raftkit.UsageError, lambda: raftkit.append("x", delay=-1))
 
 
+def quiet_follower() -> None:
+    raftkit.append("one", key="alarm/a")
+    entries = raftkit.follow("alarm/*")
+    assert next(entries).data == b"one"
+    sh(f"raft-forget -q --yes --before={raftkit.append_all(['other'] * 10)[-1]}")
+    sh("raft-dump -n 1; raft-cluster restart 1")
+    raftkit.append("two", key="alarm/b")
+    assert next(entries).data == b"two"
+
+
 def functions() -> None:
     assert pickle.loads(pickle.dumps(raftkit.append)) is raftkit.append
     assert list(inspect.signature(raftkit.get).parameters) == ["key"]
