@@ -4,7 +4,14 @@
  * Pure: no socket, and no memory of its own. Where a proxy might read a request
  * differently, a client could hide a second request in it. So nothing is
  * guessed: input that does not fit the grammar is refused. The result never
- * depends on how the bytes were cut into packets. */
+ * depends on how the bytes were cut into packets. These get 400:
+ *
+ * - both Content-Length and Transfer-Encoding, or one of them twice;
+ * - a length that is no plain decimal number, or an encoding but chunked;
+ * - a folded line, a blank before a header's colon, or a control byte;
+ * - mixed CR LF and LF line endings, or a bare LF between chunks;
+ * - a space, # or %00 in the target;
+ * - two Host headers, or none in HTTP/1.1. */
 
 #ifndef HTTP_HEAD_H
 #define HTTP_HEAD_H

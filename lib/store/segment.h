@@ -28,7 +28,7 @@
  *     0   4  crc32c, see below
  *     4   4  bytes of the payload
  *     8   1  kind
- *     9   1  type of the first entry, if it is a leader's own; else 0
+ *     9   1  type of the first entry: 1 noop, 2 configuration; else 0
  *    10   6  0
  *    16   8  index
  *    24   8  term
