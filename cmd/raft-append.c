@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,6 +15,7 @@
 #include "raftkit_machine.h"
 #include "records/date.h"
 #include "shared/cmd.h"
+#include "shared/hints.h"
 #include "shared/progress.h"
 
 /* ---- printing the results ---- */
@@ -345,6 +347,9 @@ explain_fence(const struct keyed *k, rk_index there, struct rk_error *err)
 #define BATCH_DEFAULT 8192
 #define BATCH_MAX     65536
 
+/* For so long after SIGTERM, requests begin for lines that were read. */
+#define DRAIN_MS 1700
+
 static const struct cmd_option options[] = {
 	{'1', NULL, NULL, "append all of standard input as one entry"},
 	{OPTION_ONE, "one", NULL, "the same, even if the input is empty"},
@@ -431,9 +436,9 @@ find_refused(const char *text, size_t count, size_t *at)
 	return text + end;
 }
 
-/* A hint if the line is part of JSON that is not JSON Lines; else NULL. */
+/* A hint if the line is JSON of another form, or part of that; else NULL. */
 static const char *
-json_hint(const struct rk_data *line)
+json_hint(const struct rk_data *line, const char *why)
 {
 	const char *p = line->data, *end = p + line->len;
 
@@ -447,6 +452,8 @@ json_hint(const struct rk_data *line)
 	if (end - p == 1 && *p == '{')
 		return "-J reads one object per line; convert the input with "
 		       "jq -c .";
+	if (strstr(why, "field \"data\"") != NULL)
+		return hints_find(spec.name, "JSON");
 	return NULL;
 }
 
@@ -471,8 +478,8 @@ explain(const struct append *a, size_t at, size_t count, struct rk_error *err)
 		return;
 	}
 	if (a->input.is_json && err->code == RK_USAGE &&
-	    json_hint(&a->entries[at]) != NULL) {
-		hint = json_hint(&a->entries[at]);
+	    json_hint(&a->entries[at], why) != NULL) {
+		hint = json_hint(&a->entries[at], why);
 		gap = "; ";
 	} else if (strncmp(hint, nothing, strlen(nothing)) == 0) {
 		hint += strlen(nothing);
@@ -515,6 +522,14 @@ note_time(struct append *a, const struct rk_batch *batch, uint64_t began_ms)
 	batch_size_note(&a->size, bytes, cmd_now_ms() - began_ms);
 }
 
+static enum rk_watch
+read_ahead(void *user)
+{
+	struct append *a = user;
+
+	return a->signals.count > 0 ? RK_WATCH_OFF : input_fill(&a->input);
+}
+
 /* Append the entries that were read, unless an earlier run has. */
 static enum rk_code
 append(struct append *a, size_t count, struct rk_error *err)
@@ -547,7 +562,7 @@ append(struct append *a, size_t count, struct rk_error *err)
 	batch.entries = a->entries + skip;
 	batch.count = count - skip;
 	if (a->input.args == NULL && !a->input.at_end)
-		rk_client_watch(a->client, a->input.fd, input_fill, &a->input);
+		rk_client_watch(a->client, a->input.fd, read_ahead, a);
 	began_ms = cmd_now_ms();
 	rc = resume_append(&a->resume, a->client, &batch, &a->keyed.keyed,
 			   a->keyed.is_delayed ? &a->keyed.later : NULL, &done,
@@ -556,9 +571,11 @@ append(struct append *a, size_t count, struct rk_error *err)
 	if (done.count > 0) {
 		resume_summary(&a->resume, in, sizeof in);
 		cmd_done(&a->cmd, "%s", in);
+		cmd_signals_begin_output();
 		printed = print_appended(&a->cmd, a->print, a->client,
 					 batch.entries, &done,
 					 !rc ? err : &unsaved);
+		cmd_signals_end_output();
 		if (!rc && printed == RK_OK)
 			return resume_save(&a->resume, err);
 		if (resume_save(&a->resume, &unsaved))
@@ -568,7 +585,21 @@ append(struct append *a, size_t count, struct rk_error *err)
 		return printed;
 	explain_fence(&a->keyed, there, err);
 	explain(a, skip + (size_t)done.count, count, err);
+	if (a->cmd.done[0] != '\0' && a->input.args == NULL &&
+	    a->signals.count == 0)
+		cmd_add_patience(&a->cmd, err);
 	return err->code;
+}
+
+/* A service is being stopped, and nobody can read its pipe again. */
+static bool
+drains(const struct append *a)
+{
+	const struct input *in = &a->input;
+
+	return a->signals.count == 1 && a->signals.number != SIGINT &&
+	       cmd_now_ms() < a->signals.first_ms + DRAIN_MS &&
+	       in->args == NULL && !in->is_file && !in->is_whole && a->one == 0;
 }
 
 static enum rk_code
@@ -577,7 +608,7 @@ append_all(struct append *a, struct rk_error *err)
 	enum rk_code rc = RK_OK;
 	size_t count;
 
-	while (!rc) {
+	while (!rc && !cmd_has_lost_reader()) {
 		if (a->input.args == NULL && isatty(a->input.fd))
 			cmd_progress_end(); /* The user is typing. */
 		count = input_take(&a->input, &a->signals, a->entries, a->batch,
@@ -585,7 +616,11 @@ append_all(struct append *a, struct rk_error *err)
 		if (count == 0 && a->signals.count == 0 && a->taken == 0 &&
 		    a->one != 0 && a->input.error == 0)
 			count = count_empty_input(&a->cmd, a->one == '1');
-		if (count == 0 || a->signals.count > 0)
+		if (drains(a))
+			count = input_take_rest(&a->input, a->entries, a->batch,
+						batch_bytes(a));
+		if (count == 0 ||
+		    (a->signals.count > 0 && a->input.args != NULL))
 			break;
 		text_check(&a->notes, &a->cmd, &a->input, a->entries, count);
 		cmd_progress(&a->cmd, "appending");
@@ -597,9 +632,40 @@ append_all(struct append *a, struct rk_error *err)
 			       "line %" PRIu64 ": read standard input: %s",
 			       a->input.passed + a->input.passing + 1,
 			       strerror(a->input.error));
-	if (!rc && a->signals.count == 0)
+	if (!rc && a->signals.count == 0 && !cmd_has_lost_reader())
 		rc = resume_end(&a->resume, err);
 	return rc;
+}
+
+/* Say why the program ends early, and count what it leaves behind. */
+static void
+report(struct append *a, enum rk_code rc, const struct rk_error *err)
+{
+	struct cmd *c = &a->cmd;
+	const uint64_t read = input_count_all(&a->input);
+	const bool is_interrupted = a->signals.count > 0;
+	struct rk_error cut;
+
+	c->unconfirmed = read > a->resume.seen ? read - a->resume.seen : 0;
+	c->would_repeat = a->resume.is_own && a->resume.acknowledged > 0;
+	cmd_error(&cut, RK_FAILED, NULL,
+		  "%s: %" PRIu64 " entries are in the log",
+		  is_interrupted ? "interrupted" : "standard output is closed",
+		  a->resume.acknowledged);
+	/* Like any filter, it ends quietly when its reader has gone. */
+	if (!rc && !is_interrupted && !c->verbose)
+		return;
+	if (rc)
+		cmd_fail(c, err);
+	if (!rc && c->unconfirmed > 0 && c->json)
+		cmd_fail(c, &cut);
+	else if (is_interrupted || (!rc && c->unconfirmed > 0))
+		cmd_warn(c, "%s", cut.text);
+	/* An error names one line. */
+	if (c->unconfirmed > (rc ? 1 : 0) && !c->json)
+		cmd_warn(c, "%" PRIu64 " %s read, but not confirmed",
+			 c->unconfirmed,
+			 c->unconfirmed == 1 ? "line was" : "lines were");
 }
 
 /* One message is enough for all entries. */
@@ -794,13 +860,13 @@ main(int argc, char **argv)
 		rk_client_ignore_reserved_keys(a.client, warn_ignored_key, &a);
 	resume_watch(&a.resume, &a.input);
 	cmd_signals_catch(&a.signals, &a.cmd, a.client);
+	cmd_signals_catch_more(&a.signals);
+	signal(SIGPIPE, SIG_IGN);
 	status = (int)append_all(&a, &err);
-	if (status)
-		cmd_fail(&a.cmd, &err);
-	if (a.signals.count > 0)
-		cmd_warn(&a.cmd,
-			 "interrupted: %" PRIu64 " entries are in the log",
-			 a.resume.acknowledged);
+	report(&a, (enum rk_code)status, &err);
+	if (a.signals.count == 0 && cmd_has_lost_reader())
+		a.signals = (struct cmd_signals){
+			.cmd = &a.cmd, .count = 1, .number = SIGPIPE};
 	if (a.signals.count > 0 && status == RK_OK)
 		return cmd_signals_end(&a.signals);
 	rk_client_close(a.client);

@@ -9,6 +9,7 @@
 #include "dump/older.h"
 #include "dump/rows.h"
 #include "dump/stats.h"
+#include "shared/hints.h"
 #include "shared/progress.h"
 
 enum {
@@ -251,6 +252,10 @@ read_files(struct dump *d, const char *path, struct rk_error *err)
 	cmd_progress_reads(&d->cmd, "reading", path,
 			   cmd_reads_most(path, false));
 	rc = rk_reader_open(path, &r, err);
+	if (rc == RK_ABSENT && err->hint[0] == '\0' && path[0] != '/' &&
+	    path[0] != '.' && access(path, F_OK) < 0)
+		snprintf(err->hint, sizeof err->hint, "%s",
+			 hints_find(d->cmd.spec->name, "SOURCE"));
 	if (rc)
 		return rc;
 	if (d->what.follow) {
@@ -302,6 +307,8 @@ read_source(struct dump *d, const char *source, struct rk_error *err)
 		cmd_watch_reader(client);
 	}
 	rc = read_entries(d, client, NULL, err);
+	if (rc && d->what.follow && rk_client_cluster(client)[0] != '\0')
+		cmd_add_patience(&d->cmd, err);
 	rows_flush(&d->rows);
 	rk_client_close(client);
 	return rc;

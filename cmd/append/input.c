@@ -61,7 +61,8 @@ input_open(struct input *in, char **args, int fd, int separator, bool is_whole)
 	if (args != NULL)
 		return;
 	grow(in, is_whole ? INPUT_WHOLE_BYTES + 1 : BUFFER_BYTES);
-	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
+	in->is_file = fstat(fd, &st) == 0 && S_ISREG(st.st_mode);
+	if (in->is_file)
 		in->size_bytes = (uint64_t)st.st_size;
 }
 
@@ -128,6 +129,7 @@ make_space(struct input *in)
 		in->error = EFBIG;
 		in->at_end = true;
 		in->len = 0;
+		in->count++;
 	}
 }
 
@@ -198,10 +200,13 @@ take_ready(struct input *in, struct rk_data *entries, size_t most,
 		if (end == NULL && (!in->at_end || in->error != 0))
 			break; /* The entry is not complete yet. */
 		is_cut = end == NULL && in->separator >= 0;
+		if (is_cut && count > 0 && in->isolates_last)
+			break;
 		if (end == NULL)
 			end = in->data + in->len;
 		in->passing++;
 		if (!is_skipped(in, begin, end)) {
+			in->lacks_end = is_cut;
 			in->is_cut = is_cut && is_written(in->fd);
 			entries[count].data = begin;
 			entries[count].len = (size_t)(end - begin);
@@ -210,6 +215,7 @@ take_ready(struct input *in, struct rk_data *entries, size_t most,
 		in->start = (size_t)(end - in->data);
 		in->start += in->start < in->len; /* The separator. */
 	}
+	in->count += count;
 	return count;
 }
 
@@ -261,6 +267,27 @@ input_take(struct input *in, struct cmd_signals *signals,
 		wait_for_input(in, signals);
 	}
 	return count;
+}
+
+size_t
+input_take_rest(struct input *in, struct rk_data *entries, size_t most,
+		size_t size_bytes)
+{
+	/* The signal may have ended the writer in the middle of a line. */
+	in->at_end = false;
+	return take_ready(in, entries, most, size_bytes);
+}
+
+uint64_t
+input_count_all(struct input *in)
+{
+	struct rk_data entry;
+
+	in->at_end = true;
+	in->error = 0;
+	while (in->args == NULL && take_ready(in, &entry, 1, SIZE_MAX) > 0)
+		continue;
+	return in->count;
 }
 
 bool

@@ -14,11 +14,14 @@ struct input {
 	int separator;
 	/* Of -K, whose blank lines are skipped; NULL: entries have no keys. */
 	const char *key_separator;
-	bool is_json;  /* Entries are JSON lines; blank lines are skipped. */
-	bool is_whole; /* See input_open(). */
-	bool at_end;   /* Nothing more can be read. */
-	int error;     /* errno of a failed read that ended the input; or 0. */
-	bool is_cut;   /* The last entry returned may be half written. */
+	bool is_json;   /* Entries are JSON lines; blank lines are skipped. */
+	bool is_whole;  /* See input_open(). */
+	bool at_end;    /* Nothing more can be read. */
+	int error;      /* errno of a failed read that ended the input; or 0. */
+	bool is_cut;    /* The last entry returned may be half written. */
+	bool is_file;   /* A regular one: what is not appended stays there. */
+	bool lacks_end; /* The last entry returned has no separator. */
+	bool isolates_last;  /* Such an entry is returned alone. */
 	uint64_t size_bytes; /* Of the file; 0: not known. */
 	uint64_t read_bytes;
 	/* Called when no input has arrived for a second; returns whether to
@@ -31,6 +34,7 @@ struct input {
 	/* Arguments or lines that the last input_take() used, blank lines
 	 * included. */
 	uint64_t passing;
+	uint64_t count; /* Of all entries that were returned. */
 	char *data;
 	size_t taken; /* Where the entries of the last call begin. */
 	size_t start; /* Where the input that was not used yet begins. */
@@ -55,6 +59,13 @@ enum rk_watch input_fill(void *user);
  * or at a signal. */
 size_t input_take(struct input *in, struct cmd_signals *signals,
 		  struct rk_data *entries, size_t most, size_t size_bytes);
+
+/* Like input_take(), but read nothing more, and return only whole entries. */
+size_t input_take_rest(struct input *in, struct rk_data *entries, size_t most,
+		       size_t size_bytes);
+
+/* The number of entries that were read, whole or in part. Call this last. */
+uint64_t input_count_all(struct input *in);
 
 /* Whether all entries have been returned. */
 bool input_is_done(const struct input *in);

@@ -26,7 +26,11 @@
  *   input N HASH               of the first N entries; it detects a different
  *                              input, whose entries would be skipped
  *   before N                   only after a session has expired: the entries
- *                              after the first N use a successor of it */
+ *                              after the first N use a successor of it
+ *   fragment INDEX             only if a pipe has ended within the last entry
+ *   pending N                  only while such an entry may be under way
+ *   replaced N                 only after such an entry was appended again,
+ *                              whole; that begins a successor, too */
 
 #define FILE_BYTES 512
 
@@ -51,14 +55,16 @@ parse_input(const char *text, struct resume *r)
 	return text + end + (text[end] == '\n');
 }
 
+/* Read the line `NAME NUMBER`, which may be missing. */
 static const char *
-parse_before(const char *text, struct resume *r)
+parse_number(const char *text, const char *name, uint64_t *value)
 {
 	char number[17] = "0";
 	int end = 0;
 
-	sscanf(text, "before %16[0-9]%n", number, &end);
-	r->before = strtoull(number, NULL, 10);
+	if (strncmp(text, name, strlen(name)) == 0)
+		sscanf(text, "%*s %16[0-9]%n", number, &end);
+	*value = strtoull(number, NULL, 10);
 	return end == 0 ? text : text + end + (text[end] == '\n');
 }
 
@@ -78,7 +84,10 @@ parse(const char *text, struct resume *r)
 	if (end == 0)
 		return false;
 	r->acknowledged = strtoull(number, NULL, 10);
-	text = parse_before(parse_input(text + end, r), r);
+	text = parse_number(parse_input(text + end, r), "before ", &r->before);
+	text = parse_number(text, "fragment ", &r->fragment);
+	text = parse_number(text, "pending ", &r->pending);
+	text = parse_number(text, "replaced ", &r->replaced);
 	/* sscanf() accepts the text without its last newline, too. */
 	return text[0] == '\0' && text[-1] == '\n' &&
 	       r->acknowledged <= CMD_NUMBER_MAX &&
@@ -218,6 +227,13 @@ open_temporary(const struct resume *r, struct temporary *a,
 	}
 }
 
+static int
+put_number(char *to, size_t size, const char *name, uint64_t value)
+{
+	return value > 0 ? snprintf(to, size, "%s %" PRIu64 "\n", name, value)
+			 : 0;
+}
+
 /* Write the new file, rename it over the old one, and close it. */
 static enum rk_code
 replace_file(const struct resume *r, struct temporary *a, struct rk_error *err)
@@ -232,9 +248,14 @@ replace_file(const struct resume *r, struct temporary *a, struct rk_error *err)
 		       "\n",
 		       r->session, r->cluster[0] != '\0' ? r->cluster : "-",
 		       r->acknowledged, r->acknowledged, r->hash);
-	if (r->before > 0)
-		len += snprintf(text + len, sizeof text - (size_t)len,
-				"before %" PRIu64 "\n", r->before);
+	len += put_number(text + len, sizeof text - (size_t)len, "before",
+			  r->before);
+	len += put_number(text + len, sizeof text - (size_t)len, "fragment",
+			  r->fragment);
+	len += put_number(text + len, sizeof text - (size_t)len, "pending",
+			  r->pending);
+	len += put_number(text + len, sizeof text - (size_t)len, "replaced",
+			  r->replaced);
 	ok = write(a->fd, text, (size_t)len) == len && fsync(a->fd) == 0 &&
 	     rename(a->path, r->path) == 0;
 	if (close(a->fd) == 0 && ok && cmd_sync_directory_of(r->path))
@@ -353,33 +374,76 @@ resume_watch(struct resume *r, struct input *input)
 {
 	r->input = input;
 	input->user = r;
+	input->isolates_last =
+		r->path != NULL && !input->is_file && !input->is_whole;
 	input->on_idle = r->path != NULL ? on_idle : NULL;
 }
 
 static enum rk_code
-refuse_input(const struct resume *r, struct rk_error *err)
+refuse_input(struct resume *r, struct rk_error *err)
 {
+	r->seen = 0;
 	return cmd_error(
 		err, RK_REJECTED,
-		"use another file for this input, or none; a rotated log is a "
-		"different input",
+		"it must repeat byte for byte, but a rotated log is a "
+		"different "
+		"input: use another file only if it has none of these entries",
 		"%s belongs to a different input: its entries 1 to %" PRIu64
 		" were different",
 		r->path, r->acknowledged);
+}
+
+/* A hash as a number of the file; never 0. */
+static uint64_t
+in_short(uint64_t hash)
+{
+	return (hash >> 16) + 1;
+}
+
+/* Whether a beginning of `entry` takes `hash` to `wanted`, in short. */
+static bool
+has_fragment(uint64_t hash, const struct rk_data *entry, uint64_t wanted)
+{
+	const unsigned char *p = entry->data;
+	size_t len;
+
+	for (len = 1; len < entry->len; len++) {
+		hash = (hash ^ p[len - 1]) * HASH_PRIME;
+		if (in_short((hash ^ len) * HASH_PRIME) == wanted)
+			return true;
+	}
+	return false;
+}
+
+/* The number of the next entry may be taken by a fragment of it. */
+static void
+check_pending(struct resume *r, const struct rk_data *next)
+{
+	if (r->pending == 0 || !has_fragment(r->hash, next, r->pending))
+		return;
+	cmd_warn(r->cmd,
+		 "an earlier run may have appended only the beginning of line "
+		 "%" PRIu64 ", which is now appended whole",
+		 r->acknowledged + 1);
+	r->before = r->acknowledged;
+	r->replaced = r->pending;
+	r->pending = 0;
 }
 
 enum rk_code
 resume_skip(struct resume *r, const struct rk_data *entries, size_t *count,
 	    size_t *skip, struct rk_error *err)
 {
-	uint64_t left = r->acknowledged - r->seen;
+	uint64_t left = r->acknowledged - r->seen, before_last = 0;
 	size_t i;
 
 	*skip = left < *count ? (size_t)left : *count;
 	r->is_cut = r->path != NULL && r->input->is_cut && *skip < *count;
 	*count -= r->is_cut;
-	for (i = 0; i < *skip; i++)
+	for (i = 0; i < *skip; i++) {
+		before_last = r->seen_hash;
 		r->seen_hash = hash_add(r->seen_hash, &entries[i]);
+	}
 	r->seen += *skip;
 	if (*skip == 0 || r->seen < r->acknowledged)
 		return RK_OK;
@@ -387,11 +451,22 @@ resume_skip(struct resume *r, const struct rk_data *entries, size_t *count,
 		r->hash = r->seen_hash;
 	if (r->hash == r->seen_hash)
 		return RK_OK;
-	return refuse_input(r, err);
+	if (r->fragment == 0 ||
+	    !has_fragment(before_last, &entries[--*skip], in_short(r->hash)))
+		return refuse_input(r, err);
+	cmd_warn(r->cmd,
+		 "the entry at index %" PRIu64 " has only the beginning of "
+		 "line %" PRIu64 ", which is now appended whole",
+		 r->fragment, r->acknowledged);
+	r->before = r->seen = --r->acknowledged;
+	r->hash = r->seen_hash = before_last;
+	r->replaced = r->fragment;
+	r->fragment = 0;
+	return RK_OK;
 }
 
 enum rk_code
-resume_end(const struct resume *r, struct rk_error *err)
+resume_end(struct resume *r, struct rk_error *err)
 {
 	if (r->is_cut)
 		return cmd_error(
@@ -455,7 +530,8 @@ name_successor(const struct resume *r, uint64_t before, char id[17])
 	const struct rk_data name = {r->session, strlen(r->session)};
 
 	snprintf(id, 17, "%016" PRIx64,
-		 (hash_add(EMPTY_HASH, &name) ^ before) * HASH_PRIME);
+		 (hash_add(EMPTY_HASH + r->replaced, &name) ^ before) *
+			 HASH_PRIME);
 }
 
 /* Set the session and the first number of the next batch. */
@@ -464,7 +540,7 @@ number(struct resume *r, struct rk_batch *batch)
 {
 	batch->session = r->session;
 	batch->first_seq = r->acknowledged + 1 - r->before;
-	if (r->path == NULL || r->before == 0)
+	if (r->path == NULL || (r->before == 0 && r->replaced == 0))
 		return;
 	name_successor(r, r->before, r->successor);
 	batch->session = r->successor;
@@ -493,8 +569,14 @@ resume_append(struct resume *r, struct rk_client *client,
 	      const struct rk_later *later, struct rk_appended *done,
 	      rk_index *there, struct rk_error *err)
 {
+	struct rk_error ignored;
 	enum rk_code rc;
 
+	check_pending(r, &batch->entries[0]);
+	if (r->input->isolates_last && r->input->lacks_end) {
+		r->pending = in_short(hash_add(r->hash, &batch->entries[0]));
+		(void)!resume_save(r, &ignored);
+	}
 	number(r, batch);
 	rc = append(r, client, batch, keyed, later, done, there, err);
 	if (done->expired && done->count == 0 &&
@@ -506,6 +588,11 @@ resume_append(struct resume *r, struct rk_client *client,
 		rc = append(r, client, batch, keyed, later, done, there, err);
 	}
 	note(r, batch->entries, (size_t)done->count);
+	if (done->count > 0)
+		r->fragment = r->pending = 0;
+	if (!rc && r->input->isolates_last && r->input->lacks_end)
+		r->fragment = done->runs[done->run_count - 1].first +
+			      done->runs[done->run_count - 1].count - 1;
 	snprintf(r->cluster, sizeof r->cluster, "%s",
 		 rk_client_cluster(client));
 	return rc;

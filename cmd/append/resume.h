@@ -14,6 +14,13 @@ struct resume {
 	bool is_own; /* The session's name was made by this run. */
 	/* Entries of the input before the session's number 1. */
 	uint64_t before;
+	/* The last acknowledged entry came from a pipe without its separator,
+	 * and has this index; 0: no such entry. */
+	rk_index fragment;
+	/* The hash with such an entry that is being sent, in short; or 0. */
+	uint64_t pending;
+	/* One of these two, for the last entry that was completed; or 0. */
+	uint64_t replaced;
 	char successor[17]; /* With a file and `before`: the session in use. */
 	char cluster[65];   /* Empty: not known yet. */
 	uint64_t acknowledged; /* Entries 1 to this are committed. */
@@ -48,8 +55,7 @@ RK_CHECKED enum rk_code resume_skip(struct resume *r,
 
 /* The input has ended. RK_REJECTED if it had some entries, but fewer than are
  * in the log, or if its last entry was not complete. */
-RK_CHECKED enum rk_code resume_end(const struct resume *r,
-				   struct rk_error *err);
+RK_CHECKED enum rk_code resume_end(struct resume *r, struct rk_error *err);
 
 /* Append the next entries: set the batch's session and sequence numbers, then
  * call rk_client_append_keyed(), or rk_client_append_whole() if the input is

@@ -35,22 +35,23 @@ cmd_signals_take(struct cmd_signals *s)
 	if (read(s->fd, &info, sizeof info) != (ssize_t)sizeof info)
 		return;
 	s->number = (int)info.ssi_signo;
-	s->count++;
+	if (s->count++ == 0)
+		s->first_ms = cmd_now_ms();
 }
 
 /* A service manager sends only one SIGTERM, and the reply may never come. So
  * the program sends itself the second one. */
 static void
-repeat_sigterm(void)
+repeat_signal(int number)
 {
 	const struct itimerspec soon = {.it_value.tv_sec = TERM_WAIT_S};
 	struct sigevent event = {.sigev_notify = SIGEV_SIGNAL,
-				 .sigev_signo = SIGTERM};
+				 .sigev_signo = number};
 	timer_t timer;
 
 	if (timer_create(CLOCK_MONOTONIC, &event, &timer) < 0 ||
 	    timer_settime(timer, 0, &soon, NULL) < 0)
-		raise(SIGTERM);
+		raise(number);
 }
 
 static enum rk_watch
@@ -61,8 +62,8 @@ on_signal(void *user)
 	cmd_signals_take(s);
 	if (s->count > 1 || s->is_final)
 		return RK_WATCH_CANCEL;
-	if (s->number == SIGTERM) {
-		repeat_sigterm();
+	if (s->number != SIGINT) {
+		repeat_signal(s->number);
 		return RK_WATCH_ON;
 	}
 	cmd_note(s->cmd, "interrupted: waiting for the reply to the last "
@@ -83,6 +84,65 @@ cmd_signals_catch(struct cmd_signals *s, const struct cmd *c,
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	s->fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	rk_client_watch(client, s->fd, on_signal, s);
+}
+
+/* The signals of cmd_signals_catch_more(), and one that came during output. */
+static sigset_t watched;
+static volatile sig_atomic_t postponed;
+
+static void
+on_output_signal(int number)
+{
+	const int before = errno;
+
+	if (number == SIGALRM) {
+		(void)dup2(open("/dev/null", O_RDONLY), STDOUT_FILENO);
+	} else {
+		postponed = number;
+		alarm(TERM_WAIT_S);
+	}
+	errno = before;
+}
+
+void
+cmd_signals_catch_more(const struct cmd_signals *s)
+{
+	static const int all[] = {SIGINT,  SIGTERM, SIGHUP,
+				  SIGQUIT, SIGUSR1, SIGUSR2};
+	const struct sigaction handled = {.sa_handler = on_output_signal,
+					  .sa_flags = SA_RESTART};
+	struct sigaction old;
+	size_t i;
+
+	sigemptyset(&watched);
+	for (i = 0; i < sizeof all / sizeof *all; i++) {
+		if (i >= 2 && sigaction(all[i], NULL, &old) == 0 &&
+		    old.sa_handler == SIG_IGN)
+			continue;
+		sigaddset(&watched, all[i]);
+		sigprocmask(SIG_BLOCK, &watched, NULL);
+		sigaction(all[i], &handled, NULL);
+	}
+	(void)signalfd(s->fd, &watched, 0);
+}
+
+void
+cmd_signals_begin_output(void)
+{
+	signal(SIGALRM, on_output_signal);
+	sigprocmask(SIG_UNBLOCK, &watched, NULL);
+}
+
+void
+cmd_signals_end_output(void)
+{
+	sigprocmask(SIG_BLOCK, &watched, NULL);
+	if (postponed != 0) {
+		alarm(0);
+		raise(postponed);
+	}
+	postponed = 0;
+	signal(SIGALRM, SIG_DFL);
 }
 
 int

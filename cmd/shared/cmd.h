@@ -67,6 +67,10 @@ struct cmd {
 	 * cmd_done(). */
 	char done[80];
 	bool may_have_more; /* Whether more was done is not known. */
+	bool would_repeat;  /* The same command would do that again. */
+	/* For the error object of raft-append: lines that it has read, and that
+	 * are not known to be in the log. */
+	uint64_t unconfirmed;
 };
 
 /* Set the defaults, and reset the inherited signal mask and the actions of
@@ -82,6 +86,10 @@ RK_CHECKED enum rk_code cmd_try_configure(struct cmd *c, struct rk_error *err);
 /* Add to the hint where the settings came from, if client.conf has any: the
  * user may not know of that file. */
 void cmd_add_sources(struct rk_error *err);
+
+/* A stream has worked, and then failed. If its time limit is the cause, add to
+ * the hint how to lift that. */
+void cmd_add_patience(const struct cmd *c, struct rk_error *err);
 
 /* The options of this call that choose the cluster and the credentials, quoted
  * for a shell, each after a blank; or "". */
@@ -172,6 +180,9 @@ void cmd_done(struct cmd *c, const char *format, ...)
 bool cmd_is_written(void);
 bool cmd_flush(void);
 
+/* Whether a write to stdout has failed because its reader has gone. */
+bool cmd_has_lost_reader(void);
+
 /* Call this before printing a secret or a snapshot. If stdout is a file, only
  * its owner keeps access; warns if that cannot be done. */
 void cmd_protect_output(const struct cmd *c);
@@ -234,12 +245,22 @@ struct cmd_signals {
 	const struct cmd *cmd;
 	bool is_final; /* The first signal cancels the request. */
 	int fd;
-	int count;  /* Number of signals so far. */
-	int number; /* Number of the last signal. */
+	int count;         /* Number of signals so far. */
+	int number;        /* Number of the last signal. */
+	uint64_t first_ms; /* When the first one came. */
 };
 
 void cmd_signals_catch(struct cmd_signals *s, const struct cmd *c,
 		       struct rk_client *client);
+
+/* Treat SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2 like SIGTERM, unless they are
+ * ignored. */
+void cmd_signals_catch_more(const struct cmd_signals *s);
+
+/* Put these around writes to standard output. If they still block two seconds
+ * after one of the signals, they fail. */
+void cmd_signals_begin_output(void);
+void cmd_signals_end_output(void);
 
 /* Read a signal from s->fd, if there is one, while no client call runs. */
 void cmd_signals_take(struct cmd_signals *s);

@@ -1,6 +1,7 @@
 /* print.c - print messages, errors and text. */
 
 #include <errno.h>
+#include <inttypes.h>
 #include <locale.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -28,6 +29,12 @@ cmd_flush(void)
 {
 	fflush(stdout);
 	return cmd_is_written();
+}
+
+bool
+cmd_has_lost_reader(void)
+{
+	return output_error == EPIPE;
 }
 
 static bool
@@ -300,10 +307,12 @@ cmd_print_bar(double width)
 }
 
 static void
-print_problem(const struct rk_error *err, const char *outcome)
+print_problem(const struct cmd *c, const struct rk_error *err,
+	      const char *outcome)
 {
-	bool may_repeat =
-		err->code == RK_UNREACHABLE || err->code == RK_NO_LEADER;
+	const bool may_repeat =
+		!c->would_repeat &&
+		(err->code == RK_UNREACHABLE || err->code == RK_NO_LEADER);
 
 	fprintf(stderr, "{\"type\":\"/v1/problems/%s%s\",\"exit\":%d,",
 		err->code == RK_UNKNOWN ? "outcome-" : "",
@@ -312,6 +321,8 @@ print_problem(const struct rk_error *err, const char *outcome)
 	cmd_print_json_text(stderr, err->text);
 	fprintf(stderr, ",\"outcome\":\"%s\",\"retryable\":%s", outcome,
 		may_repeat ? "true" : "false");
+	if (c->unconfirmed > 0)
+		fprintf(stderr, ",\"unconfirmed\":%" PRIu64, c->unconfirmed);
 	if (err->hint[0] != '\0') {
 		fprintf(stderr, ",\"hint\":");
 		cmd_print_json_text(stderr, err->hint);
@@ -344,7 +355,7 @@ print_error(const struct cmd *c, const struct rk_error *err,
 
 	if (c->json) {
 		fputs(prefix, stderr);
-		print_problem(err, outcome);
+		print_problem(c, err, outcome);
 		return;
 	}
 	cmd_print_lead(c, LOG_ERR);
@@ -359,6 +370,19 @@ print_error(const struct cmd *c, const struct rk_error *err,
 			"%s  give that command the same options:", prefix);
 		print_message(LOG_ERR, cmd_given_options());
 	}
+}
+
+void
+cmd_add_patience(const struct cmd *c, struct rk_error *err)
+{
+	const size_t len = strlen(err->hint);
+
+	if ((err->code == RK_UNREACHABLE || err->code == RK_NO_LEADER ||
+	     err->code == RK_UNKNOWN) &&
+	    c->client.timeout_ms != 0)
+		snprintf(err->hint + len, sizeof err->hint - len,
+			 "%swith -t 0, %s waits out an outage",
+			 len > 0 ? "; " : "", c->spec->name);
 }
 
 int

@@ -222,7 +222,10 @@ key_request_read(struct node *n, struct key_request *q)
 			return false;
 		if (inbound_method(r) == INBOUND_DELETE) {
 			q->w->body.keys.type = RK_ENTRY_DELETE;
-			write_options_add(&q->terms, q->terms.key, KEY_EXISTS);
+			/* In a copy of a log, each line takes its number. */
+			if (inbound_query(r, "always") == NULL)
+				write_options_add(&q->terms, q->terms.key,
+						  KEY_EXISTS);
 		}
 		return true;
 	}

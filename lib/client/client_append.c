@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "entry/json_lines.h"
 #include "entry/key.h"
 #include "entry/line.h"
 #include "records/run_due.h"
@@ -47,6 +48,7 @@ struct piece {
 	size_t from;
 	size_t count;
 	bool has_wrong_keys; /* Keys that are ignored, and no other. */
+	char deleted[LIMIT_KEY_BYTES + 1]; /* Its one line deletes this key. */
 };
 
 static bool
@@ -104,6 +106,43 @@ own_key(const struct rk_data *entry, struct rk_error *why)
 						       : KEY_INVALID;
 	json_decref(root);
 	return kind;
+}
+
+/* Whether an entry in JSON deletes a key; if so, copy that to `key`. */
+static bool
+read_deletion(const struct rk_data *entry, char key[LIMIT_KEY_BYTES + 1])
+{
+	static const char word[] = "\"delete\"";
+	const struct slice text = {entry->data, entry->len};
+	json_auto_t *root = NULL;
+	struct rk_error ignored;
+
+	if (memmem(text.data, text.len, word, sizeof word - 1) == NULL ||
+	    own_key(entry, &ignored) != KEY_VALID ||
+	    json_read_few(text, text.len, LIMIT_LINE_VALUES, &root, &ignored) ||
+	    !json_lines_is_deletion(root))
+		return false;
+	snprintf(key, LIMIT_KEY_BYTES + 1, "%s",
+		 json_string_value(json_object_get(root, "key")));
+	return true;
+}
+
+/* A deletion is a piece of its own. */
+static struct piece
+split_at_deletion(struct piece p)
+{
+	char key[LIMIT_KEY_BYTES + 1];
+	size_t i = 0;
+
+	if (!p.batch->is_json || p.keyed == NULL || p.later != NULL)
+		return p;
+	while (i < p.count &&
+	       !read_deletion(&p.batch->entries[p.from + i], key))
+		i++;
+	if (i == 0)
+		memcpy(p.deleted, key, sizeof key);
+	p.count = i > 0 ? i : 1;
+	return p;
 }
 
 /* Whether any write option is set, apart from the entries' own keys. */
@@ -299,7 +338,7 @@ next_piece(const struct client *c, struct piece p, size_t max_count)
 	if (p.keyed != NULL && p.keyed->separator != NULL &&
 	    !p.batch->is_json && form_of(p) == FORM_JSON)
 		p.count = 1;
-	return split_by_keys(c, p);
+	return split_by_keys(c, split_at_deletion(p));
 }
 
 static void
@@ -416,6 +455,12 @@ put_path(struct bytes *path, struct piece p, enum form form, bool has_keys)
 	const char *query = form_query[form];
 	char time[25];
 
+	if (p.deleted[0] != '\0') {
+		bytes_append_text(path, "/v1/keys/");
+		keys_put_text(path, p.deleted);
+		bytes_append_text(path, "?always=1");
+		return;
+	}
 	if (p.later == NULL) {
 		bytes_printf(path, "%s%s", has_keys ? "/v1/keys" : "/v1/log",
 			     query);
@@ -436,11 +481,14 @@ append_piece(struct client *c, struct piece p, struct client_deadline *deadline,
 {
 	const char *headers[] = {"Accept: application/json", NULL, NULL, NULL};
 	char key[LIMIT_SESSION_ID + 48];
-	enum form form = form_of(p);
+	const bool deletes = p.deleted[0] != '\0';
+	const struct rk_keyed conditions = {
+		.only_if = deletes ? p.keyed->only_if : NULL};
+	const enum form form = deletes ? FORM_ONE : form_of(p);
 	bool has_keys = needs_keys(p);
 	struct bytes path = {.data = NULL};
 	struct bytes body = {.data = NULL};
-	struct client_request request = {.method = "POST",
+	struct client_request request = {.method = deletes ? "DELETE" : "POST",
 					 .headers = headers,
 					 .max_reply_bytes = REPLY_BYTES,
 					 .nothing_done = "nothing was appended",
@@ -460,7 +508,9 @@ append_piece(struct client *c, struct piece p, struct client_deadline *deadline,
 	}
 	c->reply.status = 0;
 	put_path(&path, p, form, has_keys);
-	rc = has_keys ? keys_put_query(&path, p.keyed, err) : RK_OK;
+	rc = has_keys ? keys_put_query(&path, deletes ? &conditions : p.keyed,
+				       err)
+		      : RK_OK;
 	if (p.ticket != NULL)
 		bytes_printf(&path, "&ticket=%s", p.ticket);
 	if (has_keys && c->job != NULL) {
@@ -470,7 +520,8 @@ append_piece(struct client *c, struct piece p, struct client_deadline *deadline,
 	bytes_append_char(&path, '\0');
 	if (!rc) {
 		request.path = (const char *)path.data;
-		body_encode(&body, p, form);
+		if (!deletes)
+			body_encode(&body, p, form);
 		request.body = (struct slice){body.data, body.len};
 		rc = client_call(c, &request, deadline, err);
 	}
@@ -481,6 +532,9 @@ append_piece(struct client *c, struct piece p, struct client_deadline *deadline,
 				 : "");
 	if (rc && has_keys)
 		rc = keys_explain(c, &request, err);
+	if (rc == RK_ABSENT && deletes)
+		error_hint(err, "an older leader deletes only keys that exist; "
+				"upgrade all members");
 	bytes_close(&path);
 	bytes_close(&body);
 	if (rc)
@@ -531,6 +585,9 @@ append_pieces(struct client *c, struct piece all, struct rk_appended *done,
 		rc = append_piece(c, p, &deadline, done, &last);
 		if (!rc) {
 			done->count += p.count;
+			/* A batch may have thousands. */
+			if (p.deleted[0] != '\0')
+				deadline = client_deadline_begin(c);
 		} else if (!is_whole && is_refused_for_content(c, rc) &&
 			   p.count > 1) {
 			/* Bisect to find the invalid entry. */

@@ -33,6 +33,17 @@ add_data(struct json_lines *j, const json_t *root, struct rk_error *err)
 	return RK_OK;
 }
 
+bool
+json_lines_is_deletion(const json_t *line)
+{
+	const char *type = json_string_value(json_object_get(line, "type"));
+
+	/* With data, the type is the user's own. */
+	return type != NULL && strcmp(type, "delete") == 0 &&
+	       json_string_length(json_object_get(line, "data")) == 0 &&
+	       json_object_get(line, "data_base64") == NULL;
+}
+
 /* Give the last entry its key, if it has one. */
 static enum rk_code
 add_key(struct json_lines *j, const json_t *root, struct rk_error *err)
@@ -44,6 +55,13 @@ add_key(struct json_lines *j, const json_t *root, struct rk_error *err)
 	if (json_get_data(root, "key", &key, err) ||
 	    key_check(key.data, key.len, err))
 		return err->code;
+	if (json_lines_is_deletion(root)) {
+		error_set(err, RK_USAGE,
+			  "a deletion needs a request of its own");
+		return error_hint(
+			err, "use a raft-append newer than 0.3.0, without "
+			     "--all-or-nothing, --if=INDEX, --at and --in");
+	}
 	j->entries[j->count - 1].key_len = key.len;
 	bytes_append(&j->keys, key.data, key.len);
 	return RK_OK;

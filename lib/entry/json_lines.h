@@ -6,6 +6,7 @@
 #define ENTRY_JSON_LINES_H
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "raftkit.h"
 
 struct json_entry {
@@ -31,6 +32,9 @@ struct json_lines {
 
 /* Read lines of about `bytes`, and at least one. True: reading has ended. */
 bool json_lines_read(struct json_lines *j, size_t bytes);
+
+/* Whether the line is that of a deleted key, as from raft-dump -J. */
+bool json_lines_is_deletion(const json_t *line);
 
 void json_lines_close(struct json_lines *j);
 

@@ -1,0 +1,233 @@
+#!/usr/bin/env bats
+# Pipelines that run for good: how raft-append ends, and when a follower does.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	cluster_start 1
+}
+
+teardown() {
+	local pid
+	for pid in $(jobs -p); do
+		kill -KILL "$pid" 2>/dev/null || true
+	done
+	cluster_stop
+}
+
+logged() {
+	raft-dump --raw | wc -l
+}
+
+has_logged() { # COUNT
+	[ "$(logged)" -eq "$1" ]
+}
+
+ends_with() { # STATUS PID
+	local status=0
+	wait "$2" || status=$?
+	[ "$status" -eq "$1" ]
+}
+
+# Set `shipper` to a raft-append that reads descriptor 5, and has appended one line.
+start_shipper() { # OPTION...
+	mkfifo pipe
+	raft-append --print=none "$@" <pipe 2>said 3>&- &
+	shipper=$!
+	exec 5>pipe
+	echo '{"data":"first"}' >&5
+	wait_for has_logged 1
+}
+
+# More than a pipe holds, so the shipper has read most of them.
+write_lines() {
+	seq -f '{"data":"%050.0f"}' 5000 >&5
+}
+
+has_read_all() {
+	python3 -c 'import fcntl, sys, termios; sys.exit(any(fcntl.ioctl(5, termios.FIONREAD, b"0000")))'
+}
+
+@test "raft-append: after SIGTERM it appends what it has read, or counts it" {
+	start_shipper
+	raft-cluster pause 1
+	write_lines
+	printf half >&5
+	wait_for has_read_all
+	kill "$shipper"
+	raft-cluster resume 1
+	# On a busy machine it may run out of time.
+	wait "$shipper" || true
+	[[ $(<said) =~ interrupted:\ ([0-9]+)\ entries.*:\ ([0-9]+)\ lines?\ w ]]
+	[ $((BASH_REMATCH[1] + BASH_REMATCH[2])) -eq 5002 ]
+	[ "$(logged)" -ge "${BASH_REMATCH[1]}" ]
+	[ "$(raft-dump --raw | grep -c half)" -eq 0 ]
+}
+
+@test "raft-append: after SIGHUP with a silent cluster, its JSON counts what it has read" {
+	start_shipper -J -t 0
+	raft-cluster pause 1
+	write_lines
+	wait_for has_read_all
+	kill -HUP "$shipper"
+	ends_with 6 "$shipper"
+	head -n 1 said | holds '.unconfirmed == 5000 and .outcome == "unknown"'
+}
+
+@test "raft-append: it counts the lines behind one that is refused" {
+	printf '%s\n' a=1 wrong b=2 c=3 >in
+	run -2 raft-append -K= --print=none <in
+	[[ $output == *'3 lines were read, but not confirmed' ]]
+	printf '%s\n' '{"data":"a"}' '{"a":1}' '' '{"data":"b"}' '{"data":"c"}' >in
+	run -2 --separate-stderr raft-append -J --print=none <in
+	holds '.unconfirmed == 3 and .outcome == "partial"' <<<"$stderr"
+}
+
+@test "raft-append -v: it counts what it has read if its reader goes" {
+	seq 100000 >in
+	raft-append -v -w 100 <in 2>said | head -n 1
+	[[ $(<said) =~ closed:\ ([0-9]+)\ entries.*:\ ([0-9]+)\ lines\ were ]]
+	has_logged "${BASH_REMATCH[1]}"
+	[ $((BASH_REMATCH[1] + BASH_REMATCH[2])) -le 100000 ]
+}
+
+@test "raft-append: after an outage it names -t 0, and advises no repeat that would duplicate" {
+	start_shipper -J -t 1s
+	raft-cluster kill 1
+	echo '{"data":"second"}' >&5
+	ends_with 4 "$shipper"
+	holds '.outcome == "partial" and .retryable == false and (.hint | test("-t 0"))' said
+}
+
+@test "raft-append: with a session, the same command can be repeated after an outage" {
+	start_shipper -J -t 1s --session=s
+	raft-cluster kill 1
+	echo '{"data":"second"}' >&5
+	ends_with 4 "$shipper"
+	holds '.outcome == "partial" and .retryable' said
+}
+
+@test "raft-append --resume: a line that a dying producer has cut is appended whole" {
+	local bytes
+	seq -f 'request %.0f served' 5 >in
+	# Twice within the first line, and once in a later one.
+	for bytes in 3 9 40; do
+		head -c "$bytes" in | raft-append --resume=ck --print=none
+	done
+	run -0 raft-append --resume=ck --print=none < <(cat in)
+	[[ $output =~ index\ ([0-9]+)\ has\ only\ the\ beginning\ of\ line\ 3 ]]
+	[ "$(raft-dump --raw -i "${BASH_REMATCH[1]}")" = reques ]
+	raft-append --resume=ck <in
+	raft-dump --raw | grep 'served$' | cmp - in
+	has_logged 8
+	# A whole line that is longer is a different input.
+	echo 1 | raft-append --resume=other
+	run -7 raft-append --resume=other < <(echo 12)
+}
+
+@test "raft-append --resume: so is one whose fragment was committed, but not confirmed" {
+	start_shipper --resume=ck -t 1s
+	raft-cluster pause 1
+	printf half >&5
+	exec 5>&-
+	ends_with 6 "$shipper"
+	raft-cluster resume 1
+	wait_for has_logged 2
+	printf '%s\n' '{"data":"first"}' 'half and half' more | raft-append --resume=ck
+	[ "$(raft-dump --raw | tail -n +2 | paste -sd,)" = 'half,half and half,more' ]
+}
+
+@test "raft-append: a signal ends it although nobody reads its output" {
+	mkfifo unread
+	exec 5<>unread
+	seq 100000 >in
+	raft-append <in >unread 2>said 3>&- &
+	wait_for grep pipe_write "/proc/$!/wchan"
+	kill -HUP $!
+	ends_with 129 $!
+	grep 'were read, but not confirmed' said
+}
+
+@test "raft-append -J: a deletion is performed, once, also of a key that is not there" {
+	raft-append -K= a=1 b=2
+	raft-append -k a --delete
+	raft-append -k b --delete
+	raft-append -K= b=3
+	raft-dump -J -y data,delete >copy
+	echo '{"type":"delete","key":"none"}' >>copy
+	echo '{"type":"delete","key":"b","data":"3"}' >>copy
+	for _ in 1 2; do
+		[ "$(raft-append -J --session=s <copy | wc -l)" -eq 7 ]
+	done
+	[ "$(raft-dump --latest --format='%k=%d ')" = 'b=3 ' ]
+	[ "$(raft-dump -J -y data,delete | wc -l)" -eq 12 ]
+	run -2 raft-append -J --all-or-nothing <copy
+	[[ $output == *'a deletion needs a request of its own'* ]]
+}
+
+# ---- followers ----
+
+forget_all() {
+	raft-forget -q --yes --before="$(seq 10 | raft-append | tail -n 1)"
+}
+
+start_follower() { # OPTION...
+	raft-dump -f -t 0 --format='%k=%d\n' "$@" >out 2>said 3>&- &
+	follower=$!
+	wait_for test -s out
+}
+
+has_printed() { # TEXT
+	[ "$(xargs <out)" = "$1" ]
+}
+
+# Run a command while the follower has no connection, and forget what that appends.
+while_away() { # COMMAND...
+	kill -STOP "$follower"
+	raft-cluster kill 1
+	raft-cluster restart 1
+	"$@"
+	forget_all
+	kill -CONT "$follower"
+}
+
+@test "follower: it resumes behind forgotten entries that it has passed" {
+	raft-append -k alarm/a one
+	start_follower -k 'alarm/*'
+	forget_all
+	raft-dump -n 1
+	raft-cluster restart 1
+	raft-append -k alarm/b two
+	wait_for has_printed 'alarm/a=one alarm/b=two'
+}
+
+@test "follower: one that was away ends only if its key has changed meanwhile" {
+	raft-append -k alarm one
+	start_follower -k alarm
+	while_away true
+	raft-append -k alarm two
+	wait_for has_printed 'alarm=one alarm=two'
+	while_away raft-append -k alarm three
+	ends_with 3 "$follower"
+}
+
+@test "follower: with --latest, one that was away ends only if it has missed a deletion" {
+	raft-append -K= a=1 b=1 c=1
+	start_follower --latest
+	raft-append -k c --delete
+	wait_for has_printed 'a=1 b=1 c=1 c='
+	while_away raft-append -K= b=2 d=1
+	wait_for has_printed 'a=1 b=1 c=1 c= b=2 d=1'
+	while_away raft-append -k a --delete
+	ends_with 3 "$follower"
+	grep 'deletion of a key' said
+}
+
+@test "follower: after an outage it names -t 0" {
+	raft-append a
+	start_follower -t 1s
+	raft-cluster kill 1
+	ends_with 4 "$follower"
+	grep -e '-t 0' said
+}
