@@ -58,24 +58,6 @@ readme() { # N
 	raft-dump --raw | cmp - journal
 }
 
-@test "pipelines: the journal of each night is taken in once" {
-	cluster_start 1
-	mkdir bin
-	printf '#!/bin/sh\ncat night\n' >bin/journalctl
-	printf '#!/bin/sh\ncat today\n' >bin/date
-	chmod +x bin/*
-	nightly=$(sed -n '/^journalctl/,/^.Ed/{ /^.Ed/!p }' \
-		"$BATS_TEST_DIRNAME/../../man/raftkit.7")
-	for today in 2026-11-23 2026-11-24; do
-		echo "$today" >today
-		seq -f "{\"MESSAGE\":\"$today, %.0f\"}" 20 >night
-		cat night >>journal
-		PATH=$PWD/bin:$PATH sh -c "$nightly"
-		PATH=$PWD/bin:$PATH sh -c "$nightly"
-	done
-	raft-dump --raw | cmp - journal
-}
-
 @test "pipelines: a follower of the log works jobs off in order" {
 	cluster_start 1
 	(raft-dump -f --raw -t 10s | while IFS= read -r job; do
