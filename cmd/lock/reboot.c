@@ -166,7 +166,7 @@ struct finds {
 	bool wants_erased; /* Instead, those that are erased and have no lease.
 			    */
 	bool has_current;  /* This host has taken a slot in this boot. */
-	bool has_other;    /* A slot is held that does not match. */
+	bool has_other;    /* A slot is held without --until-back. */
 	size_t count;
 	rk_index entries[SLOTS_MOST + 1]; /* To delete, by slot; or 0. */
 };
@@ -192,11 +192,13 @@ on_entry(void *user, const struct rk_entry *entry)
 	struct finds *f = user;
 	const struct reboot *r = f->reboot;
 	unsigned slot = slots_find(f->name, entry);
+	struct holder h;
 
 	if (slot == 0)
 		return true;
 	if (!matches(f, entry)) {
-		f->has_other = true;
+		holder_parse(&h, (struct rk_data){entry->data, entry->len});
+		f->has_other |= !h.is_until_back;
 		return true;
 	}
 	f->count++;
@@ -267,8 +269,8 @@ reboot_release(const struct reboot *r, const struct cmd *c, const char *name,
 		cmd_note(c, "this host has not rebooted since it took the "
 			    "lock, so it keeps it; see --break");
 	else if (!rc && f.count == 0 && f.has_other)
-		cmd_note(c, "the lock stays held: this host has not taken it "
-			    "with --until-back; see raft-status --work");
+		cmd_note(c, "the lock stays held: it was not taken with "
+			    "--until-back; see raft-status --work");
 	return rc;
 }
 

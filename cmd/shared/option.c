@@ -570,6 +570,15 @@ edit_distance(const char *a, const char *b)
 	return row[len];
 }
 
+/* With more edits than a third of it, `typed` is another word. A short one may
+ * have two, if it begins right. */
+static bool
+is_typo(const char *typed, const char *name, size_t edits)
+{
+	return edits <= strlen(typed) / 3 ||
+	       (edits <= 2 && strncmp(typed, name, 2) == 0);
+}
+
 static const char *
 data_hint(const struct cmd *c)
 {
@@ -614,7 +623,7 @@ refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 {
 	const bool is_long = strncmp(word, "--", 2) == 0;
 	const char *best = NULL, *hint;
-	size_t best_distance, distance, i;
+	size_t best_distance = SIZE_MAX, distance, i;
 	char name[NAME_BYTES];
 
 	if (is_long)
@@ -628,11 +637,10 @@ refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 	if (!is_long)
 		cmd_usage(c, "unknown option %s%s", name, data_hint(c));
 	refuse_ambiguous(c, o, word);
-	/* With more edits than a third of the word, it is another word. */
-	best_distance = strlen(name + 2) / 3 + 1;
 	for (i = 0; o->longs[i].name != NULL; i++) {
 		distance = edit_distance(name + 2, o->longs[i].name);
-		if (distance < best_distance) {
+		if (distance < best_distance &&
+		    is_typo(name + 2, o->longs[i].name, distance)) {
 			best_distance = distance;
 			best = o->longs[i].name;
 		}

@@ -49,6 +49,8 @@ teardown() {
 @test "guesses: only a similar option is suggested" {
 	run -2 raft-dump --folow
 	[[ $output == *'did you mean --follow?'* ]]
+	run -2 raft-dump --jsno
+	[[ $output == *'did you mean --json?'* ]]
 	run -2 raft-dump --sort
 	[[ $output != *'did you mean'* ]]
 }
