@@ -386,8 +386,8 @@ refuse_input(struct resume *r, struct rk_error *err)
 	return cmd_error(
 		err, RK_REJECTED,
 		"it must repeat byte for byte, but a rotated log is a "
-		"different "
-		"input: use another file only if it has none of these entries",
+		"different input: use another file only if it has none of "
+		"these entries",
 		"%s belongs to a different input: its entries 1 to %" PRIu64
 		" were different",
 		r->path, r->acknowledged);

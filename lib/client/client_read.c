@@ -667,8 +667,7 @@ read_table(struct reader *r, struct rk_error *err)
 	struct rk_error last;
 	enum rk_code rc;
 
-	if (r->state == NULL && r->what->follow &&
-	    (types_of(r->what) >> RK_ENTRY_DELETE & 1) != 0)
+	if (r->state == NULL && r->what->follow)
 		r->known = &known;
 	rc = read_latest(r, false, &last);
 	while (has_fallen_behind(r, rc))
