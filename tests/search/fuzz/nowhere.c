@@ -160,13 +160,6 @@ outbound_moved_ms(struct outbound_call *call)
 	return 0;
 }
 
-unsigned
-outbound_resent(const struct outbound_call *call)
-{
-	(void)call;
-	return 0;
-}
-
 bool
 outbound_is_narrow(const struct outbound *out, const char *url)
 {

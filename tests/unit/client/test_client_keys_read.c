@@ -220,7 +220,7 @@ changes_of_the_table_come_from_the_log(void **state)
 	assert_string_equal(
 		m.seen[1],
 		"/v1/log?authors=1&level=linearizable&keys=1&key=%2A&from=9"
-		"&type=data,delete&follow=1");
+		"&type=data,delete&follow=1&positions=1");
 }
 
 int

@@ -54,11 +54,13 @@ print_streams(const struct cluster *k, unsigned leader, struct bytes *out)
 		bytes_printf(out,
 			     "%s{\"id\":%u,\"state\":\"%s\",\"match\":9,"
 			     "\"next\":10,\"lag\":%u,\"inflight_requests\":0,"
-			     "\"inflight_bytes\":0,\"contact_ms_ago\":null,"
+			     "\"inflight_bytes\":0,\"contact_ms_ago\":%s,"
 			     "\"errors\":0,\"snapshot_offset\":0,"
 			     "\"snapshot_bytes\":0}",
 			     separator, i + 1, k->members[i].stream,
-			     k->members[i].lag);
+			     k->members[i].lag,
+			     /* The leader hears one that is only slow. */
+			     k->members[i].delay_ms > 0 ? "20" : "null");
 		separator = ",";
 	}
 }

@@ -134,9 +134,10 @@ votes_and_heartbeats_have_all_their_fields(void **state)
 	receives((struct message){.type = MESSAGE_HEARTBEAT,
 				  .as.heartbeat = {5, 6}},
 		 "heartbeat", ",\"commit\":5,\"round\":6");
-	receives((struct message){.type = MESSAGE_HEARTBEAT_REPLY,
-				  .as.heartbeat_reply = {6, 5, false}},
-		 "heartbeat_reply", ",\"round\":6,\"last_index\":5");
+	receives(
+		(struct message){.type = MESSAGE_HEARTBEAT_REPLY,
+				 .as.heartbeat_reply = {.round = 6, .last = 5}},
+		"heartbeat_reply", ",\"round\":6,\"last_index\":5");
 	receives((struct message){.type = MESSAGE_TIMEOUT_NOW}, "timeout_now",
 		 "");
 	receives((struct message){.type = MESSAGE_TIMEOUT_NOW_REPLY},
