@@ -222,8 +222,10 @@ witness_waits(const struct node *n, const struct event *ev)
 
 	if (n->settings.witness == 0 || n->now_ms < n->witness.needed_ms)
 		return false;
+	/* A reply only continues an election that it was allowed to begin. */
 	if (ev->type == EVENT_RECEIVE &&
-	    ev->as.receive->type == MESSAGE_TIMEOUT_NOW)
+	    (ev->as.receive->type == MESSAGE_TIMEOUT_NOW ||
+	     ev->as.receive->type == MESSAGE_VOTE_REPLY))
 		return false;
 	since_ms = core_contact_ms(n->core);
 	if (since_ms < n->started_ms)
