@@ -504,8 +504,10 @@ give_up(struct worker *w, struct rk_error *err)
 	struct brake *b = &w->brake;
 	const bool must_know =
 		b->failures == 0 || (b->has_others && is_used_up(w));
+	/* Choosing a retry has listed the workers. */
+	const bool knows = w->source == SOURCE_RETRY && !is_used_up(w);
 
-	if (worker_list(w, must_know ? 0 : ALONE_MS, err))
+	if (!knows && worker_list(w, must_know ? 0 : ALONE_MS, err))
 		return err->code;
 	brake_note_failure(b, w->job.is_repeat, clock_boot_ms());
 	/* With a backoff, a failing host does not begin a last try. */

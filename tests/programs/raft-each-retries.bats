@@ -221,6 +221,18 @@ start_busy_worker() {
 	[ "$(failed .data)" = aside ]
 }
 
+@test "waiting: a try that fails again takes four requests" {
+	local before began
+	seq 40 | add
+	postpone 40 1h
+	raft-each -g g --waiting --retry
+	before=$(requests) began=$SECONDS
+	start_worker --tries=10 --backoff=1h -- sh -c 'sleep 0.11; exit 1' 2>again
+	wait_for has_lines 40 again
+	# A worker also joins, renews its lease, and looks for changes each second.
+	[ $(($(requests) - before)) -le $((4 * 40 + 20 + 6 * (SECONDS - began + 1))) ]
+}
+
 @test "waiting: a job that is not due is no stall, but one that is due is" {
 	add a
 	postpone 1 1h
