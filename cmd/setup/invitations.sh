@@ -64,11 +64,12 @@ invite_next_host() {
 	conclude
 	[ -z "$quiet" ] && [ "$(count_members '"kind":"voter"')" -lt 3 ] || return 0
 	if [ -e "$tls/share-key" ] && [ ! -e "$tls/ca-key.pem" ]; then
-		note "only three members survive the loss of a host. For the next, run
-  \`raft-setup invite' on a host that has the authority's key"
+		note "a cluster needs three members to survive the loss of a host. For the next,
+  run \`raft-setup invite' on a host that has the authority's key"
 		return
 	fi
-	note 'only three members survive the loss of a host. Within an hour, run on the next:'
+	note 'a cluster needs three members to survive the loss of a host.
+  Within an hour, run on the next host:'
 	# The work is done, even if the member that can sign is down.
 	! word=$(invite_member) || echo "raft-setup join $word"
 }

@@ -365,7 +365,7 @@ read_configurations(struct node *n, struct recovery *r, struct rk_error *err)
 			break;
 		if (!line_scan(text.data, text.len, false, &line)) {
 			rc = error_set(err, RK_CORRUPT,
-				       "entry %" PRIu64 " is no entry", index);
+				       "entry %" PRIu64 " is malformed", index);
 			break;
 		}
 		line_decode_data(&line, &data);
