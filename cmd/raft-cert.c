@@ -25,7 +25,8 @@ enum {
 	OPTION_RENEW
 };
 
-#define NAMES_MOST 32
+#define NAMES_MOST      32
+#define DEFAULT_LIFE_MS (UINT64_C(365) * 24 * 3600 * 1000)
 
 struct cert_cmd {
 	struct cmd cmd;
@@ -162,6 +163,11 @@ new_client(void *program, char **args, struct rk_error *err)
 	if (rk_cert_client_keys(args[0], args[1], rights_scope(&o->rights),
 				rights_keys(&o->rights), o->valid_ms, err))
 		return err->code;
+	/* Members cannot tell this lifetime from the default. */
+	if (o->valid_ms == DEFAULT_LIFE_MS)
+		cmd_note(&o->cmd,
+			 "a certificate for 365d renews itself until it is "
+			 "revoked; one for 364d expires");
 	printf("%s/%s\n", args[0], args[1]);
 	return RK_OK;
 }

@@ -124,6 +124,14 @@ ask() { # DIR KEY-DIR
 	[ "$(find tls/issued -name 'after-*' | wc -l)" -eq 0 ]
 }
 
+@test "renewal: raft-cert says that a certificate for 365d renews itself" {
+	raft-cert -q new authority
+	run -0 --separate-stderr raft-cert client --for=365d authority a
+	[[ $stderr == *'renews itself'* ]]
+	run -0 --separate-stderr raft-cert client --for=364d authority b
+	[ -z "$stderr" ]
+}
+
 @test "renewal: a link, a single file and another user's file stay as they are" {
 	issue 300 linked
 	mv tls/linked/cert.pem real.pem
