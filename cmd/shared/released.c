@@ -27,6 +27,7 @@ static const struct release {
 	{"raft-cert", "scope for json quiet verbose help version"},
 	{"raft-cert", "keys endpoints offline"},
 	{"raft-cert", "address"},
+	{"raft-cert", "name signer renew"},
 	{"raft-dump",
 	 "follow index all raw stale since until check diff meta stats "
 	 "endpoints timeout cluster json null format quiet verbose help "
@@ -44,6 +45,7 @@ static const struct release {
 	 "table entry-key jobs failed retry drop request-timeout json null "
 	 "cluster-id tls-key remove"},
 	{"raft-each", "newline backoff grace new-key pause resume"},
+	{"raft-each", "waiting"},
 	{"raft-forget",
 	 "before keep erase force dry-run yes json endpoints timeout cluster "
 	 "tls cacert cert key token-file quiet verbose help version"},
@@ -78,6 +80,7 @@ static const struct release {
 	 "members tls-key socket-dir local-users authors sign-head witness "
 	 "witness-space"},
 	{"raft-node", "max-request-memory torn-wait"},
+	{"raft-node", "compression"},
 	{"raft-node skip",
 	 "endpoints timeout cluster tls cacert cert key token-file quiet "
 	 "verbose help version"},

@@ -59,7 +59,7 @@ add_key(struct json_lines *j, const json_t *root, struct rk_error *err)
 		error_set(err, RK_USAGE,
 			  "a deletion needs a request of its own");
 		return error_hint(
-			err, "use a raft-append newer than 0.3.0, without "
+			err, "use raft-append 0.4.0 or later, without "
 			     "--all-or-nothing, --if=INDEX, --at and --in");
 	}
 	j->entries[j->count - 1].key_len = key.len;
