@@ -384,6 +384,8 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-append",
+	.usual = "entry-key key-separator 1 print json null resume if ttl in "
+		 "at delete cancel endpoints request-timeout",
 	.takes_data = true,
 	.groups = CMD_CLIENT | CMD_JSON | CMD_NULL | CMD_FORMAT,
 	.options = options,

@@ -57,7 +57,7 @@ parse_options() { # ARG...
 		m:*) metrics=$OPTARG ;;
 		-:metrics=*) metrics=${OPTARG#*=} ;;
 		q:* | -:quiet) quiet=-q ;;
-		h:* | -:help)
+		h:* | -:help | -:help=all)
 			printf '%s\n' "$usage"
 			exit
 			;;

@@ -488,6 +488,7 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-cert",
+	.usual = "scope keys for endpoints json",
 	.groups = CMD_JSON,
 	.options = options,
 	.commands = commands,

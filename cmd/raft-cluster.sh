@@ -11,7 +11,7 @@ usage="usage: raft-cluster up [-sw] [-n N] [-d DIR] [-o OPTIONS] [-- PROGRAM [AR
        raft-cluster kill|pause|resume|restart [-d DIR] WHO
        raft-cluster run [-sw] [-n N] [-d DIR] [-o OPTIONS] -- COMMAND [ARG...]
 Run all members of a cluster on this machine, for experiments and tests.
-WHO is the id of a member, leader, follower (the first running one), witness or all.
+WHO is a member's id, leader, follower (the first that runs), witness or all.
 
   -s, --encrypt               encrypt all connections
   -w, --witness               make the last member a witness
@@ -477,7 +477,7 @@ parse_options() { # ARG...
 			is_temporary=''
 			;;
 		o:*) options=$OPTARG ;;
-		h:* | -:help)
+		h:* | -:help | -:help=all)
 			printf '%s\n' "$usage"
 			exit
 			;;

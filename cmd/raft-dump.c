@@ -661,6 +661,8 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-dump",
+	.usual = "follow last entry-key latest index since until json raw null "
+		 "format stats verify endpoints request-timeout",
 	.groups = CMD_CLIENT | CMD_JSON | CMD_NULL | CMD_FORMAT,
 	.options = options,
 	.args = "[DIR|FILE|URL...]",

@@ -311,6 +311,8 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-forget",
+	.usual = "keep before erase dry-run yes force json endpoints "
+		 "request-timeout",
 	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
 	.args = "[INDEX...]",

@@ -56,6 +56,8 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-lock",
+	.usual = "no-wait max-wait ttl slots data after until-back release "
+		 "endpoints request-timeout",
 	.groups = CMD_CLIENT,
 	.options = options,
 	.args = "NAME FILE...",

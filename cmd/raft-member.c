@@ -282,6 +282,7 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-member",
+	.usual = "dry-run voter learner json endpoints request-timeout",
 	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
 	.commands = commands,

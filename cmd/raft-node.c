@@ -97,6 +97,7 @@ static const struct cmd_option skip_options[] = {{0, NULL, NULL, NULL}};
 
 static const struct cmd_spec skip_spec = {
 	.name = "raft-node skip",
+	.usual = "endpoints timeout",
 	.groups = CMD_CLIENT,
 	.usage = "Usage: raft-node skip [OPTION]... INDEX\n"
 		 "Make the programs of all members skip the entry at which "
@@ -350,6 +351,9 @@ static const char usage[] =
 	"       raft-node check ... -- PROGRAM [ARG]... [<LINES]\n"
 	"       raft-node skip [-e LIST] INDEX\n";
 
+static const char usual[] = "data-dir id listen members join tls require-tls "
+			    "insecure keep witness dev config print-config";
+
 static const char examples[] =
 	"  raft-node serve --dev\n"
 	"  raft-node serve -D data/1 --id=1 \\\n"
@@ -392,7 +396,7 @@ static const struct own {
 	{AT(id), {0, "id", "N", "this member's id"}},
 	{AT(listen),
 	 {'l', "listen", "ADDR,...",
-	  "HOST:PORT or unix:PATH (the address in --cluster, or "
+	  "HOST:PORT or unix:PATH (its address in --members or --cluster, or "
 	  "127.0.0.1:7400)"}},
 	{AT(cluster),
 	 {0, "cluster", "LIST",
@@ -434,7 +438,7 @@ static const struct own {
 	 {0, "config", "FILE", "read options from `name = value' lines"}},
 	{AT(print),
 	 {0, "print-config", NULL,
-	  "print each value and its source, and exit"}},
+	  "print all settings and their sources, and exit"}},
 };
 #define FILE_OPTIONS (LEN(own) - 2)
 _Static_assert(LEN(own) <= OWN_MAX, "space for all options");
@@ -759,6 +763,7 @@ main(int argc, char **argv)
 	struct config c = {.dir = getenv("RAFT_DATA_DIR")};
 	const struct cmd_spec spec = {.name = "raft-node",
 				      .usage = usage,
+				      .usual = usual,
 				      .examples = examples,
 				      .commands = commands,
 				      .options = c.options};

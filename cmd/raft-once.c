@@ -59,6 +59,8 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-once",
+	.usual = "every tries no-wait force list check remove grace ttl "
+		 "endpoints request-timeout",
 	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
 	.args = "NAME FILE...",

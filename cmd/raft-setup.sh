@@ -20,7 +20,7 @@ Make this host a member or a client of a cluster. Each command may be repeated.
 
       --address=HOST[:PORT]  new, join, restore: where others reach this host
       --share-key            new, restore: data members get the authority's key
-      --authority=FILE       restore: keep this saved authority, and so the clients
+      --authority=FILE       restore: keep this authority, and its clients
       --witness              join: vote, but keep no history
       --for=DUR              new, restore: the lifetime of certificates (365d)
       --scope=SCOPE          invite: a client may read, append or admin (append)
@@ -118,7 +118,7 @@ for word; do
 	--scope=?*) scope=${word#*=} ;;
 	--keys=?*) keys=$keys${keys:+,}${word#*=} ;;
 	-q | --quiet) quiet=yes ;;
-	-h | --help)
+	-h | --help | --help=all)
 		printf '%s\n' "$usage"
 		exit
 		;;

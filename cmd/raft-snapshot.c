@@ -826,6 +826,8 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-snapshot",
+	.usual = "output verify data-dir id members stale json endpoints "
+		 "request-timeout",
 	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
 	.commands = commands,

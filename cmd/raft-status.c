@@ -166,7 +166,7 @@ static const struct cmd_option options[] = {
 	{OPTION_WORK, "work", NULL,
 	 "show jobs, queues and locks; exit 1 if one failed"},
 	{OPTION_METRICS, "metrics", "DIR",
-	 "write them there for Prometheus' node_exporter"},
+	 "write metrics of --work there, for node_exporter"},
 	{OPTION_WAIT, "wait-for", STATES,
 	 "wait until the cluster is in this state"},
 	{OPTION_WAIT, "wait", STATES, ""},
@@ -185,6 +185,8 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-status",
+	.usual = "work watch wait-for plugin leader is-leader metrics json "
+		 "endpoints wait-timeout",
 	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
 	.args = "",

@@ -254,6 +254,8 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-bench",
+	.usual = "clients duration count size rate batch read floor assert "
+		 "json endpoints",
 	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
 	.args = "",

@@ -29,6 +29,9 @@ struct cmd_spec {
 	const char *name;
 	const char *usage;    /* The first paragraph of --help. */
 	const char *examples; /* Its last paragraph. */
+	/* The names of the options that it shows, in that order; it must fit
+	 * into 40 lines. --help=all shows every option. */
+	const char *usual;
 	/* The arguments are data, and may look like options. So the message
 	 * about an unknown option says how to give it as data. */
 	bool takes_data;

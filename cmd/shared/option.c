@@ -23,7 +23,7 @@
 struct option_set {
 	struct cmd_option rows[OPTIONS_MAX];
 	size_t count;
-	size_t brief; /* From this row on, --help lists only the names. */
+	size_t brief; /* From this row on, --help=all lists only names. */
 	char letters[3 * OPTIONS_MAX + 3];
 	struct option longs[OPTIONS_MAX + 1]; /* The last is zero. */
 	size_t long_count;
@@ -161,22 +161,14 @@ print_brief(const struct option_set *o)
 }
 
 static void
-print_help(const struct cmd_spec *spec, const struct option_set *o)
+print_all(const struct option_set *o)
 {
-	const struct cmd_command *c = spec->commands;
 	const struct cmd_option *first;
 	struct cmd_option row;
 	int column = COLUMN;
 	char names[128], same[NAME_BYTES];
 	size_t i;
 
-	printf("%s\n", spec->usage);
-	for (; c != NULL && c->name != NULL; c++) {
-		snprintf(names, sizeof names, "%s %s", c->name, c->args);
-		print_row(COLUMN, names, c->text);
-	}
-	if (spec->commands != NULL)
-		putchar('\n');
 	for (i = 0; i < o->brief; i++) {
 		row = o->rows[i];
 		if (row.code == 0) {
@@ -199,9 +191,54 @@ print_help(const struct cmd_spec *spec, const struct option_set *o)
 		print_row(column, names, row.text);
 	}
 	print_brief(o);
+}
+
+/* Whether a word of `len` bytes is the row's name, or the letter of a row
+ * without one. */
+static bool
+is_named(const struct cmd_option *row, const char *word, size_t len)
+{
+	if (row->name == NULL)
+		return len == 1 && row->code == word[0];
+	return strlen(row->name) == len && memcmp(row->name, word, len) == 0;
+}
+
+static void
+print_usual(const struct option_set *o, const char *words)
+{
+	char names[128];
+	size_t len, i;
+
+	for (; *words != '\0'; words += len + (words[len] == ' ')) {
+		len = strcspn(words, " ");
+		for (i = 0; !is_named(&o->rows[i], words, len); i++)
+			assert(i + 1 < o->count);
+		write_names(names, sizeof names, &o->rows[i]);
+		print_row(COLUMN, names, o->rows[i].text);
+	}
+	print_row(COLUMN, "    --help=all", "list all options");
+}
+
+static void
+print_help(const struct cmd_spec *spec, const struct option_set *o, bool is_all)
+{
+	const struct cmd_command *c = spec->commands;
+	char names[128];
+
+	printf("%s\n", spec->usage);
+	for (; c != NULL && c->name != NULL; c++) {
+		snprintf(names, sizeof names, "%s %s", c->name, c->args);
+		print_row(COLUMN, names, c->text);
+	}
+	if (spec->commands != NULL)
+		putchar('\n');
+	if (is_all)
+		print_all(o);
+	else
+		print_usual(o, spec->usual);
 	if ((spec->groups & CMD_CLIENT) != 0)
-		puts("Defaults come from /etc/raftkit/client.conf "
-		     "($RAFT_CONFIG); see raft-client.conf(5).");
+		puts("Defaults come from /etc/raftkit/client.conf; see "
+		     "raft-client.conf(5).");
 	printf("\nExamples:\n%s", spec->examples);
 }
 
@@ -685,7 +722,7 @@ handle_common(struct cmd *c, const struct option_set *o, int option)
 		c->has_timeout = true;
 	} else {
 		if (option == 'h')
-			print_help(c->spec, o);
+			print_help(c->spec, o, false);
 		else
 			printf("%s %s\n", c->spec->name, rk_version());
 		exit(cmd_finish(c, RK_OK));
@@ -707,6 +744,12 @@ cmd_option(struct cmd *c, int argc, char **argv)
 	opterr = 0;
 	for (;;) {
 		option = next_option(c, &o, argc, argv);
+		/* With an optional value, -hv would not be two options. */
+		if (option == '?' && optopt == 'h' &&
+		    strcmp(argv[optind - 1], "--help=all") == 0) {
+			print_help(c->spec, &o, true);
+			exit(cmd_finish(c, RK_OK));
+		}
 		if (option == ':' || option == '?')
 			refuse_value(c, &o, argv[optind - 1],
 				     option == ':' ? "needs a value"

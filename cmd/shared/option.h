@@ -1,8 +1,8 @@
 /* option.h - the table of a program's options and commands.
  *
  * getopt's tables, --help and the completion are generated from it. A row with
- * the code of an earlier one is an alias: its text is "", and --help refers to
- * the first name.
+ * the code of an earlier one is an alias: its text is "", and --help=all
+ * refers to the first name.
  *
  * The word for a value also tells the completion what to offer: FILE, DIR,
  * MEMBER (the id of one), or these words themselves in `read|append|admin`. For

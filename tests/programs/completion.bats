@@ -166,6 +166,26 @@ becomes() { # SHELL LINES LINES
 	done
 }
 
+@test "help: it fits into 40 lines of 80 columns, and --help=all has every option" {
+	local program name
+	for program in "$(dirname "$(command -v raft-node)")"/raft-*; do
+		"$program" --help >usual
+		"$program" --help=all >all
+		[ "$(wc -l <usual)" -le 40 ]
+		[ "$(cat usual all | wc -L)" -le 80 ]
+		[[ $program != *-cluster ]] || continue
+		"$program" --complete - | sed -n 's/^\(--[a-z-]*\).*/\1/p' >known
+		[ -s known ]
+		while read -r name; do
+			grep -qw -e "$name" all
+		done <known
+		cmp -s usual all || grep -q -e --help=all usual
+	done
+	raft-node skip --help | grep -e --endpoints
+	raft-dump -hv | cmp - <(raft-dump --help)
+	run -2 raft-dump --help=some
+}
+
 # raftkit(7) has those that programs share. Some pages have only the letter.
 @test "completion: every option is on its program's page, and the reverse" {
 	local page program name letter help
@@ -174,7 +194,7 @@ becomes() { # SHELL LINES LINES
 		[ "$program" != raft-cluster ] || continue
 		"$program" --complete - | sed -n 's/^--\([a-z-]*\).*/\1/p' >known
 		sed 's/\\//g' "$page" "$root/man/raftkit.7" >pages
-		help=$("$program" --help)
+		help=$("$program" --help=all)
 		while read -r name; do
 			letter=
 			[[ ! $help =~ -(.),\ --${name}[^a-z] ]] || letter=${BASH_REMATCH[1]}

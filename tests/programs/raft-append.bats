@@ -503,7 +503,7 @@ c" ]
 	raft-bench -N 1 --readers=1 --assert='errors==0'
 	raft-snapshot save --cluster-id="$id" -o x.snap
 	raft-snapshot restore x.snap -D new --id=1 --members=1=127.0.0.1:7401
-	[[ $(raft-lock --help) == *'  --wait=SEC '*' same as --max-wait'* ]]
+	[[ $(raft-lock --help=all) == *'  --wait=SEC '*' same as --max-wait'* ]]
 }
 
 @test "raft-append: what is in but cannot be printed exits 6 and says so" {

@@ -14,9 +14,9 @@ setup() {
 	unset RAFT_TLS
 }
 
-# The options in a program's --help, with their arguments as they stand there.
+# The options in a program's --help=all, with their arguments as they stand there.
 options_of() { # PROGRAM
-	"$1" --help | sed '/^[Ee]xamples:/,$d' | grep -oE -- \
+	"$1" --help=all | sed '/^[Ee]xamples:/,$d' | grep -oE -- \
 		'(^|[][ ,|(])(--[a-z][a-z-]+(\[?=)?|-[A-Za-z0-9]( [A-Z]+)?)' |
 		sed "s/^[][ ,|(]*/option $1 /"
 }
@@ -26,7 +26,7 @@ options_of() { # PROGRAM
 	for program in append backup bench cert cluster dump each forget lock \
 		member node once snapshot status; do
 		options_of "raft-$program"
-		[ "$program" = cluster ] || "raft-$program" --help |
+		[ "$program" = cluster ] || "raft-$program" --help=all |
 			sed -nE "/^Examples/q; s/^  ([a-z]+)( .*)?  .*/command raft-$program \1/p"
 	done >facts
 	for word in up down env status kill pause resume restart run; do
