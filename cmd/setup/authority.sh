@@ -24,15 +24,32 @@ share_key() {
 	changed "data members that join get the authority's key"
 }
 
-# cert.pem shows that the lists were saved if there are any. Earlier versions left all out.
+# cert.pem comes last, and shows that the lists were saved if there are any. Earlier versions
+# left all out, and tar does not notice an archive that ends between two files.
 save_authority() {
 	as_member mkdir -p -m 700 "$tls/issued"
-	set -- ca.pem ca-key.pem issued cert.pem
+	set -- ca.pem ca-key.pem issued
 	for file in revoked.pem tokens share-key; do
 		[ ! -e "$tls/$file" ] || set -- "$@" $file
 	done
 	# Status 1 means that a certificate was issued meanwhile.
-	as_member tar -c -h -C "$tls" --warning=no-file-changed --warning=no-file-removed "$@" || [ $? -eq 1 ]
+	as_member tar -c -h -C "$tls" --warning=no-file-changed --warning=no-file-removed "$@" cert.pem ||
+		[ $? -eq 1 ]
+}
+
+# A member that is down, or cannot write to $tls, may lack the newest lists there. The key
+# is worth saving all the same.
+warn_if_outdated() {
+	ask raft-status -J 2>/dev/null | grep "^{\"id\":$id," | grep '"can_sign":true' |
+		grep -qv '"error":"' ||
+		note "member $id is down or has a problem, so this copy may lack the newest revocations"
+}
+
+# Give the members the revocations and tokens of $saved. Those that are down get them later.
+send_saved_lists() {
+	[ -e $saved/revoked.pem ] || [ -e $saved/tokens ] || return 0
+	as_member cp "$tls/ca-key.pem" "$tls/cert.pem" "$tls/key.pem" $saved
+	said=$(RAFT_ENDPOINTS=$(endpoints) raft-cert -q send $saved 2>&1) || [ $? -eq 6 ] || fail 1 "$said"
 }
 
 # Unpack a saved authority from standard input to $saved.
@@ -78,6 +95,7 @@ do_authority() { # save | load | drop
 		[ ! -t 1 ] || usage_error 'authority save: this is a secret; redirect it'
 		[ ! -f /dev/stdout ] || chmod 600 /dev/stdout
 		save_authority
+		warn_if_outdated
 		return
 		;;
 	load)
@@ -95,6 +113,7 @@ do_authority() { # save | load | drop
 		fi
 		[ ! -e $saved/share-key ] || share_key
 		await_signing yes
+		send_saved_lists
 		;;
 	drop)
 		need_member

@@ -23,10 +23,10 @@ do_remove() { # ID
 	fi
 	is_listed "^member $1 " || fail 3 "there is no member $1"
 	if is_listed "^member $1 .*[0-9]\$"; then
-		RAFT_ENDPOINTS=$(own_endpoint) raft-cert -q revoke "$tls" "member $1"
+		RAFT_ENDPOINTS=$(endpoints) raft-cert -q revoke "$tls" "member $1"
 		changed "member $1 is revoked"
 	else
-		RAFT_ENDPOINTS=$(own_endpoint) raft-cert -q send "$tls"
+		RAFT_ENDPOINTS=$(endpoints) raft-cert -q send "$tls"
 	fi
 	invite_next_host
 }

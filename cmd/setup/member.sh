@@ -127,11 +127,15 @@ own_endpoint() {
 		echo 127.0.0.1:7400
 }
 
+endpoints() {
+	echo "$(own_endpoint)${others:+,$others}"
+}
+
 # Run a client as this host's member.
 ask() { # PROGRAM ARG...
 	program=$1
 	shift
-	"$program" --tls="$tls" -e "$(own_endpoint)${others:+,$others}" "$@"
+	"$program" --tls="$tls" -e "$(endpoints)" "$@"
 }
 
 # The same, but ask no other member.

@@ -38,7 +38,7 @@ unpack_for_restore() {
 	[ -f "$authority" ] || [ -p "$authority" ] || fail 3 "$authority: no such file"
 	unpack_authority <"$authority"
 	[ -e "$saved/cert.pem" ] ||
-		fail 7 "$authority is from an earlier version, and lacks the revocations; nothing was changed" \
+		fail 7 "$authority is incomplete or from an earlier version, and may lack revocations; nothing was changed" \
 			'save the authority again, or restore without it'
 }
 

@@ -62,6 +62,44 @@ load ../system/operations/on_hosts
 	end
 }
 
+@test "setup: a restore refuses an authority that ends between two files" {
+	on_hosts host1 <<-'end'
+		allow_setup host1
+		on host1 'raft-setup -q new && tls=/var/lib/raftkit/tls && raft-cert client $tls ann && raft-cert revoke $tls ann &&
+			raft-setup authority save >/srv/whole.tar && raft-snapshot save -o /srv/backup'
+		on host1 'block=$(tar -tR -f /srv/whole.tar | sed -n "s/^block \(.*\): revoked.pem/\1/p") &&
+			head -c $((block * 512)) /srv/whole.tar >/srv/cut.tar && raft-setup reset'
+		on host1 'raft-setup restore --authority=/srv/cut.tar /srv/backup; [ $? = 7 ]'
+	end
+}
+
+@test "setup: revocations reach the members, though the signer's own member is down" {
+	on_hosts host1 host2 host3 <<-'end'
+		allow_setup host1 host2 host3
+		tls=/var/lib/raftkit/tls
+		on host1 'raft-setup -q new'
+		for name in host2 host3; do join $name; done
+		on host3 "cp -r $tls /mnt/three"
+		on host1 "raft-cert client $tls ann && cp -r $tls/ann /mnt"
+		on host1 'raft-setup authority save 2>/mnt/told >/dev/null && [ ! -s /mnt/told ]'
+		on host1 'raft-member remove 3 && raft-member transfer 2 && systemctl stop raftkit@1'
+		on host1 "raft-cert revoke --offline $tls ann && raft-setup authority save 2>/mnt/told >/mnt/saved"
+		grep 'may lack the newest revocations' mnt/told
+		on host2 'raft-dump --stale -e only=host2 --tls=/mnt/ann'
+		on host2 'raft-setup authority load </mnt/saved'
+		on host2 'raft-dump --stale -e only=host2 --tls=/mnt/ann; [ $? = 8 ]'
+	end
+}
+
+@test "setup: remove revokes a member at the others, though this host's member is down" {
+	on_hosts host1 host2 host3 host4 <<-'end'
+		set_up host4
+		join host4
+		on host1 'raft-status --wait=healthy && systemctl stop raftkit@1 && raft-setup -q remove 4'
+		on host4 'raft-dump -e only=host2 --tls=/var/lib/raftkit/tls; [ $? = 8 ]'
+	end
+}
+
 @test "setup: without --share-key one host signs, and the status warns once that is removed" {
 	on_hosts host1 host2 host3 <<-'end'
 		allow_setup host1 host2 host3
