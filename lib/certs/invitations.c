@@ -117,14 +117,24 @@ next_id(const struct node *n, rk_id last)
 	return last;
 }
 
+/* Without a directory of certificates, a reserved id is only in memory. */
+static bool
+keeps_reserved(const struct node *n)
+{
+	return n->settings.tls[0] != '\0';
+}
+
 static rk_id
 last_reserved(const struct node *n)
 {
-	char *path = file_path(n->settings.tls, TLS_RESERVED_ID);
 	struct bytes text = {0};
 	struct rk_error ignored;
+	char *path;
 	rk_id id;
 
+	if (!keeps_reserved(n))
+		return n->invitations->reserved;
+	path = file_path(n->settings.tls, TLS_RESERVED_ID);
 	if (file_read_whole(path, ID_TEXT_BYTES, &text, &ignored) ||
 	    text.len == 0 ||
 	    !bytes_parse_u64((const char *)text.data, text.len - 1,
@@ -164,7 +174,8 @@ invitations_reserve_id(struct node *n, rk_id id)
 		return next;
 	n->invitations->reserved = id;
 	snprintf(text, sizeof text, "%" PRIu64 "\n", id);
-	(void)!file_replace(n->settings.tls, TLS_RESERVED_ID, slice_of(text),
-			    &ignored);
+	if (keeps_reserved(n))
+		(void)!file_replace(n->settings.tls, TLS_RESERVED_ID,
+				    slice_of(text), &ignored);
 	return id;
 }

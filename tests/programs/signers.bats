@@ -138,6 +138,21 @@ is_refused_at() { # ID OPTION...
 	[ "$(owner first), $(owner second)" = 'member 4, member 5' ]
 }
 
+@test "signers: a member without a directory of certificates keeps no reserved id in a file" {
+	needs_strace
+	at[2]=127.0.0.1:$(free_port)
+	as 1 welcome | raft-cert -q join --address="${at[2]}" tls2
+	RAFT_TLS='' strace -D -f -o calls -e trace=%file raft-node serve -D 2 --id=2 -l "${at[2]}" \
+		--cacert=tls2/ca.pem --cert=tls2/cert.pem --tls-key=tls2/key.pem --join="${at[1]}" \
+		2>2.trace 3>&- 4>&- &
+	echo $! >>pids
+	raft-status --wait=voter=2 -t "${PATIENCE:-120}s"
+	as 1 welcome | raft-cert -q join --address=a third
+	[ "$(owner third)" = 'member 3' ]
+	grep -q cert.pem calls
+	fails grep reserved-id calls
+}
+
 @test "signers: none gives out an id that another has invited by its number" {
 	add 2
 	add 3 --witness
