@@ -176,7 +176,7 @@ struct event {
 	uint64_t now_ms; /* Monotonic time. */
 	/* The latest configuration lists this server's id, but with the
 	 * incarnation of a data directory that was replaced; or this server is
-	 * a clone. It must not start an election. */
+	 * a clone. It must not start or win an election. */
 	bool is_another;
 	/* An earlier leader's log had diverged from this one, so discard the
 	 * commit index that it sent. */

@@ -421,6 +421,9 @@ election_on_vote_reply(struct core *c, const struct message *m)
 		return CORE_OK; /* A stale reply from an earlier election. */
 	if (!reply->pre && m->term != c->hard_state.term)
 		return CORE_OK;
+	/* A clone may learn what it is only after it has asked for votes. */
+	if (c->is_another)
+		return CORE_OK;
 	ballot_add(&c->ballot, state_configuration(c), vote);
 	tally(c);
 	/* Some voters rejected the request, because they were candidates too,

@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "core/configuration.h"
 #include "members/bootstrap.h"
 #include "members/members.h"
 #include "members/members_parts.h"
+#include "members/reach.h"
 #include "status/codec_status.h"
 
 /* In the longest election timeouts. */
@@ -52,6 +54,21 @@ on_answer(void *user, struct outbound_call *call,
 	trace_line(n->trace, TRACE_ERROR, "%s", clone_trouble(n));
 }
 
+/* Whether this member leads, but a voter does not find it at its address. */
+static bool
+is_missed_leader(const struct node *n)
+{
+	size_t i;
+
+	for (i = 0; node_is_leader(n) && i < n->addresses.count; i++) {
+		const rk_id id = n->addresses.members[i].id;
+
+		if (id_set_contains(&reach_of(n, id)->misses, n->self.id))
+			return true;
+	}
+	return false;
+}
+
 void
 clone_tick(struct node *n)
 {
@@ -59,7 +76,7 @@ clone_tick(struct node *n)
 	struct clone *c = &n->members->clone;
 	const char *url;
 
-	if (node_has_live_leader(n)) {
+	if (node_has_live_leader(n) && !is_missed_leader(n)) {
 		c->is_found &= node_is_leader(n);
 		/* An ordinary election is over by then, and is not slowed. */
 		c->next_ms = n->now_ms + timeout_ms / 2;

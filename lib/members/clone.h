@@ -2,9 +2,10 @@
  *
  * Nobody sends anything to a clone, as the original has the address. But it has
  * the original's vote, and could win an election with it. So a member that
- * hears no leader asks its own recorded address. If another process answers
- * there for the same data directory, this one is a clone. It does not stand for
- * election until a leader's message reaches it. */
+ * hears no leader asks its own recorded address, and so does a leader that a
+ * voter cannot reach. If another process answers there for the same data
+ * directory, this one is a clone. It resigns, and wins no election until a
+ * leader's message reaches it. */
 
 #ifndef MEMBERS_CLONE_H
 #define MEMBERS_CLONE_H

@@ -161,6 +161,21 @@ restart_two() {
 	[ "$(raft-dump --latest -k k --raw)" = new ]
 }
 
+@test "copies: a clone that leads steps down when the original starts" {
+	start_three
+	lead_by 1
+	raft-append --print=none old
+	down 2 3 1
+	cp -a 1 4
+	up 3 "${QUICK[@]}"
+	start_clone 1
+	wait_for has_said 4 'leader in term'
+	up 1 "${QUICK[@]}"
+	wait_for has_said 4 'this is a clone'
+	raft-append --print=none new
+	[ "$(raft-dump --raw | xargs)" = 'old new' ]
+}
+
 @test "copies: a clone stands for election once it has the member's address" {
 	start_three
 	lead_by 1
