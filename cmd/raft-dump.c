@@ -233,6 +233,9 @@ read_entries(struct dump *d, struct rk_client *client, struct rk_reader *reader,
 
 	do {
 		before = o.first;
+		if (before != 0 && d->what.follow)
+			cmd_warn(&d->cmd, "entries were forgotten before they "
+					  "were searched; starting again");
 		o.what = d->what;
 		rc = read_once(d, &o, err);
 	} while (rc == RK_ABSENT && client != NULL && d->count == 0 &&

@@ -415,21 +415,6 @@ has_fragment(uint64_t hash, const struct rk_data *entry, uint64_t wanted)
 	return false;
 }
 
-/* The number of the next entry may be taken by a fragment of it. */
-static void
-check_pending(struct resume *r, const struct rk_data *next)
-{
-	if (r->pending == 0 || !has_fragment(r->hash, next, r->pending))
-		return;
-	cmd_warn(r->cmd,
-		 "an earlier run may have appended only the beginning of line "
-		 "%" PRIu64 ", which is now appended whole",
-		 r->acknowledged + 1);
-	r->before = r->acknowledged;
-	r->replaced = r->pending;
-	r->pending = 0;
-}
-
 enum rk_code
 resume_skip(struct resume *r, const struct rk_data *entries, size_t *count,
 	    size_t *skip, struct rk_error *err)
@@ -569,16 +554,38 @@ resume_append(struct resume *r, struct rk_client *client,
 	      const struct rk_later *later, struct rk_appended *done,
 	      rk_index *there, struct rk_error *err)
 {
+	const uint64_t pending = r->pending;
 	struct rk_error ignored;
 	enum rk_code rc;
 
-	check_pending(r, &batch->entries[0]);
 	if (r->input->isolates_last && r->input->lacks_end) {
 		r->pending = in_short(hash_add(r->hash, &batch->entries[0]));
 		(void)!resume_save(r, &ignored);
 	}
 	number(r, batch);
 	rc = append(r, client, batch, keyed, later, done, there, err);
+	/* A fragment of the first entry may have taken its number. But the
+	 * successor is only a second choice: an earlier run may have appended
+	 * the whole entries. */
+	if (rc == RK_REJECTED && done->count == 0 && !done->expired &&
+	    pending != 0 &&
+	    has_fragment(r->hash, &batch->entries[0], pending)) {
+		const struct resume former = *r;
+
+		r->before = r->acknowledged;
+		r->replaced = pending;
+		number(r, batch);
+		rc = append(r, client, batch, keyed, later, done, there, err);
+		if (done->count == 0 && rc != RK_UNKNOWN) {
+			*r = former;
+			return rc;
+		}
+		(void)!resume_save(r, &ignored);
+		cmd_warn(r->cmd,
+			 "an earlier run has appended only the beginning of "
+			 "line %" PRIu64 ", which is now appended whole",
+			 r->acknowledged + 1);
+	}
 	if (done->expired && done->count == 0 &&
 	    may_succeed(r, client, batch)) {
 		if (r->is_own)

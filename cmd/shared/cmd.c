@@ -95,7 +95,7 @@ on_output_signal(int number)
 {
 	const int before = errno;
 
-	if (number == SIGALRM) {
+	if (number == SIGALRM && postponed != 0) {
 		(void)dup2(open("/dev/null", O_RDONLY), STDOUT_FILENO);
 	} else {
 		postponed = number;
@@ -107,7 +107,7 @@ on_output_signal(int number)
 void
 cmd_signals_catch_more(const struct cmd_signals *s)
 {
-	static const int all[] = {SIGINT,  SIGTERM, SIGHUP,
+	static const int all[] = {SIGINT,  SIGTERM, SIGALRM, SIGHUP,
 				  SIGQUIT, SIGUSR1, SIGUSR2};
 	const struct sigaction handled = {.sa_handler = on_output_signal,
 					  .sa_flags = SA_RESTART};
@@ -116,7 +116,7 @@ cmd_signals_catch_more(const struct cmd_signals *s)
 
 	sigemptyset(&watched);
 	for (i = 0; i < sizeof all / sizeof *all; i++) {
-		if (i >= 2 && sigaction(all[i], NULL, &old) == 0 &&
+		if (i >= 3 && sigaction(all[i], NULL, &old) == 0 &&
 		    old.sa_handler == SIG_IGN)
 			continue;
 		sigaddset(&watched, all[i]);
@@ -129,7 +129,6 @@ cmd_signals_catch_more(const struct cmd_signals *s)
 void
 cmd_signals_begin_output(void)
 {
-	signal(SIGALRM, on_output_signal);
 	sigprocmask(SIG_UNBLOCK, &watched, NULL);
 }
 
@@ -142,7 +141,6 @@ cmd_signals_end_output(void)
 		raise(postponed);
 	}
 	postponed = 0;
-	signal(SIGALRM, SIG_DFL);
 }
 
 int

@@ -256,8 +256,8 @@ struct cmd_signals {
 void cmd_signals_catch(struct cmd_signals *s, const struct cmd *c,
 		       struct rk_client *client);
 
-/* Treat SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2 like SIGTERM, unless they are
- * ignored. */
+/* Treat SIGALRM like SIGTERM; and SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2, unless
+ * they are ignored. */
 void cmd_signals_catch_more(const struct cmd_signals *s);
 
 /* Put these around writes to standard output. If they still block two seconds

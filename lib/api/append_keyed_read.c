@@ -223,7 +223,8 @@ key_request_read(struct node *n, struct key_request *q)
 		if (inbound_method(r) == INBOUND_DELETE) {
 			q->w->body.keys.type = RK_ENTRY_DELETE;
 			/* In a copy of a log, each line takes its number. */
-			if (inbound_query(r, "always") == NULL)
+			q->terms.always = inbound_query(r, "always") != NULL;
+			if (!q->terms.always)
 				write_options_add(&q->terms, q->terms.key,
 						  KEY_EXISTS);
 		}

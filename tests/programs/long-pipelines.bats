@@ -138,6 +138,26 @@ has_read_all() {
 	[ "$(raft-dump --raw | tail -n +2 | paste -sd,)" = 'half,half and half,more' ]
 }
 
+@test "raft-append --resume: a cut producer after an unknown outcome duplicates no line" {
+	seq -f 'line%g' 5 >five
+	start_shipper --resume=ck -t 1s
+	raft-cluster pause 1
+	cat five >&5
+	ends_with 6 "$shipper"
+	raft-cluster resume 1
+	wait_for has_logged 6
+	run -7 raft-append --resume=ck < <(echo '{"data":"first"}' && head -c 15 five)
+	raft-append --resume=ck < <(echo '{"data":"first"}' && cat five)
+	raft-dump --raw | tail -n +2 | cmp - five
+}
+
+@test "raft-append: after SIGALRM it accounts for its lines, too" {
+	start_shipper
+	kill -ALRM "$shipper"
+	ends_with 142 "$shipper"
+	grep 'interrupted: 1 entries are in the log' said
+}
+
 @test "raft-append: a signal ends it although nobody reads its output" {
 	mkfifo unread
 	exec 5<>unread
@@ -164,6 +184,19 @@ has_read_all() {
 	[ "$(raft-dump -J -y data,delete | wc -l)" -eq 12 ]
 	run -2 raft-append -J --all-or-nothing <copy
 	[[ $output == *'a deletion needs a request of its own'* ]]
+}
+
+@test "raft-append -J: a deletion whose condition fails exits 7" {
+	raft-append -k guard x
+	run -7 raft-append -J --if=guard=9 <<<'{"type":"delete","key":"a"}'
+	[[ $output == *'the newest entry of guard is '* ]]
+}
+
+@test "raft-append -J: the time limit is for each deletion, not for all" {
+	seq -f '{"type":"delete","key":"k%g"}' 30 >in
+	needs_strace
+	strace -qq -o /dev/null -e inject=sendto:delay_enter=100ms raft-append -J -t 2s <in >out
+	[ "$(wc -l <out)" -eq 30 ]
 }
 
 # ---- followers ----
@@ -210,6 +243,15 @@ while_away() { # COMMAND...
 	wait_for has_printed 'alarm=one alarm=two'
 	while_away raft-append -k alarm three
 	ends_with 3 "$follower"
+}
+
+@test "follower: one that has printed nothing warns if it has to start again" {
+	forget_all
+	raft-dump -f -t 0 --raw -k 'alarm/*' >out 2>said 3>&- &
+	follower=$!
+	wait_for grep 'entries before' said
+	while_away raft-append -k alarm/a one
+	wait_for grep 'forgotten before they were searched' said
 }
 
 @test "follower: with --latest, one that was away ends only if it has missed a deletion" {
