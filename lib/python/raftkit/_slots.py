@@ -76,15 +76,18 @@ def _call(handler: Callable[[Job], object], job: Job) -> None:
     result = handler(job)
     if inspect.isawaitable(result):
         import asyncio  # It takes longer to load than this module.
-        asyncio.run(_await(result))
-    elif isinstance(result, Future):
+        result = asyncio.run(_await(result))
+    if isinstance(result, Future):
         result.result()
     elif inspect.isgenerator(result) or inspect.isasyncgen(result):
         raise TypeError("the handler has returned a generator, which has not run")
 
 
-async def _await(result: Awaitable[object]) -> None:
-    await result
+async def _await(result: Awaitable[object]) -> object:
+    value: object = result
+    while inspect.isawaitable(value):
+        value = await value
+    return value
 
 
 class _Interrupted(BaseException):

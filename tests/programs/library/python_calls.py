@@ -328,6 +328,11 @@ def work() -> None:
     with ThreadPoolExecutor() as pool:
         raftkit.work(lambda job: pool.submit(handle, job), "pooled", "jobs", drain=True)
     assert runs == data and sh("raft-each -g pooled --failed")
+    with ThreadPoolExecutor() as pool:
+        async def pass_on(job: raftkit.Job) -> object:
+            return pool.submit(handle, job)
+        raftkit.work(pass_on, "passed", "jobs", drain=True)
+    assert sh("raft-each -g passed --failed")
     raises(TypeError, lambda: raftkit.work(lambda job: (yield), "i", "jobs"))
     raises(SystemExit, lambda: raftkit.work(sys.exit, "i", "jobs", jobs=2))
     assert left("i") == sorted(data)
