@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "append/expired.h"
 #include "append/resume.h"
+#include "append/session_end.h"
 #include "append/text.h"
 
 /* ---- the file of --resume ---- */
@@ -28,8 +28,8 @@
  *   before N                   only after a session has expired: the entries
  *                              after the first N use a successor of it
  *   fragment INDEX             only if a pipe has ended within the last entry
- *   pending N                  only while such an entry may be under way
- *   replaced N                 only after such an entry was appended again,
+ *   pending 1                  only while such an entry may be under way
+ *   replaced INDEX             only after such an entry was appended again,
  *                              whole; that begins a successor, too */
 
 #define FILE_BYTES 512
@@ -393,14 +393,7 @@ refuse_input(struct resume *r, struct rk_error *err)
 		r->path, r->acknowledged);
 }
 
-/* A hash as a number of the file; never 0. */
-static uint64_t
-in_short(uint64_t hash)
-{
-	return (hash >> 16) + 1;
-}
-
-/* Whether a beginning of `entry` takes `hash` to `wanted`, in short. */
+/* Whether a beginning of `entry` takes `hash` to `wanted`. */
 static bool
 has_fragment(uint64_t hash, const struct rk_data *entry, uint64_t wanted)
 {
@@ -409,10 +402,23 @@ has_fragment(uint64_t hash, const struct rk_data *entry, uint64_t wanted)
 
 	for (len = 1; len < entry->len; len++) {
 		hash = (hash ^ p[len - 1]) * HASH_PRIME;
-		if (in_short((hash ^ len) * HASH_PRIME) == wanted)
+		if ((hash ^ len) * HASH_PRIME == wanted)
 			return true;
 	}
 	return false;
+}
+
+/* The entry at `fragment` has taken the number of the next line. */
+static void
+begin_after(struct resume *r, rk_index fragment)
+{
+	cmd_warn(r->cmd,
+		 "the entry at index %" PRIu64 " has only the beginning of "
+		 "line %" PRIu64 ", which is now appended whole",
+		 fragment, r->acknowledged + 1);
+	r->before = r->acknowledged;
+	r->replaced = fragment;
+	r->fragment = 0;
 }
 
 enum rk_code
@@ -437,16 +443,11 @@ resume_skip(struct resume *r, const struct rk_data *entries, size_t *count,
 	if (r->hash == r->seen_hash)
 		return RK_OK;
 	if (r->fragment == 0 ||
-	    !has_fragment(before_last, &entries[--*skip], in_short(r->hash)))
+	    !has_fragment(before_last, &entries[--*skip], r->hash))
 		return refuse_input(r, err);
-	cmd_warn(r->cmd,
-		 "the entry at index %" PRIu64 " has only the beginning of "
-		 "line %" PRIu64 ", which is now appended whole",
-		 r->fragment, r->acknowledged);
-	r->before = r->seen = --r->acknowledged;
+	r->seen = --r->acknowledged;
 	r->hash = r->seen_hash = before_last;
-	r->replaced = r->fragment;
-	r->fragment = 0;
+	begin_after(r, r->fragment);
 	return RK_OK;
 }
 
@@ -544,8 +545,34 @@ may_succeed(const struct resume *r, struct rk_client *client,
 	if (r->acknowledged == r->before || r->path == NULL)
 		return r->acknowledged > r->before && r->is_own;
 	name_successor(r, r->acknowledged, successor);
-	return expired_ends_at(client, batch->session,
-			       r->acknowledged - r->before, successor);
+	return session_end_is(client, batch->session,
+			      r->acknowledged - r->before, successor);
+}
+
+/* A fragment of the batch's first entry may have been committed without an
+ * answer, and have taken its number. Only the log can tell that: an earlier run
+ * may also have appended the whole entry. */
+static void
+pass_fragments(struct resume *r, struct rk_client *client,
+	       struct rk_batch *batch, const char *separator)
+{
+	struct rk_data data = batch->entries[0];
+	const char *at = separator != NULL
+				 ? memmem(data.data, data.len, separator,
+					  strlen(separator))
+				 : NULL;
+	rk_index fragment;
+
+	if (at != NULL) {
+		at += strlen(separator);
+		data = (struct rk_data){
+			at, data.len - (size_t)(at - (const char *)data.data)};
+	}
+	while ((fragment = session_end_fragment(client, batch->session,
+						batch->first_seq, data)) != 0) {
+		begin_after(r, fragment);
+		number(r, batch);
+	}
 }
 
 enum rk_code
@@ -554,38 +581,17 @@ resume_append(struct resume *r, struct rk_client *client,
 	      const struct rk_later *later, struct rk_appended *done,
 	      rk_index *there, struct rk_error *err)
 {
-	const uint64_t pending = r->pending;
 	struct rk_error ignored;
 	enum rk_code rc;
 
-	if (r->input->isolates_last && r->input->lacks_end) {
-		r->pending = in_short(hash_add(r->hash, &batch->entries[0]));
-		(void)!resume_save(r, &ignored);
-	}
 	number(r, batch);
-	rc = append(r, client, batch, keyed, later, done, there, err);
-	/* A fragment of the first entry may have taken its number. But the
-	 * successor is only a second choice: an earlier run may have appended
-	 * the whole entries. */
-	if (rc == RK_REJECTED && done->count == 0 && !done->expired &&
-	    pending != 0 &&
-	    has_fragment(r->hash, &batch->entries[0], pending)) {
-		const struct resume former = *r;
-
-		r->before = r->acknowledged;
-		r->replaced = pending;
-		number(r, batch);
-		rc = append(r, client, batch, keyed, later, done, there, err);
-		if (done->count == 0 && rc != RK_UNKNOWN) {
-			*r = former;
-			return rc;
-		}
+	if (r->pending != 0 && !batch->is_json)
+		pass_fragments(r, client, batch, keyed->separator);
+	if (r->input->isolates_last && r->input->lacks_end) {
+		r->pending = 1;
 		(void)!resume_save(r, &ignored);
-		cmd_warn(r->cmd,
-			 "an earlier run has appended only the beginning of "
-			 "line %" PRIu64 ", which is now appended whole",
-			 r->acknowledged + 1);
 	}
+	rc = append(r, client, batch, keyed, later, done, there, err);
 	if (done->expired && done->count == 0 &&
 	    may_succeed(r, client, batch)) {
 		if (r->is_own)

@@ -17,10 +17,8 @@ struct resume {
 	/* The last acknowledged entry came from a pipe without its separator,
 	 * and has this index; 0: no such entry. */
 	rk_index fragment;
-	/* The hash with such an entry that is being sent, in short; or 0. */
-	uint64_t pending;
-	/* One of these two, for the last entry that was completed; or 0. */
-	uint64_t replaced;
+	uint64_t pending;   /* 1: such an entry was sent, but not confirmed. */
+	rk_index replaced;  /* The last such entry that was completed; or 0. */
 	char successor[17]; /* With a file and `before`: the session in use. */
 	char cluster[65];   /* Empty: not known yet. */
 	uint64_t acknowledged; /* Entries 1 to this are committed. */

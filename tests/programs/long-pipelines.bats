@@ -126,19 +126,25 @@ has_read_all() {
 	run -7 raft-append --resume=other < <(echo 12)
 }
 
-@test "raft-append --resume: so is one whose fragment was committed, but not confirmed" {
-	start_shipper --resume=ck -t 1s
+# Leave `half' in the log as the second line, which ck does not know.
+leave_fragment() { # [OPTION [BEGINNING]]
+	start_shipper --resume=ck -t 1s ${1:+"$1"}
 	raft-cluster pause 1
-	printf half >&5
+	printf '%shalf' "${2-}" >&5
 	exec 5>&-
 	ends_with 6 "$shipper"
 	raft-cluster resume 1
 	wait_for has_logged 2
+}
+
+@test "raft-append --resume: so is one whose fragment was committed, but not confirmed" {
+	leave_fragment
 	printf '%s\n' '{"data":"first"}' 'half and half' more | raft-append --resume=ck
 	[ "$(raft-dump --raw | tail -n +2 | paste -sd,)" = 'half,half and half,more' ]
 }
 
 @test "raft-append --resume: a cut producer after an unknown outcome duplicates no line" {
+	local bytes
 	seq -f 'line%g' 5 >five
 	start_shipper --resume=ck -t 1s
 	raft-cluster pause 1
@@ -146,9 +152,32 @@ has_read_all() {
 	ends_with 6 "$shipper"
 	raft-cluster resume 1
 	wait_for has_logged 6
-	run -7 raft-append --resume=ck < <(echo '{"data":"first"}' && head -c 15 five)
+	for bytes in 15 16; do
+		run -7 raft-append --resume=ck < <(echo '{"data":"first"}' && head -c $bytes five)
+	done
 	raft-append --resume=ck < <(echo '{"data":"first"}' && cat five)
 	raft-dump --raw | tail -n +2 | cmp - five
+}
+
+@test "raft-append --resume: a run that is killed after it has completed a fragment duplicates no line" {
+	leave_fragment
+	printf '%s\n' '{"data":"first"}' 'half and half' more >in
+	cp ck earlier
+	raft-append --resume=ck < <(cat in)
+	mv earlier ck
+	run -7 raft-append --resume=ck < <(head -c 25 in)
+	raft-append --resume=ck < <(cat in)
+	[ "$(raft-dump --raw | tail -n +2 | paste -sd,)" = 'half,half and half,more' ]
+}
+
+@test "raft-append --resume: a last line without a newline completes a fragment, also after an outage" {
+	leave_fragment -K: k:
+	printf '{"data":"first"}\nk:half and half' >in
+	raft-cluster kill 1
+	run -4 raft-append --resume=ck -K: -t 100ms < <(cat in)
+	raft-cluster restart 1
+	raft-append --resume=ck -K: < <(cat in)
+	[ "$(raft-dump -k k --raw | paste -sd,)" = 'half,half and half' ]
 }
 
 @test "raft-append: after SIGALRM it accounts for its lines, too" {

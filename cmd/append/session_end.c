@@ -1,6 +1,6 @@
-/* expired.c - find in the log what a session that has expired has appended. */
+/* session_end.c - find in the log what a session has appended last. */
 
-#include "append/expired.h"
+#include "append/session_end.h"
 
 #include <string.h>
 
@@ -18,7 +18,9 @@ struct search {
 	const char *successor;
 	uint64_t number; /* The highest of `session`. */
 	bool has_successor;
-	rk_index last; /* The last entry that was seen. */
+	struct rk_data whole;
+	rk_index fragment; /* The entry of `number`, if `whole` continues it. */
+	rk_index last;     /* The last entry that was seen. */
 };
 
 /* The sessions of a client that is limited to some keys have a prefix in the
@@ -35,6 +37,14 @@ is_same(const char *found, const char *session)
 }
 
 static bool
+is_continued(const struct rk_entry *entry, struct rk_data whole)
+{
+	return entry->type == RK_ENTRY_DATA && entry->len < whole.len &&
+	       (entry->len == 0 ||
+		memcmp(entry->data, whole.data, entry->len) == 0);
+}
+
+static bool
 on_entry(void *user, const struct rk_entry *entry)
 {
 	struct search *s = user;
@@ -42,8 +52,10 @@ on_entry(void *user, const struct rk_entry *entry)
 	s->last = entry->index;
 	if (entry->session == NULL || entry->repeat != 0)
 		return true;
-	if (entry->seq > s->number && is_same(entry->session, s->session))
+	if (entry->seq > s->number && is_same(entry->session, s->session)) {
 		s->number = entry->seq;
+		s->fragment = is_continued(entry, s->whole) ? entry->index : 0;
+	}
 	s->has_successor |= is_same(entry->session, s->successor);
 	return true;
 }
@@ -87,11 +99,26 @@ is_remembered(struct rk_client *client, const char *session)
 }
 
 bool
-expired_ends_at(struct rk_client *client, const char *session, uint64_t number,
-		const char *successor)
+session_end_is(struct rk_client *client, const char *session, uint64_t number,
+	       const char *successor)
 {
 	struct search s = {.session = session, .successor = successor};
 
 	return search(client, &s) && s.number == number &&
 	       (!s.has_successor || is_remembered(client, successor));
+}
+
+rk_index
+session_end_fragment(struct rk_client *client, const char *session,
+		     uint64_t number, struct rk_data whole)
+{
+	struct search s = {.session = session, .successor = "", .whole = whole};
+	struct rk_error ignored;
+	uint64_t seq;
+
+	/* A search for an unused session would read the whole log. */
+	if (rk_client_last_seq(client, session, &seq, &ignored) ||
+	    seq != number)
+		return 0;
+	return search(client, &s) && s.number == number ? s.fragment : 0;
 }
