@@ -37,19 +37,20 @@ save_authority() {
 		[ $? -eq 1 ]
 }
 
-# A member that is down, or cannot write to $tls, may lack the newest lists there. The key
-# is worth saving all the same.
+# A member that is down, cut off, or cannot write to $tls, may lack the newest lists there.
+# The key is worth saving all the same.
 warn_if_outdated() {
 	ask raft-status -J 2>/dev/null | grep "^{\"id\":$id," | grep '"can_sign":true' |
-		grep -qv '"error":"' ||
-		note "member $id is down or has a problem, so this copy may lack the newest revocations"
+		grep -qv -e '"error":"' -e '"leader":0,' ||
+		note "member $id is down, cut off or has a problem, so this copy may lack the newest revocations"
 }
 
-# Give the members the revocations and tokens of $saved. Those that are down get them later.
+# Give the members the revocations and tokens of $saved. raft-cert warns of those that
+# it misses, such as the member that is to be replaced; they get the lists later.
 send_saved_lists() {
-	[ -e $saved/revoked.pem ] || [ -e $saved/tokens ] || return 0
-	as_member cp "$tls/ca-key.pem" "$tls/cert.pem" "$tls/key.pem" $saved
-	said=$(RAFT_ENDPOINTS=$(endpoints) raft-cert -q send $saved 2>&1) || [ $? -eq 6 ] || fail 1 "$said"
+	[ -e "$saved/revoked.pem" ] || [ -e "$saved/tokens" ] || return 0
+	as_member cp "$tls/ca-key.pem" "$tls/cert.pem" "$tls/key.pem" "$saved"
+	RAFT_ENDPOINTS=$(endpoints) raft-cert -q send "$saved" || [ $? -eq 6 ]
 }
 
 # Unpack a saved authority from standard input to $saved.

@@ -73,7 +73,7 @@ load ../system/operations/on_hosts
 	end
 }
 
-@test "setup: revocations reach the members, though the signer's own member is down" {
+@test "setup: save warns of a copy that may be outdated, and load passes its revocations on" {
 	on_hosts host1 host2 host3 <<-'end'
 		allow_setup host1 host2 host3
 		tls=/var/lib/raftkit/tls
@@ -86,8 +86,10 @@ load ../system/operations/on_hosts
 		on host1 "raft-cert revoke --offline $tls ann && raft-setup authority save 2>/mnt/told >/mnt/saved"
 		grep 'may lack the newest revocations' mnt/told
 		on host2 'raft-dump --stale -e only=host2 --tls=/mnt/ann'
-		on host2 'raft-setup authority load </mnt/saved'
+		on host2 'raft-setup authority load </mnt/saved 2>/mnt/told'
+		grep 'member 1 lacks the change' mnt/told
 		on host2 'raft-dump --stale -e only=host2 --tls=/mnt/ann; [ $? = 8 ]'
+		on host2 'until raft-setup authority save 2>&1 >/dev/null | grep "cut off"; do sleep 0.2; done'
 	end
 }
 
