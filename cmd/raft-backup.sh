@@ -126,6 +126,11 @@ has_overtaken() {
 
 # Go back in time, and count only the snapshots that the next newer one continues.
 # The cluster's id is no proof of that: a cluster that is set up again has the same.
+# There is no proof either, and so the files stay, for a snapshot:
+# - whose entries are all forgotten, if half of the voters were replaced since;
+# - that a restored or named cluster of one saved before it first forgot entries;
+# - with entries that a rollback has lost, and for the next one. But a rollback goes
+#   unnoticed if the cluster forgets past those entries before its next backup.
 remove_oldest() {
 	set --
 	for snapshot in "$dir/raft-$cluster"-*Z.snap; do

@@ -3,6 +3,10 @@
 #
 # Test suites start many clusters, and starting a process costs more than anything
 # that this script computes. So it prefers the shell's builtins.
+#
+# Beside the files that the manual names, DIR has `options` and `from` (the options and
+# the program, and where they were given), and for each member `ID.lock` (held while it
+# lives), `ID.ready` (a pipe) and perhaps `ID.witness`.
 # shellcheck disable=SC2086 # Lists of ids and options are split into words.
 set -euf
 

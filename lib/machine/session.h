@@ -18,7 +18,17 @@
  *     their numbers are OLD. After one of them has been forgotten, an unknown
  *     session may be that one. So it only counts as new if it begins with
  *     number 1; any other number is OLD. This is why a client must wait for the
- *     reply to its first request before it sends the second. */
+ *     reply to its first request before it sends the second.
+ *
+ * A snapshot has the table in this form, least recently used session first:
+ *
+ *   {"forgotten":false,"expired":"BASE64","sessions":[
+ *    {"id":"8f3a91","used":INDEX,"floor":1,
+ *     "runs":[[SEQ,COUNT,INDEX],...]},...]}
+ *
+ * `used` is the session's last entry, and numbers below `floor` are OLD.
+ * `expired` has an 8-byte hash of each expired id, in order; `forgotten` is
+ * true once one has left that list. */
 
 #ifndef MACHINE_SESSION_H
 #define MACHINE_SESSION_H

@@ -4,6 +4,9 @@
  *
  *   done web1 status=0 try=1 since=2026-11-23T07:12:13.794Z every=3600000
  *
+ * The first word is began, done, failed or abandoned. The others are the times
+ * of `struct run_record`, where they apply; `every` and `grace` are in ms.
+ *
  * Older programs read the words up to `since`, and write no others. Times are
  * Unix time in ms, by the cluster's clock; 0: not known. */
 

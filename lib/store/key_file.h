@@ -7,6 +7,9 @@
  *   INDEX AT TTL_MS KEY\n       for each key
  *   end UPTO CRC32C\n           of all bytes before this line
  *
+ * INDEX is the key's newest entry, and AT that entry or its copy. A hash of the
+ * author and a slash may precede TTL_MS, the lease.
+ *
  * The rows are written in pieces while entries are applied. So they are
  * consistent only after the entries from FROM to at least UPTO have been
  * replayed. */

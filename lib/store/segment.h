@@ -55,6 +55,11 @@
  * ends with a seal after its last batch. A seal is written only once the next
  * segment exists, and has the number of that segment's first batch.
  *
+ * A batch is written once the previous one is on disk, and an empty one follows
+ * after 150 ms of silence. So a bad batch is damage if a valid one follows, and
+ * otherwise an unfinished write. The log only grows: a truncate removes the
+ * entries from its index on, and a reset replaces the log with a snapshot.
+ *
  * A record's checksum covers the id of the segment, the record's offset (8
  * bytes) and all bytes of the record after the checksum. So old records in a
  * recycled file are invalid, and so is a record that the disk wrote to the

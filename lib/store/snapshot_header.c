@@ -13,7 +13,13 @@
  * last number is the checksum of all bytes before the comma in front of its
  * name. Addresses and sessions are located by their sizes, not parsed, so that
  * their bytes are preserved, and the JSON parser need not read thousands of
- * sessions. Only a witness writes `everywhere`.
+ * sessions. Only a witness writes `everywhere`. machine/session.h describes
+ * `sessions`.
+ *
+ * `erased` lists for each entry: its index; the line's offset; the positions of
+ * type and data in the line; the data's length; 1 for base64; the change
+ * (exclusive or) of the checksum up to the data's end; and the first snapshot
+ * without the data.
  *
  * In a backup, the state of a machine may follow the payload. The format is 3
  * then, `size` and `checksum` describe both, and `"entries":{"size":N,
