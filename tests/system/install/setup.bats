@@ -34,8 +34,8 @@ setup() {
 		as_ann 'raft-append -k notes two'
 		[ "$(on laptop 'wc -l <~ann/.config/raftkit/members')" -eq 3 ]
 
-		# README's nightly job is silent, and a user's unit stops before the member.
-		sed -n '/^    PATH=\/usr/,/^$/s/^    //p' "$SOURCES/README.md" >mnt/job
+		# The manual's nightly job is silent, and a user's unit stops before the member.
+		sed -n '/^PATH=\/usr/,/^0 3 /p' "$SOURCES/man/raft-once.1" >mnt/job
 		[ -z "$(cron_runs beta /mnt/job 2>&1)" ]
 		on beta 'raft-snapshot inspect --verify /mnt/raft-*.snap'
 		on beta 'systemctl show -P After raftkit@2 | grep -w time-sync.target'
