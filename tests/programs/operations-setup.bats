@@ -26,6 +26,17 @@ load ../system/operations/on_hosts
 	end
 }
 
+@test "setup: the manual's examples for curl work on a member's host" {
+	on_hosts host1 <<-'end'
+		allow_setup host1
+		on host1 'raft-setup -q new'
+		sed -n '/^socket=/,/^.Ed/{ /^.Ed/!p }' "$SOURCES/man/raftkit.7" | sed 's/ -sSN / -sSN -m 1 /' >mnt/example
+		on host1 'bash /mnt/example | grep \"data\":\"hi\"'
+		on host1 "$(grep ^curl "$SOURCES/man/raftkit-metrics.7") | grep ^raftkit_term"
+		on host1 "raft-snapshot take && $(sed -n 's|^\(head .*\)DIR|\1/var/lib/raftkit/1|p' "$SOURCES/man/raft-data.5")"
+	end
+}
+
 @test "setup: all addresses change, and a restore keeps clients, tokens and revocations" {
 	on_hosts host1 host2 host3 <<-'end'
 		set_up
