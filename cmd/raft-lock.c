@@ -155,6 +155,11 @@ parse(struct lock *l, int argc, char **argv)
 			break;
 		case 'w':
 			l->wait_ms = cmd_duration_ms(&l->cmd, "--wait", optarg);
+			/* As in flock(1): no time would be left to ask. */
+			if (l->wait_ms == 0) {
+				l->wait_ms = CMD_NEVER;
+				l->no_wait = true;
+			}
 			break;
 		case OPTION_TTL:
 			lease->ttl_ms =

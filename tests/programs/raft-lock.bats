@@ -10,6 +10,12 @@ load lock
 	[ -z "$stderr" ]
 }
 
+@test "raft-lock: -w 0 takes a free lock, and does not wait for a busy one" {
+	cluster_start 1
+	[ "$(raft-lock -w 0 web echo ran)" = ran ]
+	run -124 raft-lock web env -u RAFT_IF raft-lock -w 0 web true
+}
+
 @test "raft-lock: what is unclear exits 125 and says what to type" {
 	local arguments why
 	while IFS='|' read -r arguments why; do
