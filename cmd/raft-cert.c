@@ -1,5 +1,9 @@
 /* raft-cert.c - keys and certificates for the members and clients of a
- * cluster. */
+ * cluster.
+ *
+ * A token that is made without the authority's key works only on that member,
+ * until the next list arrives. Lists go only to members that name this
+ * authority, and in clear text only to this host. */
 
 #include <grp.h>
 #include <inttypes.h>

@@ -2,7 +2,10 @@
  *
  * A separate process does this, so a standard error that blocks delays neither
  * the guard nor a lease. It lives until nobody has the pipe open, so the
- * background processes of a command can still write after the worker's exit. */
+ * background processes of a command can still write after the worker's exit.
+ *
+ * If the worker's two outputs are the same file, the command writes both to
+ * this pipe, which keeps their order. */
 
 #ifndef EACH_RELAY_H
 #define EACH_RELAY_H

@@ -2,7 +2,10 @@
  *
  * The table is never updated piece by piece. The log only says that it may have
  * changed; then all of it is read again, in one linearizable read. So it is a
- * state that the cluster had, and never older than the previous one. */
+ * state that the cluster had, and never older than the previous one.
+ *
+ * RAFT_INDEX and RAFT_TIME are those of the log's last entry before that read.
+ * A client with only some keys notices an erasure only at the next change. */
 
 #include <stdlib.h>
 #include <string.h>

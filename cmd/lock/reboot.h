@@ -1,7 +1,10 @@
 /* reboot.h - a lock that outlives a reboot of its host.
  *
  * Its value (records/holder.h) tells the host from others, and shows whether it
- * has rebooted since. */
+ * has rebooted since.
+ *
+ * A host that repeats its call waits for the earlier one, but not for processes
+ * that are left after the program and its guard were both killed. */
 
 #ifndef LOCK_REBOOT_H
 #define LOCK_REBOOT_H

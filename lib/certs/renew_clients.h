@@ -1,7 +1,10 @@
 /* renew_clients.h - renew the certificate of a client, or have it renewed.
  *
  * A client may reach only one member. So one that cannot sign asks the others,
- * and passes on the first certificate that it gets. See tls/renewal.h. */
+ * and passes on the first certificate that it gets. See tls/renewal.h.
+ *
+ * A signer renews only if a majority confirms that its clock is less than 12
+ * hours ahead. A cluster of one lacks that check. */
 
 #ifndef CERTS_RENEW_CLIENTS_H
 #define CERTS_RENEW_CLIENTS_H

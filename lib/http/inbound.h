@@ -4,7 +4,8 @@
  * Requests that are malformed, ambiguous or too large are refused here, and
  * slow clients are cut off, with at most one warning a second in the trace. All
  * other requests go to the handler when they are complete, and the handler
- * answers at once or later.
+ * answers at once or later. Pipelining, absolute http:// targets and heads with
+ * only LF are accepted; chunk extensions and trailers are ignored.
  *
  * This header is all that other modules know of the server. The member's
  * callbacks use struct node, so they must run on the reactor.

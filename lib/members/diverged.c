@@ -5,7 +5,11 @@
  * with the same numbers. So do members that were restored from old copies, if
  * they are a majority. Such entries have different times, so the times are
  * compared. This file also finds out whether this member may be the only one
- * that has its entries. */
+ * that has its entries.
+ *
+ * DIR/diverged has the `first` (0 if unknown) and `last` committed entry that
+ * this member has and its leader lacks. A data member refuses snapshots that
+ * lack the last. */
 
 #include <stdio.h>
 #include <string.h>

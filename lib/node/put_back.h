@@ -2,7 +2,10 @@
  *
  * This happens when somebody restores a backup of the machine or the file
  * system. The core detects it (see core_owed()). The functions here store this
- * for the next start, and report it. */
+ * for the next start, and report it.
+ *
+ * DIR/put-back has the last entry that the member may have confirmed. It is
+ * removed once the member has caught up. */
 
 #ifndef NODE_PUT_BACK_H
 #define NODE_PUT_BACK_H

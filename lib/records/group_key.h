@@ -1,7 +1,11 @@
 /* group_key.h - the keys of the groups of raft-each(1).
  *
  * The files of this module are linked into the library and into the programs,
- * so they use only libc and raftkit.h. */
+ * so they use only libc and raftkit.h.
+ *
+ * If the position or the selection is erased, workers refuse to start. An
+ * erased position shows as 1, and holds back forgetting until the group is
+ * removed. */
 
 #ifndef RECORDS_GROUP_KEY_H
 #define RECORDS_GROUP_KEY_H

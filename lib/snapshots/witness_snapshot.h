@@ -2,7 +2,12 @@
  *
  * A witness applies nothing. For its core an entry counts as applied once it
  * may be dropped. So each snapshot ends where the log is to begin, and the log
- * is the only thing that a start or a repair has to know. */
+ * is the only thing that a start or a repair has to know.
+ *
+ * The header has no sessions, and its machine is "witness". Its `everywhere`,
+ * like DIR/everywhere, says up to where all data members had the log; the
+ * witness votes for no member that has less. A segment of a witness has a 32nd
+ * of its space, from 32 KiB to 2 MiB. */
 
 #ifndef SNAPSHOTS_WITNESS_SNAPSHOT_H
 #define SNAPSHOTS_WITNESS_SNAPSHOT_H
