@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Shipping logs in raftkit-recipes(7), and the journal in raftkit(7), with the real programs.
+# Shipping logs in raftkit-recipes(7), and the journal in raft-append(1), with the real programs.
 
 # shellcheck disable=SC2016 # The host's shell expands them.
 
@@ -87,16 +87,16 @@ have_both_shipped() { # COUNT
 	[ "$(shipped 'journal/*' | sort -n | uniq -d | wc -l)" -le 10 ]
 }
 
-@test "logs: the example of raftkit(7) takes in yesterday's journal once" {
-	local page example zone
+@test "logs: the example of raft-append(1) takes in yesterday's journal once" {
+	local example zone
 	hosts_start
 	start_journal
 	to_journal 1 50
 	wait_for on host1 'journalctl | grep line-50'
 	sleep 2
 	zone=NIGHT+$(date -u +%T) # There it is midnight.
-	for page in raftkit.7 raft-append.1; do
-		example=$(sed -n '/^journalctl/,/^.Ed/{ /^.Ed/!p }' "$SOURCES/man/$page")
+	example=$(sed -n '/^journalctl/,/^.Ed/{ /^.Ed/!p }' "$SOURCES/man/raft-append.1")
+	for _ in 1 2; do
 		on host1 "set -o pipefail; export TZ=$zone; $example"
 	done
 	on host2 'raft-dump --raw' | grep -o 'line-[0-9]\+' | cmp - <(seq -f line-%.0f 50)
