@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Future
 from contextlib import closing, contextmanager, suppress
 from functools import partial
+from queue import Empty, SimpleQueue
 from types import FrameType
 
 from . import _c
@@ -18,7 +19,7 @@ from ._work import Job, Worker, log
 
 TICK_S = 0.05
 
-# The time for the main thread to notice a signal.
+# A service manager signals the processes of a unit one after another.
 SIGNAL_S = 0.02
 
 
@@ -117,6 +118,7 @@ def _start(function: Callable[[], None]) -> threading.Thread:
 def run_slots(handler: Callable[[Job], object], workers: list[Worker],
               stop: threading.Event, grace_s: float) -> None:
     errors: list[BaseException] = []
+    questions: SimpleQueue[threading.Event] = SimpleQueue()
     is_ending = is_terminated = False
 
     def is_stopped() -> bool:
@@ -127,11 +129,19 @@ def run_slots(handler: Callable[[Job], object], workers: list[Worker],
         nonlocal is_terminated
         is_terminated = True
 
+    def is_signalled() -> bool:
+        # Only the main thread runs a signal's handler, and has done so when it answers.
+        answered = threading.Event()
+        questions.put(answered)
+        while not is_ending and not answered.wait(TICK_S):
+            pass
+        return is_ending or is_terminated
+
     def run(worker: Worker) -> None:
         try:
             with suppress(_Interrupted), closing(worker.jobs(is_stopped)) as jobs:
                 for job in jobs:
-                    _handle(handler, job, lambda: is_ending or is_terminated)
+                    _handle(handler, job, is_signalled)
         except BaseException as error:
             if not is_ending:
                 errors.append(error)
@@ -143,7 +153,8 @@ def run_slots(handler: Callable[[Job], object], workers: list[Worker],
         try:
             threads = [_start(partial(run, worker)) for worker in workers]
             while threads and time.monotonic() < end:
-                threads[0].join(TICK_S)
+                with suppress(Empty):
+                    questions.get(timeout=TICK_S).set()
                 threads = [thread for thread in threads if thread.is_alive()]
                 if is_terminated:
                     stop.set()
