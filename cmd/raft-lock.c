@@ -155,11 +155,6 @@ parse(struct lock *l, int argc, char **argv)
 			break;
 		case 'w':
 			l->wait_ms = cmd_duration_ms(&l->cmd, "--wait", optarg);
-			/* As in flock(1): no time would be left to ask. */
-			if (l->wait_ms == 0) {
-				l->wait_ms = CMD_NEVER;
-				l->no_wait = true;
-			}
 			break;
 		case OPTION_TTL:
 			lease->ttl_ms =
@@ -187,6 +182,11 @@ parse(struct lock *l, int argc, char **argv)
 			l->cmd.needs_no_command = true;
 			break;
 		}
+	}
+	/* As in flock(1): no time would be left to ask. */
+	if (l->wait_ms == 0) {
+		l->wait_ms = CMD_NEVER;
+		l->no_wait = true;
 	}
 	if (l->broken_host != NULL && (l->releases || argv[optind] != NULL))
 		cmd_usage(&l->cmd,

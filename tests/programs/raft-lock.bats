@@ -14,6 +14,8 @@ load lock
 	cluster_start 1
 	[ "$(raft-lock -w 0 web echo ran)" = ran ]
 	run -124 raft-lock web env -u RAFT_IF raft-lock -w 0 web true
+	run -143 raft-lock web env -u RAFT_IF timeout --preserve-status 0.5 \
+		raft-lock -w 0 -w 1h web true
 }
 
 @test "raft-lock: what is unclear exits 125 and says what to type" {
