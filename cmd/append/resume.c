@@ -552,9 +552,10 @@ may_succeed(const struct resume *r, struct rk_client *client,
 /* A fragment of the batch's first entry may have been committed without an
  * answer, and have taken its number. Only the log can tell that: an earlier run
  * may also have appended the whole entry. */
-static void
+static enum rk_code
 pass_fragments(struct resume *r, struct rk_client *client,
-	       struct rk_batch *batch, const char *separator)
+	       struct rk_batch *batch, const char *separator,
+	       struct rk_error *err)
 {
 	struct rk_data data = batch->entries[0];
 	const char *at = separator != NULL
@@ -562,17 +563,29 @@ pass_fragments(struct resume *r, struct rk_client *client,
 					  strlen(separator))
 				 : NULL;
 	rk_index fragment;
+	enum rk_code rc;
 
 	if (at != NULL) {
 		at += strlen(separator);
 		data = (struct rk_data){
 			at, data.len - (size_t)(at - (const char *)data.data)};
 	}
-	while ((fragment = session_end_fragment(client, batch->session,
-						batch->first_seq, data)) != 0) {
+	while (!(rc = session_end_fragment(client, batch->session,
+					   batch->first_seq, data, &fragment,
+					   err)) &&
+	       fragment != 0) {
 		begin_after(r, fragment);
 		number(r, batch);
 	}
+	if (rc != RK_ABSENT)
+		return rc;
+	/* The cluster could not compare it either, and would skip the line. */
+	return cmd_error(
+		err, RK_REJECTED,
+		"if you need that line, append it by hand; then delete "
+		"`pending 1' from the file of --resume",
+		"an earlier run may have appended only a part of it, "
+		"and that entry cannot be read any more");
 }
 
 enum rk_code
@@ -585,8 +598,12 @@ resume_append(struct resume *r, struct rk_client *client,
 	enum rk_code rc;
 
 	number(r, batch);
-	if (r->pending != 0 && !batch->is_json)
-		pass_fragments(r, client, batch, keyed->separator);
+	if (r->pending != 0 && !batch->is_json &&
+	    pass_fragments(r, client, batch, keyed->separator, err)) {
+		*done = (struct rk_appended){.count = 0};
+		*there = RK_KEY_NO_INDEX;
+		return err->code;
+	}
 	if (r->input->isolates_last && r->input->lacks_end) {
 		r->pending = 1;
 		(void)!resume_save(r, &ignored);

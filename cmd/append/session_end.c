@@ -20,6 +20,7 @@ struct search {
 	bool has_successor;
 	struct rk_data whole;
 	rk_index fragment; /* The entry of `number`, if `whole` continues it. */
+	bool is_erased;    /* That entry. */
 	rk_index last;     /* The last entry that was seen. */
 };
 
@@ -54,6 +55,7 @@ on_entry(void *user, const struct rk_entry *entry)
 		return true;
 	if (entry->seq > s->number && is_same(entry->session, s->session)) {
 		s->number = entry->seq;
+		s->is_erased = entry->type == RK_ENTRY_GONE;
 		s->fragment = is_continued(entry, s->whole) ? entry->index : 0;
 	}
 	s->has_successor |= is_same(entry->session, s->successor);
@@ -108,17 +110,24 @@ session_end_is(struct rk_client *client, const char *session, uint64_t number,
 	       (!s.has_successor || is_remembered(client, successor));
 }
 
-rk_index
+enum rk_code
 session_end_fragment(struct rk_client *client, const char *session,
-		     uint64_t number, struct rk_data whole)
+		     uint64_t number, struct rk_data whole, rk_index *fragment,
+		     struct rk_error *err)
 {
 	struct search s = {.session = session, .successor = "", .whole = whole};
-	struct rk_error ignored;
-	uint64_t seq;
+	uint64_t seq = 0;
+	const enum rk_code rc = rk_client_last_seq(client, session, &seq, err);
 
+	*fragment = 0;
+	/* The append reports a session that has expired. */
+	if (rc && rc != RK_ABSENT && rc != RK_REJECTED)
+		return rc;
 	/* A search for an unused session would read the whole log. */
-	if (rk_client_last_seq(client, session, &seq, &ignored) ||
-	    seq != number)
-		return 0;
-	return search(client, &s) && s.number == number ? s.fragment : 0;
+	if (seq != number)
+		return RK_OK;
+	if (!search(client, &s) || s.number != number || s.is_erased)
+		return RK_ABSENT;
+	*fragment = s.fragment;
+	return RK_OK;
 }

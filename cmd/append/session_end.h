@@ -11,9 +11,12 @@
 bool session_end_is(struct rk_client *client, const char *session,
 		    uint64_t number, const char *successor);
 
-/* The index of the session's last entry, if that has this `number` and only a
- * beginning of `whole`. 0: it has not, or that is not known. */
-rk_index session_end_fragment(struct rk_client *client, const char *session,
-			      uint64_t number, struct rk_data whole);
+/* Set `*fragment` to the index of the session's last entry, if that has this
+ * `number` and only a beginning of `whole`; otherwise to 0. RK_ABSENT, without
+ * `err`: it has that number, but cannot be read. */
+RK_CHECKED enum rk_code
+session_end_fragment(struct rk_client *client, const char *session,
+		     uint64_t number, struct rk_data whole, rk_index *fragment,
+		     struct rk_error *err);
 
 #endif /* APPEND_SESSION_END_H */

@@ -170,6 +170,17 @@ leave_fragment() { # [OPTION [BEGINNING]]
 	[ "$(raft-dump --raw | tail -n +2 | paste -sd,)" = 'half,half and half,more' ]
 }
 
+@test "raft-append --resume: it skips no line whose unconfirmed fragment was forgotten" {
+	leave_fragment
+	forget_all
+	printf '%s\n' '{"data":"first"}' 'half and half' more >in
+	run -7 raft-append --resume=ck < <(cat in)
+	[[ $output == *'line 2: an earlier run may have appended only a part'*'pending 1'* ]]
+	sed -i '/^pending 1$/d' ck
+	raft-append --resume=ck < <(cat in)
+	[ "$(raft-dump -n 1 --raw)" = more ]
+}
+
 @test "raft-append --resume: a last line without a newline completes a fragment, also after an outage" {
 	leave_fragment -K: k:
 	printf '{"data":"first"}\nk:half and half' >in
