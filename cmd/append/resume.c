@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "append/expired.h"
 #include "append/resume.h"
-#include "append/session_end.h"
 #include "append/text.h"
 
 /* ---- the file of --resume ---- */
@@ -28,8 +28,8 @@
  *   before N                   only after a session has expired: the entries
  *                              after the first N use a successor of it
  *   fragment INDEX             only if a pipe has ended within the last entry
- *   pending 1                  only while such an entry may be under way
- *   replaced INDEX             only after such an entry was appended again,
+ *   pending N                  only while such an entry may be under way
+ *   replaced N                 only after such an entry was appended again,
  *                              whole; that begins a successor, too */
 
 #define FILE_BYTES 512
@@ -393,7 +393,14 @@ refuse_input(struct resume *r, struct rk_error *err)
 		r->path, r->acknowledged);
 }
 
-/* Whether a beginning of `entry` takes `hash` to `wanted`. */
+/* A hash as a number of the file; never 0. */
+static uint64_t
+in_short(uint64_t hash)
+{
+	return (hash >> 16) + 1;
+}
+
+/* Whether a beginning of `entry` takes `hash` to `wanted`, in short. */
 static bool
 has_fragment(uint64_t hash, const struct rk_data *entry, uint64_t wanted)
 {
@@ -402,23 +409,27 @@ has_fragment(uint64_t hash, const struct rk_data *entry, uint64_t wanted)
 
 	for (len = 1; len < entry->len; len++) {
 		hash = (hash ^ p[len - 1]) * HASH_PRIME;
-		if ((hash ^ len) * HASH_PRIME == wanted)
+		if (in_short((hash ^ len) * HASH_PRIME) == wanted)
 			return true;
 	}
 	return false;
 }
 
-/* The entry at `fragment` has taken the number of the next line. */
-static void
-begin_after(struct resume *r, rk_index fragment)
+/* If a fragment of the next entry may have taken its number, begin a successor.
+ * That is saved before it is used, so that every later run uses it, too. */
+static enum rk_code
+pass_pending(struct resume *r, const struct rk_data *next, struct rk_error *err)
 {
+	if (r->pending == 0 || !has_fragment(r->hash, next, r->pending))
+		return RK_OK;
 	cmd_warn(r->cmd,
-		 "the entry at index %" PRIu64 " has only the beginning of "
-		 "line %" PRIu64 ", which is now appended whole",
-		 fragment, r->acknowledged + 1);
+		 "an earlier run may have appended only the beginning of line "
+		 "%" PRIu64 ", which is now appended whole",
+		 r->acknowledged + 1);
 	r->before = r->acknowledged;
-	r->replaced = fragment;
-	r->fragment = 0;
+	r->replaced = r->pending;
+	r->pending = 0;
+	return resume_save(r, err);
 }
 
 enum rk_code
@@ -443,11 +454,16 @@ resume_skip(struct resume *r, const struct rk_data *entries, size_t *count,
 	if (r->hash == r->seen_hash)
 		return RK_OK;
 	if (r->fragment == 0 ||
-	    !has_fragment(before_last, &entries[--*skip], r->hash))
+	    !has_fragment(before_last, &entries[--*skip], in_short(r->hash)))
 		return refuse_input(r, err);
-	r->seen = --r->acknowledged;
+	cmd_warn(r->cmd,
+		 "the entry at index %" PRIu64 " has only the beginning of "
+		 "line %" PRIu64 ", which is now appended whole",
+		 r->fragment, r->acknowledged);
+	r->before = r->seen = --r->acknowledged;
 	r->hash = r->seen_hash = before_last;
-	begin_after(r, r->fragment);
+	r->replaced = r->fragment;
+	r->fragment = 0;
 	return RK_OK;
 }
 
@@ -545,47 +561,32 @@ may_succeed(const struct resume *r, struct rk_client *client,
 	if (r->acknowledged == r->before || r->path == NULL)
 		return r->acknowledged > r->before && r->is_own;
 	name_successor(r, r->acknowledged, successor);
-	return session_end_is(client, batch->session,
-			      r->acknowledged - r->before, successor);
+	return expired_ends_at(client, batch->session,
+			       r->acknowledged - r->before, successor);
 }
 
-/* A fragment of the batch's first entry may have been committed without an
- * answer, and have taken its number. Only the log can tell that: an earlier run
- * may also have appended the whole entry. */
+/* Save that the batch, which may be a fragment, is about to take its number.
+ * But an earlier run may have appended the whole entry under that number, and
+ * a successor would then repeat it. So the number must be known to be free. */
 static enum rk_code
-pass_fragments(struct resume *r, struct rk_client *client,
-	       struct rk_batch *batch, const char *separator,
-	       struct rk_error *err)
+save_pending(struct resume *r, struct rk_client *client,
+	     const struct rk_batch *batch, uint64_t mark, struct rk_error *err)
 {
-	struct rk_data data = batch->entries[0];
-	const char *at = separator != NULL
-				 ? memmem(data.data, data.len, separator,
-					  strlen(separator))
-				 : NULL;
-	rk_index fragment;
-	enum rk_code rc;
+	uint64_t last = batch->first_seq - 1;
+	const enum rk_code rc =
+		r->is_at_end ? RK_OK
+			     : rk_client_last_seq(client, batch->session, &last,
+						  err);
 
-	if (at != NULL) {
-		at += strlen(separator);
-		data = (struct rk_data){
-			at, data.len - (size_t)(at - (const char *)data.data)};
-	}
-	while (!(rc = session_end_fragment(client, batch->session,
-					   batch->first_seq, data, &fragment,
-					   err)) &&
-	       fragment != 0) {
-		begin_after(r, fragment);
-		number(r, batch);
-	}
-	if (rc != RK_ABSENT)
+	/* The append reports a session that has expired. */
+	if (rc == RK_REJECTED || (rc == RK_ABSENT && last > 0))
+		return RK_OK;
+	if (rc && rc != RK_ABSENT)
 		return rc;
-	/* The cluster could not compare it either, and would skip the line. */
-	return cmd_error(
-		err, RK_REJECTED,
-		"if you need that line, append it by hand; then delete "
-		"`pending 1' from the file of --resume",
-		"an earlier run may have appended only a part of it, "
-		"and that entry cannot be read any more");
+	if (last >= batch->first_seq)
+		return RK_OK;
+	r->pending = mark;
+	return resume_save(r, err);
 }
 
 enum rk_code
@@ -594,20 +595,22 @@ resume_append(struct resume *r, struct rk_client *client,
 	      const struct rk_later *later, struct rk_appended *done,
 	      rk_index *there, struct rk_error *err)
 {
+	const uint64_t mark =
+		r->input->isolates_last && r->input->lacks_end
+			? in_short(hash_add(r->hash, &batch->entries[0]))
+			: 0;
 	struct rk_error ignored;
+	uint64_t earlier;
 	enum rk_code rc;
 
-	number(r, batch);
-	if (r->pending != 0 && !batch->is_json &&
-	    pass_fragments(r, client, batch, keyed->separator, err)) {
-		*done = (struct rk_appended){.count = 0};
-		*there = RK_KEY_NO_INDEX;
+	*done = (struct rk_appended){.count = 0};
+	*there = RK_KEY_NO_INDEX;
+	if (pass_pending(r, &batch->entries[0], err))
 		return err->code;
-	}
-	if (r->input->isolates_last && r->input->lacks_end) {
-		r->pending = 1;
-		(void)!resume_save(r, &ignored);
-	}
+	number(r, batch);
+	earlier = r->pending;
+	if (mark != 0 && save_pending(r, client, batch, mark, err))
+		return err->code;
 	rc = append(r, client, batch, keyed, later, done, there, err);
 	if (done->expired && done->count == 0 &&
 	    may_succeed(r, client, batch)) {
@@ -618,11 +621,18 @@ resume_append(struct resume *r, struct rk_client *client,
 		rc = append(r, client, batch, keyed, later, done, there, err);
 	}
 	note(r, batch->entries, (size_t)done->count);
-	if (done->count > 0)
-		r->fragment = r->pending = 0;
-	if (!rc && r->input->isolates_last && r->input->lacks_end)
-		r->fragment = done->runs[done->run_count - 1].first +
-			      done->runs[done->run_count - 1].count - 1;
+	if (done->count > 0) {
+		r->is_at_end = !done->replayed;
+		/* An entry that is forgotten or erased is not compared, so a
+		 * fragment passes for a repeat of the whole entry. */
+		r->fragment = mark != 0 && (r->is_at_end || r->pending == mark)
+				      ? done->runs[0].first
+				      : 0;
+		r->pending = 0;
+	} else if (rc != RK_UNKNOWN && r->pending != earlier) {
+		r->pending = earlier;
+		(void)!resume_save(r, &ignored);
+	}
 	snprintf(r->cluster, sizeof r->cluster, "%s",
 		 rk_client_cluster(client));
 	return rc;

@@ -17,8 +17,10 @@ struct resume {
 	/* The last acknowledged entry came from a pipe without its separator,
 	 * and has this index; 0: no such entry. */
 	rk_index fragment;
-	uint64_t pending;   /* 1: such an entry was sent, but not confirmed. */
-	rk_index replaced;  /* The last such entry that was completed; or 0. */
+	/* The hash with such an entry that is being sent, in short; or 0. */
+	uint64_t pending;
+	/* One of these two, for the last entry that was completed; or 0. */
+	uint64_t replaced;
 	char successor[17]; /* With a file and `before`: the session in use. */
 	char cluster[65];   /* Empty: not known yet. */
 	uint64_t acknowledged; /* Entries 1 to this are committed. */
@@ -27,6 +29,8 @@ struct resume {
 	uint64_t seen;
 	uint64_t seen_hash; /* The hash of the entries `seen`. */
 	const struct input *input;
+	/* This run has added the session's last entry. */
+	bool is_at_end;
 	bool is_cut; /* The last entry of the input is not complete yet. */
 };
 

@@ -173,12 +173,53 @@ leave_fragment() { # [OPTION [BEGINNING]]
 @test "raft-append --resume: it skips no line whose unconfirmed fragment was forgotten" {
 	leave_fragment
 	forget_all
-	printf '%s\n' '{"data":"first"}' 'half and half' more >in
+	printf '%s\n' '{"data":"first"}' 'half and half' more | raft-append --resume=ck
+	[ "$(raft-dump -n 2 --raw | paste -sd,)" = 'half and half,more' ]
+}
+
+@test "raft-append --resume: it repeats no unconfirmed last line that was forgotten" {
+	leave_fragment
+	forget_all
+	printf '{"data":"first"}\nhalf' | raft-append --resume=ck
+	raft-dump --raw >left
+	fails grep half left
+}
+
+@test "raft-append --resume: a cut producer brings back no line that was erased" {
+	raft-append --resume=ck <<<first
+	cp ck earlier
+	printf '%s\n' first secret last >in
+	index=$(raft-append --resume=ck <in | head -n 1)
+	mv earlier ck
+	raft-forget --yes --erase "$index"
+	raft-append --resume=ck < <(head -c 9 in)
 	run -7 raft-append --resume=ck < <(cat in)
-	[[ $output == *'line 2: an earlier run may have appended only a part'*'pending 1'* ]]
-	sed -i '/^pending 1$/d' ck
+	[ "$(raft-dump --raw | xargs)" = 'first last' ]
+}
+
+@test "raft-append --resume: a shorter fragment after an unconfirmed whole line duplicates no line" {
+	leave_fragment
+	printf '%s\n' '{"data":"first"}' 'half and half' more >in
+	raft-cluster pause 1
+	run -6 raft-append --resume=ck -t 1s < <(cat in)
+	raft-cluster resume 1
+	wait_for has_logged 4
+	run -7 raft-append --resume=ck < <(head -c 19 in)
 	raft-append --resume=ck < <(cat in)
-	[ "$(raft-dump -n 1 --raw)" = more ]
+	[ "$(raft-dump --raw | tail -n +2 | paste -sd,)" = 'half,half and half,more' ]
+}
+
+@test "raft-append --resume: a fragment that a second run has overtaken duplicates no line" {
+	start_shipper --resume=ck
+	wait_for grep 'acknowledged 1' ck
+	cp ck other
+	printf '%s\n' '{"data":"first"}' 'half and half' more >in
+	raft-append --resume=other <in
+	printf half >&5
+	exec 5>&-
+	ends_with 7 "$shipper"
+	raft-append --resume=ck <in
+	raft-dump --raw | cmp - in
 }
 
 @test "raft-append --resume: a last line without a newline completes a fragment, also after an outage" {

@@ -1,6 +1,6 @@
-/* session_end.c - find in the log what a session has appended last. */
+/* expired.c - find in the log what a session that has expired has appended. */
 
-#include "append/session_end.h"
+#include "append/expired.h"
 
 #include <string.h>
 
@@ -18,10 +18,7 @@ struct search {
 	const char *successor;
 	uint64_t number; /* The highest of `session`. */
 	bool has_successor;
-	struct rk_data whole;
-	rk_index fragment; /* The entry of `number`, if `whole` continues it. */
-	bool is_erased;    /* That entry. */
-	rk_index last;     /* The last entry that was seen. */
+	rk_index last; /* The last entry that was seen. */
 };
 
 /* The sessions of a client that is limited to some keys have a prefix in the
@@ -38,14 +35,6 @@ is_same(const char *found, const char *session)
 }
 
 static bool
-is_continued(const struct rk_entry *entry, struct rk_data whole)
-{
-	return entry->type == RK_ENTRY_DATA && entry->len < whole.len &&
-	       (entry->len == 0 ||
-		memcmp(entry->data, whole.data, entry->len) == 0);
-}
-
-static bool
 on_entry(void *user, const struct rk_entry *entry)
 {
 	struct search *s = user;
@@ -53,11 +42,8 @@ on_entry(void *user, const struct rk_entry *entry)
 	s->last = entry->index;
 	if (entry->session == NULL || entry->repeat != 0)
 		return true;
-	if (entry->seq > s->number && is_same(entry->session, s->session)) {
+	if (entry->seq > s->number && is_same(entry->session, s->session))
 		s->number = entry->seq;
-		s->is_erased = entry->type == RK_ENTRY_GONE;
-		s->fragment = is_continued(entry, s->whole) ? entry->index : 0;
-	}
 	s->has_successor |= is_same(entry->session, s->successor);
 	return true;
 }
@@ -101,33 +87,11 @@ is_remembered(struct rk_client *client, const char *session)
 }
 
 bool
-session_end_is(struct rk_client *client, const char *session, uint64_t number,
-	       const char *successor)
+expired_ends_at(struct rk_client *client, const char *session, uint64_t number,
+		const char *successor)
 {
 	struct search s = {.session = session, .successor = successor};
 
 	return search(client, &s) && s.number == number &&
 	       (!s.has_successor || is_remembered(client, successor));
-}
-
-enum rk_code
-session_end_fragment(struct rk_client *client, const char *session,
-		     uint64_t number, struct rk_data whole, rk_index *fragment,
-		     struct rk_error *err)
-{
-	struct search s = {.session = session, .successor = "", .whole = whole};
-	uint64_t seq = 0;
-	const enum rk_code rc = rk_client_last_seq(client, session, &seq, err);
-
-	*fragment = 0;
-	/* The append reports a session that has expired. */
-	if (rc && rc != RK_ABSENT && rc != RK_REJECTED)
-		return rc;
-	/* A search for an unused session would read the whole log. */
-	if (seq != number)
-		return RK_OK;
-	if (!search(client, &s) || s.number != number || s.is_erased)
-		return RK_ABSENT;
-	*fragment = s.fragment;
-	return RK_OK;
 }
