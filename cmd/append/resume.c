@@ -427,7 +427,9 @@ pass_pending(struct resume *r, const struct rk_data *next, struct rk_error *err)
 		 "%" PRIu64 ", which is now appended whole",
 		 r->acknowledged + 1);
 	r->before = r->acknowledged;
-	r->replaced = r->pending;
+	/* The same fragment may come again, and needs another successor. */
+	r->replaced =
+		in_short((r->replaced * HASH_PRIME + r->pending) * HASH_PRIME);
 	r->pending = 0;
 	return resume_save(r, err);
 }
@@ -565,25 +567,28 @@ may_succeed(const struct resume *r, struct rk_client *client,
 			       r->acknowledged - r->before, successor);
 }
 
-/* Save that the batch, which may be a fragment, is about to take its number.
- * But an earlier run may have appended the whole entry under that number, and
- * a successor would then repeat it. So the number must be known to be free. */
-static enum rk_code
-save_pending(struct resume *r, struct rk_client *client,
-	     const struct rk_batch *batch, uint64_t mark, struct rk_error *err)
+/* Whether the batch's first number is known to be unused. */
+static bool
+is_free(struct rk_client *client, const struct rk_batch *batch)
 {
-	uint64_t last = batch->first_seq - 1;
+	struct rk_error ignored;
+	uint64_t last;
 	const enum rk_code rc =
-		r->is_at_end ? RK_OK
-			     : rk_client_last_seq(client, batch->session, &last,
-						  err);
+		rk_client_last_seq(client, batch->session, &last, &ignored);
 
-	/* The append reports a session that has expired. */
-	if (rc == RK_REJECTED || (rc == RK_ABSENT && last > 0))
-		return RK_OK;
-	if (rc && rc != RK_ABSENT)
-		return rc;
-	if (last >= batch->first_seq)
+	return rc ? rc == RK_ABSENT && batch->first_seq == 1
+		  : last < batch->first_seq;
+}
+
+/* Set the batch's session and numbers. If it may be a fragment, save its `mark`
+ * first, but only if its number is free: an earlier run may have appended the
+ * whole entry, and a successor would then repeat that. */
+static enum rk_code
+prepare(struct resume *r, struct rk_client *client, struct rk_batch *batch,
+	uint64_t mark, struct rk_error *err)
+{
+	number(r, batch);
+	if (mark == 0 || !(r->is_at_end || is_free(client, batch)))
 		return RK_OK;
 	r->pending = mark;
 	return resume_save(r, err);
@@ -595,8 +600,10 @@ resume_append(struct resume *r, struct rk_client *client,
 	      const struct rk_later *later, struct rk_appended *done,
 	      rk_index *there, struct rk_error *err)
 {
+	/* A line of JSON that is valid is whole. */
 	const uint64_t mark =
-		r->input->isolates_last && r->input->lacks_end
+		r->input->isolates_last && r->input->lacks_end &&
+				!batch->is_json
 			? in_short(hash_add(r->hash, &batch->entries[0]))
 			: 0;
 	struct rk_error ignored;
@@ -607,9 +614,8 @@ resume_append(struct resume *r, struct rk_client *client,
 	*there = RK_KEY_NO_INDEX;
 	if (pass_pending(r, &batch->entries[0], err))
 		return err->code;
-	number(r, batch);
 	earlier = r->pending;
-	if (mark != 0 && save_pending(r, client, batch, mark, err))
+	if (prepare(r, client, batch, mark, err))
 		return err->code;
 	rc = append(r, client, batch, keyed, later, done, there, err);
 	if (done->expired && done->count == 0 &&
@@ -617,8 +623,11 @@ resume_append(struct resume *r, struct rk_client *client,
 		if (r->is_own)
 			rk_session_new(r->session);
 		r->before = r->acknowledged;
-		number(r, batch);
-		rc = append(r, client, batch, keyed, later, done, there, err);
+		r->is_at_end = false;
+		rc = prepare(r, client, batch, mark, err);
+		if (!rc)
+			rc = append(r, client, batch, keyed, later, done, there,
+				    err);
 	}
 	note(r, batch->entries, (size_t)done->count);
 	if (done->count > 0) {

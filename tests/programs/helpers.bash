@@ -119,6 +119,10 @@ needs_strace() {
 	strace -qq -o /dev/null true 2>/dev/null || skip 'ptrace is not permitted here'
 }
 
+killed_at_rename() { # NUMBER COMMAND [ARG...]
+	strace -qq -o /dev/null -e "inject=/^rename:signal=KILL:when=$1" "${@:2}"
+}
+
 # Run COMMAND, which changes nothing until its -t is over and then has to exit
 # with STATUS. On a busy machine a member may have the request at that moment: so
 # the outcome is unknown, which is exit status 6, and it is tried again; but not

@@ -222,6 +222,35 @@ leave_fragment() { # [OPTION [BEGINNING]]
 	raft-dump --raw | cmp - in
 }
 
+@test "raft-append --resume: the same unconfirmed fragment twice loses no line" {
+	needs_strace
+	leave_fragment
+	printf '%s\n' '{"data":"first"}' 'half and half' more >in
+	raft-cluster kill 1
+	run -4 raft-append --resume=ck -t 100ms < <(cat in)
+	raft-cluster restart 1
+	run -137 killed_at_rename 2 raft-append --resume=ck < <(head -c 21 in)
+	raft-append --resume=ck < <(cat in)
+	[ "$(raft-dump --raw | tail -n +2 | paste -sd,)" = 'half,half,half and half,more' ]
+}
+
+@test "raft-append --resume -J: a line that lacked only its CR and LF is not repeated" {
+	printf '{"data":"a"}' | raft-append -J --resume=ck
+	run -7 raft-append -J --resume=ck < <(printf '{"data":"a"}\r\n')
+	has_logged 1
+}
+
+@test "raft-append --resume: a last line without a newline passes a gateway that allows no reads" {
+	local code port
+	for code in 403 404; do
+		port=$(free_port)
+		python3 "$BATS_TEST_DIRNAME/gateway.py" "$port" "$(url_of 1 | cut -d / -f 3)" $code 2>/dev/null 3>&- &
+		wait_for curl -s "127.0.0.1:$port"
+		printf $code | raft-append -e "127.0.0.1:$port" --resume=$code -t 3s
+	done
+	[ "$(raft-dump --raw | xargs)" = '403 404' ]
+}
+
 @test "raft-append --resume: a last line without a newline completes a fragment, also after an outage" {
 	leave_fragment -K: k:
 	printf '{"data":"first"}\nk:half and half' >in

@@ -316,6 +316,16 @@ last" ]
 	[ "$(raft-dump --raw | grep -v x | xargs)" = 'g1 g2 k1 k2 g3 g4 g5 d2' ]
 }
 
+@test "session: --resume completes an unconfirmed fragment that came after an expiry" {
+	needs_strace
+	cluster_start 1 --sync=off
+	raft-append --resume=ck <<<first
+	begin_sessions 10001
+	run -137 killed_at_rename 2 raft-append --resume=ck < <(printf 'first\nhalf')
+	printf 'first\nhalf and half\n' | raft-append --resume=ck
+	[ "$(raft-dump --raw | grep -v x | paste -sd,)" = 'first,half,half and half' ]
+}
+
 @test "session: locks and workers use one for many writes" {
 	cluster_start 1 --sync=off
 	seq 100 | raft-append -k jobs --print=none
