@@ -384,6 +384,21 @@ reached_end(const struct reader *r)
 	return r->to > 0 && r->c->reply.applied >= r->to;
 }
 
+/* Members before 0.3.0 mark no end, and a proxy may hide that they have aborted
+ * a reply. Whether entries of this reply's range may be missing; the read then
+ * ends with that range. */
+static bool
+doubt_end(struct reader *r)
+{
+	const rk_index end = r->c->reply.applied;
+
+	if (r->c->reply.marks_end || end == 0)
+		return false;
+	if (r->to == 0 || r->to > end)
+		r->to = end;
+	return r->next <= r->to;
+}
+
 static enum rk_code
 bad_line(const struct reader *r, struct rk_error *err)
 {
@@ -397,6 +412,7 @@ static enum rk_code
 read_all(struct reader *r, struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(r->c);
+	bool has_doubted = false;
 	rk_index before;
 	enum rk_code rc;
 
@@ -407,8 +423,15 @@ read_all(struct reader *r, struct rk_error *err)
 			return rc;
 		if (r->is_bad)
 			return bad_line(r, err);
-		if (!r->c->reply.was_cut &&
-		    (!r->what->follow || reached_end(r)))
+		if (!r->c->reply.was_cut && !r->what->follow) {
+			/* Ask for the rest, until no entry comes. */
+			if ((has_doubted && r->next == before) || !doubt_end(r))
+				return RK_OK;
+			has_doubted = true;
+			deadline = client_deadline_begin(r->c);
+			continue;
+		}
+		if (!r->c->reply.was_cut && reached_end(r))
 			return RK_OK;
 		if (r->c->is_cancelled)
 			return error_set(err, RK_FAILED, "interrupted");

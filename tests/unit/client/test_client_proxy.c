@@ -115,6 +115,53 @@ missing_last_line_is_a_cut(void **state)
 	assert_reads_both(empty, BOTH, true);
 }
 
+/* A member that marks no end, and has applied four entries. Its replies have
+ * the bodies in `user`, one after the other. */
+static enum fake_action
+serve_unmarked(void *user, const struct fake_request *r, struct bytes *out)
+{
+	const char *const **bodies = user;
+
+	(void)r;
+	if (**bodies == NULL)
+		fake_reply(out, 410, "", "");
+	else
+		fake_reply(out, 200, "Raft-Applied: 4\r\n", *(*bodies)++);
+	return FAKE_REPLY;
+}
+
+/* The number of entries that a read delivers; -1: it fails. */
+static int
+read_unmarked(const char *const *bodies)
+{
+	struct fake_server *fake = fake_server_start(serve_unmarked, &bodies);
+	const struct rk_client_options options = {fake_server_url(fake), 60000,
+						  NULL};
+	const struct rk_read what = {.from = 1};
+	struct rk_client *client;
+	struct rk_error err;
+	unsigned count = 0;
+	enum rk_code rc;
+
+	assert_int_equal(rk_client_open(&options, &client, &err), RK_OK);
+	rc = rk_client_read(client, &what, count_entry, &count, &err);
+	rk_client_close(client);
+	fake_server_stop(fake);
+	return rc ? -1 : (int)count;
+}
+
+#define BODIES(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static void
+unmarked_reply_that_ends_early_is_continued(void **state)
+{
+	(void)state;
+	assert_int_equal(read_unmarked(BODIES(LINE(1) LINE(4))), 2);
+	assert_int_equal(read_unmarked(BODIES(LINE(1), LINE(2), LINE(4))), 3);
+	assert_int_equal(read_unmarked(BODIES("", LINE(2), "")), 1);
+	assert_int_equal(read_unmarked(BODIES(LINE(1))), -1);
+}
+
 static void
 read_goes_past_a_stranger(void **state)
 {
@@ -177,6 +224,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(partial_line_is_a_cut),
 		cmocka_unit_test(missing_last_line_is_a_cut),
+		cmocka_unit_test(unmarked_reply_that_ends_early_is_continued),
 		cmocka_unit_test(read_goes_past_a_stranger),
 		cmocka_unit_test(write_to_a_stranger_is_unknown_or_goes_on),
 		cmocka_unit_test(hint_that_is_out_of_reach_starves_no_endpoint),
