@@ -27,6 +27,10 @@ enum {
 /* The time for the kernel's answer doubles with this many failures. */
 #define DOUBLINGS_MAX 2
 
+/* But while connecting it is at most this. After 3 s the call fails by itself,
+ * and its host would count as busy. */
+#define CONNECT_WAIT_MAX_MS 2000
+
 /* After a failure, this many probes follow without a long pause, and a voter
  * that is missed must pass them all. Over a link that loses many packets, one
  * passes now and then. */
@@ -272,13 +276,15 @@ find_harm(const struct target *t)
 {
 	const unsigned doublings =
 		t->failures < DOUBLINGS_MAX ? t->failures : DOUBLINGS_MAX;
+	uint64_t wait_ms = span_ms(t->node, 1U << doublings);
 
 	if (!outbound_awaits_kernel(t->call))
 		return outbound_resent(t->call) >= RESENT_MAX
 			       ? "many packets are lost"
 			       : NULL;
-	if (t->node->now_ms < outbound_moved_ms(t->call) + t->took_ms +
-				      span_ms(t->node, 1U << doublings))
+	if (!outbound_was_sent(t->call) && wait_ms > CONNECT_WAIT_MAX_MS)
+		wait_ms = CONNECT_WAIT_MAX_MS;
+	if (t->node->now_ms < outbound_moved_ms(t->call) + t->took_ms + wait_ms)
 		return NULL;
 	return outbound_was_sent(t->call) ? "large packets do not arrive"
 					  : OUTBOUND_CONNECT_LATE;

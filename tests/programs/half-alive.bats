@@ -96,6 +96,15 @@ followers_have() { # VALUE
 	raft-status --wait=healthy
 }
 
+@test "half alive: a closed port does not pass for a busy host if election timeouts are long" {
+	needs_firewall
+	cluster_start 3 '--election-timeout-min=1s --election-timeout-max=6s'
+	lead_by 1
+	drop 1
+	# A busy host has eight election timeouts.
+	PATIENCE=45 wait_for has_new_leader 1 2
+}
+
 @test "half alive: a leader that accepts no new connection hands over, also with a witness" {
 	needs_firewall
 	WITNESSED=1 cluster_start 3 "$QUICK"
