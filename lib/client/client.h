@@ -84,6 +84,7 @@ struct client_reply {
 	bool is_witness;         /* A witness has relayed or refused a read. */
 	bool has_progress;       /* It has HEADER_PROGRESS. */
 	bool marks_end;          /* It is whole only if END_LINE comes. */
+	bool has_length;         /* It has a Content-Length. */
 	/* Describe the newest entry of a key; 0: absent. */
 	rk_index index;
 	uint64_t time_ms;

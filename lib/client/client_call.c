@@ -278,6 +278,7 @@ note_headers(struct client *c, const struct outbound_call *call)
 	r->is_witness = outbound_reply_header(call, HEADER_WITNESS) != NULL;
 	r->has_progress = outbound_reply_header(call, HEADER_PROGRESS) != NULL;
 	r->marks_end = outbound_reply_header(call, HEADER_END) != NULL;
+	r->has_length = outbound_reply_header(call, "Content-Length") != NULL;
 	r->is_partial = outbound_reply_header(call, "Content-Range") != NULL;
 	text = outbound_reply_header(call, "Raft-Author");
 	snprintf(r->author, sizeof r->author, "%s", text != NULL ? text : "");

@@ -385,14 +385,14 @@ reached_end(const struct reader *r)
 }
 
 /* Members before 0.3.0 mark no end, and a proxy may hide that they have aborted
- * a reply. Whether entries of this reply's range may be missing; the read then
+ * a stream. Whether entries of this reply's range may be missing; the read then
  * ends with that range. */
 static bool
 doubt_end(struct reader *r)
 {
 	const rk_index end = r->c->reply.applied;
 
-	if (r->c->reply.marks_end || end == 0)
+	if (r->c->reply.marks_end || r->c->reply.has_length || end == 0)
 		return false;
 	if (r->to == 0 || r->to > end)
 		r->to = end;

@@ -309,6 +309,17 @@ leave_fragment() { # [OPTION [BEGINNING]]
 	[ "$(wc -l <out)" -eq 30 ]
 }
 
+@test "raft-dump: a slow reader of a whole reply does not need the cluster again" {
+	seq -f %0999g 150 | raft-append -k a --print=none
+	raft-append -k b other
+	mkfifo slow
+	raft-dump -k a --raw -t 1s >slow 3>&- &
+	dump=$!
+	{ read -r && raft-cluster kill 1 && wc -l >count; } <slow
+	ends_with 0 "$dump"
+	[ "$(<count)" -eq 149 ]
+}
+
 # ---- followers ----
 
 forget_all() {

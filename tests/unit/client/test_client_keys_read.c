@@ -143,8 +143,7 @@ static void
 older_member_gives_all_entries_but_none_of_a_key(void **state)
 {
 	static const struct answer answers[] = {
-		{400, OLD_TYPE, 0}, {200, PLAIN, 0},    {400, OLD_TYPE, 0},
-		{200, "", 0},       {400, OLD_TYPE, 0}, {0}};
+		{400, OLD_TYPE, 0}, {200, PLAIN, 0}, {400, OLD_TYPE, 0}, {0}};
 	static const struct answer table[] = {{404, OLD_PATH, 0}, {0}};
 	const struct rk_key_read one = {.key = "a"};
 	const struct rk_key_read latest = {.latest = true};
@@ -161,18 +160,18 @@ older_member_gives_all_entries_but_none_of_a_key(void **state)
 	assert_non_null(strstr(m.err.text, "has an older version"));
 	assert_string_equal(m.came, "");
 	part(&m);
-	assert_int_equal(m.count, 5);
+	assert_int_equal(m.count, 3);
 	meet(&m, table);
 	assert_int_equal(read_keys(&m, &data, &latest), RK_REJECTED);
 	assert_non_null(strstr(m.err.text, "has an older version"));
 	part(&m);
 }
 
+/* Between the two answers, a has got a newer entry. */
 static void
 older_member_has_no_entries_of_an_author(void **state)
 {
-	static const struct answer answers[] = {
-		{200, PLAIN A B, 0}, {200, "", 0}, {0}};
+	static const struct answer answers[] = {{200, PLAIN A B, 0}, {0}};
 	struct member m;
 
 	(void)state;
@@ -185,7 +184,6 @@ older_member_has_no_entries_of_an_author(void **state)
 	assert_non_null(strstr(m.seen[0], "&by=member%202"));
 }
 
-/* Between the two answers, a has got a newer entry. */
 static void
 table_that_was_cut_is_read_from_its_beginning(void **state)
 {

@@ -126,8 +126,11 @@ serve_unmarked(void *user, const struct fake_request *r, struct bytes *out)
 	if (**bodies == NULL)
 		fake_reply(out, 410, "", "");
 	else
-		fake_reply(out, 200, "Raft-Applied: 4\r\n", *(*bodies)++);
-	return FAKE_REPLY;
+		bytes_printf(out,
+			     "HTTP/1.1 200 X\r\nRaft-Node: 1\r\n"
+			     "Raft-Applied: 4\r\nConnection: close\r\n\r\n%s",
+			     *(*bodies)++);
+	return FAKE_REPLY_CLOSE;
 }
 
 /* The number of entries that a read delivers; -1: it fails. */
