@@ -246,7 +246,7 @@ leave_fragment() { # [OPTION [BEGINNING]]
 		port=$(free_port)
 		python3 "$BATS_TEST_DIRNAME/gateway.py" "$port" "$(url_of 1 | cut -d / -f 3)" $code 2>/dev/null 3>&- &
 		wait_for curl -s "127.0.0.1:$port"
-		printf $code | raft-append -e "127.0.0.1:$port" --resume=$code -t 3s
+		printf %s $code | raft-append -e "127.0.0.1:$port" --resume=$code -t 3s
 	done
 	[ "$(raft-dump --raw | xargs)" = '403 404' ]
 }
