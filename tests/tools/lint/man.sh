@@ -14,6 +14,10 @@ for page in $pages; do
 		printf '%s: wider than 80 columns:\n%s\n' "$page" "$wide"
 		exit 1
 	fi
+	if grep -q '^\.TS' "$page" && [ "$(head -n 1 "$page")" != "'\\\" t" ]; then
+		printf '%s: its first line must ask man(1) to run tbl\n' "$page"
+		exit 1
+	fi
 	# Of a text that is longer than its column groff puts each word on a
 	# line of its own.
 	if grep -n '^\.Bl -column' "$page"; then
