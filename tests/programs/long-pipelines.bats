@@ -315,7 +315,11 @@ leave_fragment() { # [OPTION [BEGINNING]]
 	mkfifo slow
 	raft-dump -k a --raw -t 1s >slow 3>&- &
 	dump=$!
-	{ read -r && raft-cluster kill 1 && wc -l >count; } <slow
+	{
+		read -r
+		raft-cluster kill 1
+		wc -l >count
+	} <slow
 	ends_with 0 "$dump"
 	[ "$(<count)" -eq 149 ]
 }
