@@ -240,6 +240,8 @@ check_snapshot(struct checks *c, struct host *h, const struct core_status *s)
 	uint32_t crc;
 	size_t len;
 
+	if (h->newest_snapshot < last->index)
+		h->newest_snapshot = last->index;
 	if (last->index == h->seen_snapshot || host_is_hurt(h))
 		return;
 	snprintf(path, sizeof path, SNAPSHOTS "/%" PRIu64 "-%" PRIu64 ".json",

@@ -313,8 +313,10 @@ check_history(struct checks *c, struct host *h)
 
 	if (h->node->apply.is_paused)
 		return; /* It is being replaced. */
+	/* With a full disk, the lost entries may be back only in memory. */
 	if (h->has_holes && !history_to_read(history) &&
-	    !scrub_trouble(h->node)) {
+	    !scrub_trouble(h->node) &&
+	    written >= check_fact(c, h->newest_snapshot)->to) {
 		h->has_holes = false;
 		from = 0;
 	}

@@ -647,6 +647,7 @@ host_renew(struct host *h)
 	h->makings++;
 	h->is_astray = false;
 	h->is_damaged = h->is_short = h->has_holes = false;
+	h->newest_snapshot = 0;
 	h->is_writing = false;
 	h->kept = h->proven = (struct kept){0};
 	h->confirmed = h->dropped = h->compacted = h->intact = 0;
