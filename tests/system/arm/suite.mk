@@ -11,9 +11,10 @@ check-arm:
 		tests/system/arm/mixed.bats \
 		$(foreach arch,$(ARCHES),$(EMULATED_TESTS:%=build/$(arch)/qemu/%))
 
-EMULATED_TESTS = $(notdir $(UNIT_BIN))
-
 # The tests that cannot run under qemu-user; README.md says why.
+EMULATED_TESTS = $(filter-out test_outbound_lost,$(notdir $(UNIT_BIN)))
+EXCEPT_test_outbound = transfer_stalls_only_after_its_last_byte
+EXCEPT_test_outbound_name = child_keeps_addresses_and_looks_up_by_itself_directly
 EXCEPT_test_inbound_room = member_does_not_wait_long_behind_a_crowd
 EXCEPT_test_program = missing_program_is_named
 
