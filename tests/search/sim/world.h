@@ -131,7 +131,7 @@ struct host {
 	uint64_t seen_bytes; /* Of its history, compared. */
 	rk_index seen_snapshot;
 	rk_index newest_snapshot; /* Of this directory, in any life. */
-	size_t seen_erased; /* Entries that are so in its history. */
+	size_t seen_erased;       /* Entries that are so in its history. */
 	rk_index seen_configuration;
 	bool seen_leading;
 };
