@@ -15,10 +15,16 @@ waiting() { # JQ-FILTER
 	raft-each -g g --waiting -J | jq -r "$1" | paste -sd,
 }
 
+# Until the position has passed a job, the next worker would fetch that job again.
+has_postponed() { # COUNT
+	[ "$(grep -c '; try 2 of' log)" -ge "$1" ] &&
+		queue ".position > $(raft-dump -k jobs -n 1 --format=%i)"
+}
+
 # Let the jobs of the group fail once, and wait for DUR.
 postpone() { # COUNT DUR
 	start_worker --tries=10 --backoff="$2" --batch="$1" -- sh -c 'echo down >&2; exit 1' 2>log
-	wait_for has_lines $(($1 + 1)) log
+	wait_for has_postponed "$1"
 	kill "$worker"
 	ends_with 143 "$worker"
 }
