@@ -36,6 +36,7 @@ struct exchange {
 	rk_id id;
 	uint64_t sent;     /* The count of reloads at the last request. */
 	uint64_t done;     /* Likewise, at the last one that succeeded. */
+	uint64_t warned;   /* Likewise, at the last warning. */
 	uint64_t retry_ms; /* Do not send the same before this time. */
 	bool is_busy;
 	struct bytes answer; /* As far as it has come. */
@@ -59,7 +60,7 @@ struct lists_job {
 		bool has_tried;        /* To store lists. */
 		struct rk_error error; /* Of decoding or storing; or RK_OK. */
 		bool is_incomplete;    /* The other member has further facts. */
-		bool was_locked;       /* So they could not be merged. */
+		enum lists_union merge;
 		struct bytes reply;
 	} result;
 };
@@ -204,10 +205,9 @@ run_job(struct job *job)
 		j->result.error = err;
 	} else {
 		/* Two signers may have changed their lists at once. */
-		j->result.was_locked =
-			uses_own_lists(s) &&
-			!cert_dir_unite(s->tls, trust_lists(j->result.load.old),
-					&l);
+		if (uses_own_lists(s))
+			j->result.merge = cert_dir_unite(
+				s->tls, trust_lists(j->result.load.old), &l);
 		accept_lists(j, &l);
 	}
 	lists_close(&l);
@@ -253,18 +253,20 @@ static void
 end_exchange(struct exchange *x, const struct lists_result *r)
 {
 	x->is_busy = false;
-	if (r->was_locked)
+	if (r->merge == LISTS_LOCKED)
 		return; /* So it is repeated. */
-	if (r->error.code)
+	if (r->error.code || r->merge == LISTS_FAILED)
 		x->retry_ms = x->node->now_ms + REFUSED_MS;
 	else
 		x->done = x->sent;
-	if (r->is_incomplete)
-		trace_line(x->node->trace, TRACE_WARNING,
-			   "member %" PRIu64 " has other revocations "
-			   "or tokens; a member that can sign, or `raft-cert "
-			   "send', merges them",
-			   x->id);
+	if (!r->is_incomplete || x->warned == x->sent)
+		return;
+	x->warned = x->sent;
+	trace_line(x->node->trace, TRACE_WARNING,
+		   "member %" PRIu64 " has other revocations "
+		   "or tokens; a member that can sign, or `raft-cert "
+		   "send', merges them",
+		   x->id);
 }
 
 static void

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/error.h"
 #include "base/mem.h"
@@ -164,7 +165,7 @@ rk_id
 invitations_reserve_id(struct node *n, rk_id id)
 {
 	char text[ID_TEXT_BYTES];
-	struct rk_error ignored;
+	struct rk_error err;
 	rk_id next;
 
 	(void)certificates_last_id(n, &next);
@@ -172,10 +173,15 @@ invitations_reserve_id(struct node *n, rk_id id)
 		n, higher(higher(next, last_reserved(n)), id > 0 ? id - 1 : 0));
 	if (next != id)
 		return next;
-	n->invitations->reserved = id;
 	snprintf(text, sizeof text, "%" PRIu64 "\n", id);
-	if (keeps_reserved(n))
-		(void)!file_replace(n->settings.tls, TLS_RESERVED_ID,
-				    slice_of(text), &ignored);
+	/* A directory that is read-only by design must not prevent a join. */
+	if (keeps_reserved(n) && access(n->settings.tls, W_OK) == 0 &&
+	    file_replace(n->settings.tls, TLS_RESERVED_ID, slice_of(text),
+			 &err)) {
+		trace_line(n->trace, TRACE_WARNING,
+			   "id %" PRIu64 " is not reserved: %s", id, err.text);
+		return 0;
+	}
+	n->invitations->reserved = id;
 	return id;
 }

@@ -41,8 +41,8 @@ RK_CHECKED enum rk_code invitations_free_id(struct node *n, rk_id *id,
 					    struct rk_error *err);
 
 /* Reserve `id`, unless this member knows of it or of a higher one. Returns the
- * lowest id that it would have reserved, which is `id` on success. With
- * 0, it only tells. */
+ * lowest id that it would have reserved, which is `id` on success; or 0 if it
+ * cannot store `id`. With the `id` 0, it only tells. */
 rk_id invitations_reserve_id(struct node *n, rk_id id);
 
 #endif /* CERTS_INVITATIONS_H */

@@ -106,11 +106,17 @@ RK_CHECKED enum rk_code cert_dir_merge(const char *dir,
 				       const struct lists *other,
 				       struct rk_error *err);
 
+enum lists_union {
+	LISTS_UNITED, /* Or there was nothing to do. */
+	LISTS_LOCKED, /* Another process has the directory. */
+	LISTS_FAILED, /* For example, the disk is full. */
+};
+
 /* If a signed list in `other` lacks facts of `dir` or `own`, merge all three in
  * `dir`, and replace it by the result. Without the authority's key, nothing is
- * done. False: the directory is locked, so try again. */
-bool cert_dir_unite(const char *dir, const struct lists *own,
-		    struct lists *other);
+ * done. */
+enum lists_union cert_dir_unite(const char *dir, const struct lists *own,
+				struct lists *other);
 
 /* The trust of an admin for an hour. Key and certificate are only in memory. */
 RK_CHECKED enum rk_code cert_dir_lend(const char *dir, struct trust **trust,

@@ -559,7 +559,7 @@ needs_merge(const char *dir, const struct authority *a, enum list_kind kind,
 	return needs;
 }
 
-bool
+enum lists_union
 cert_dir_unite(const char *dir, const struct lists *own, struct lists *other)
 {
 	struct bytes merged = {.data = NULL};
@@ -569,6 +569,7 @@ cert_dir_unite(const char *dir, const struct lists *own, struct lists *other)
 	/* Another owner could not read the new files. */
 	const bool has_key = authority_read(dir, &a, &ignored) == RK_OK &&
 			     stat(dir, &st) == 0 && st.st_uid == geteuid();
+	enum lists_union result = LISTS_UNITED;
 	enum list_kind kind;
 	int lock = 0;
 
@@ -584,12 +585,14 @@ cert_dir_unite(const char *dir, const struct lists *own, struct lists *other)
 				       &ignored) == RK_OK) {
 			bytes_close(&other->of[kind]);
 			bytes_take(&other->of[kind], &merged);
+		} else {
+			result = LISTS_FAILED;
 		}
 		bytes_close(&merged);
 		lists_unlock(lock);
 	}
 	authority_close(&a);
-	return lock >= 0;
+	return lock >= 0 ? result : LISTS_LOCKED;
 }
 
 void

@@ -188,6 +188,32 @@ is_refused_at() { # ID OPTION...
 	fails lists tls2 stranger
 }
 
+@test "signers: a member that cannot store an id does not reserve it" {
+	mkdir tls1/reserved-id.tmp
+	as 1 welcome >invitation
+	run -5 raft-cert -q join --address=a second <invitation
+	grep 'is not reserved: .*reserved-id.tmp' 1.trace
+	rmdir tls1/reserved-id.tmp
+	as 1 welcome | raft-cert -q join --address=a other
+	[ "$(owner other)" = "member $(<tls1/reserved-id)" ]
+}
+
+@test "signers: a merge of revocations that has failed is repeated, with one warning" {
+	add 2
+	for name in a b; do raft-cert client tls1 "$name"; done
+	wait_for lists tls2 b
+	raft-cert revoke --offline tls1 a
+	raft-cert revoke --offline tls2 b
+	mkdir tls{1,2}/revoked.pem.tmp
+	kill -HUP "$(<1.pid)" "$(<2.pid)"
+	wait_for grep 'has other revocations' 1.trace
+	wait_for grep 'has other revocations' 2.trace
+	rmdir tls{1,2}/revoked.pem.tmp
+	wait_for is_refused_at 1 --tls=tls1/b
+	wait_for is_refused_at 2 --tls=tls1/a
+	[ "$(grep -c 'has other revocations' 1.trace)" -eq 1 ]
+}
+
 @test "signers: revocations and tokens that two of them make at once hold at all members" {
 	add 2
 	add 3 --witness
