@@ -30,7 +30,9 @@
  *   fragment INDEX             only if a pipe has ended within the last entry
  *   pending N                  only while such an entry may be under way
  *   replaced N                 only after such an entry was appended again,
- *                              whole; that begins a successor, too */
+ *                              whole; that begins a successor, too
+ *   sent N                     only while whole entries up to this one may be
+ *                              under way */
 
 #define FILE_BYTES 512
 
@@ -88,6 +90,7 @@ parse(const char *text, struct resume *r)
 	text = parse_number(text, "fragment ", &r->fragment);
 	text = parse_number(text, "pending ", &r->pending);
 	text = parse_number(text, "replaced ", &r->replaced);
+	text = parse_number(text, "sent ", &r->sent);
 	/* sscanf() accepts the text without its last newline, too. */
 	return text[0] == '\0' && text[-1] == '\n' &&
 	       r->acknowledged <= CMD_NUMBER_MAX &&
@@ -256,6 +259,8 @@ replace_file(const struct resume *r, struct temporary *a, struct rk_error *err)
 			  r->pending);
 	len += put_number(text + len, sizeof text - (size_t)len, "replaced",
 			  r->replaced);
+	len += put_number(text + len, sizeof text - (size_t)len, "sent",
+			  r->sent > r->acknowledged ? r->sent : 0);
 	ok = write(a->fd, text, (size_t)len) == len && fsync(a->fd) == 0 &&
 	     rename(a->path, r->path) == 0;
 	if (close(a->fd) == 0 && ok && cmd_sync_directory_of(r->path))
@@ -567,28 +572,27 @@ may_succeed(const struct resume *r, struct rk_client *client,
 			       r->acknowledged - r->before, successor);
 }
 
-/* Whether the batch's first number is known to be unused. */
-static bool
-is_free(struct rk_client *client, const struct rk_batch *batch)
-{
-	struct rk_error ignored;
-	uint64_t last;
-	const enum rk_code rc =
-		rk_client_last_seq(client, batch->session, &last, &ignored);
-
-	return rc ? rc == RK_ABSENT && batch->first_seq == 1
-		  : last < batch->first_seq;
-}
-
 /* Set the batch's session and numbers. If it may be a fragment, save its `mark`
  * first, but only if its number is free: an earlier run may have appended the
- * whole entry, and a successor would then repeat that. */
+ * whole entry, and a successor would then repeat that. An entry that is still
+ * under way could take the number later. */
 static enum rk_code
 prepare(struct resume *r, struct rk_client *client, struct rk_batch *batch,
 	uint64_t mark, struct rk_error *err)
 {
+	bool is_free = r->is_at_end;
+
 	number(r, batch);
-	if (mark == 0 || !(r->is_at_end || is_free(client, batch)))
+	if (mark == 0)
+		return RK_OK;
+	if (r->sent > r->acknowledged)
+		return cmd_error(err, RK_REJECTED,
+				 "repeat this with the whole input",
+				 "the input ends within a line that an earlier "
+				 "run has sent whole");
+	if (!is_free && rk_client_batch_is_new(client, batch, &is_free, err))
+		return err->code;
+	if (!is_free)
 		return RK_OK;
 	r->pending = mark;
 	return resume_save(r, err);
@@ -606,6 +610,8 @@ resume_append(struct resume *r, struct rk_client *client,
 				!batch->is_json
 			? in_short(hash_add(r->hash, &batch->entries[0]))
 			: 0;
+	const uint64_t last_whole = r->acknowledged + batch->count -
+				    (r->input->lacks_end && !r->is_cut);
 	struct rk_error ignored;
 	uint64_t earlier;
 	enum rk_code rc;
@@ -644,6 +650,11 @@ resume_append(struct resume *r, struct rk_client *client,
 	}
 	snprintf(r->cluster, sizeof r->cluster, "%s",
 		 rk_client_cluster(client));
+	if (rc == RK_UNKNOWN && last_whole > r->sent &&
+	    last_whole > r->acknowledged) {
+		r->sent = last_whole;
+		(void)!resume_save(r, &ignored);
+	}
 	return rc;
 }
 

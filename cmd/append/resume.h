@@ -21,6 +21,7 @@ struct resume {
 	uint64_t pending;
 	/* One of these two, for the last entry that was completed; or 0. */
 	uint64_t replaced;
+	uint64_t sent; /* The last whole entry with an unknown outcome; or 0. */
 	char successor[17]; /* With a file and `before`: the session in use. */
 	char cluster[65];   /* Empty: not known yet. */
 	uint64_t acknowledged; /* Entries 1 to this are committed. */

@@ -736,11 +736,12 @@ after_stranger(struct tries *t, const struct attempt *a)
 		report_doubt(t, q);
 		return q->is_idempotent ? STEP_NEXT : STEP_FAIL;
 	}
+	e->has_denied = q->may_be_blocked && status / 100 == 4;
 	/* Keep what a member has said. */
 	if (t->last.code == RK_NO_LEADER || t->last.code == RK_DENIED)
 		return STEP_NEXT;
-	error_set(&t->last, RK_UNREACHABLE, "cannot reach %s: %s",
-		  status_short_url(e->url), e->why);
+	error_set(&t->last, e->has_denied ? RK_DENIED : RK_UNREACHABLE,
+		  "cannot reach %s: %s", status_short_url(e->url), e->why);
 	error_hint(&t->last, "%s", nothing_done(q));
 	return STEP_NEXT;
 }

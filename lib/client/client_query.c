@@ -48,17 +48,13 @@ rk_client_query(struct rk_client *client, const void *question, size_t len,
 	return RK_OK;
 }
 
-enum rk_code
-rk_client_last_seq(struct rk_client *client, const char *session, uint64_t *seq,
-		   struct rk_error *err)
+static enum rk_code
+ask_last_seq(struct client *c, struct client_request request,
+	     const char *session, uint64_t *seq, struct rk_error *err)
 {
-	CLIENT_HELD struct client *c = client_begin(client, err);
 	char path[LIMIT_SESSION_ID + 16];
-	const struct client_request request = {
-		.path = path, .nothing_done = "nothing was read"};
 
-	if (c == NULL)
-		return err->code;
+	request.path = path;
 	if (!line_session_is_valid(session, strlen(session)))
 		return error_set(err, RK_USAGE, "'%.80s' is not a session id",
 				 session);
@@ -75,4 +71,45 @@ rk_client_last_seq(struct rk_client *client, const char *session, uint64_t *seq,
 	    json_get_u64(c->reply.json, "last_seq", LIMIT_NUMBER, seq, err))
 		return client_bad_reply(c, err);
 	return RK_OK;
+}
+
+enum rk_code
+rk_client_last_seq(struct rk_client *client, const char *session, uint64_t *seq,
+		   struct rk_error *err)
+{
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	const struct client_request request = {.nothing_done =
+						       "nothing was read"};
+
+	return c == NULL ? err->code
+			 : ask_last_seq(c, request, session, seq, err);
+}
+
+enum rk_code
+rk_client_batch_is_new(struct rk_client *client, const struct rk_batch *batch,
+		       bool *is_new, struct rk_error *err)
+{
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	const struct client_request request = {
+		.nothing_done = "nothing was appended", .may_be_blocked = true};
+	struct rk_error why;
+	uint64_t last = 0;
+	enum rk_code rc;
+	size_t i;
+
+	if (c == NULL)
+		return err->code;
+	*is_new = batch->session == NULL;
+	if (*is_new)
+		return RK_OK;
+	rc = ask_last_seq(c, request, batch->session, &last, &why);
+	*is_new = rc ? rc == RK_ABSENT && batch->first_seq == 1
+		     : last < batch->first_seq;
+	/* An endpoint that blocks this route may pass the append on. */
+	for (i = 0; i < c->endpoint_count; i++)
+		c->endpoints[i].has_denied = false;
+	if (rc != RK_UNREACHABLE && rc != RK_NO_LEADER && rc != RK_USAGE)
+		return RK_OK;
+	*err = why;
+	return rc;
 }

@@ -246,9 +246,33 @@ leave_fragment() { # [OPTION [BEGINNING]]
 		port=$(free_port)
 		python3 "$BATS_TEST_DIRNAME/gateway.py" "$port" "$(url_of 1 | cut -d / -f 3)" $code 2>/dev/null 3>&- &
 		wait_for curl -s "127.0.0.1:$port"
-		printf %s $code | raft-append -e "127.0.0.1:$port" --resume=$code -t 3s
+		printf %s $code | raft-append -e "127.0.0.1:$port" --resume=$code -t 0
 	done
 	[ "$(raft-dump --raw | xargs)" = '403 404' ]
+}
+
+@test "raft-append --resume: during an outage it sends no fragment that it cannot note" {
+	raft-append --resume=ck <<<first
+	raft-cluster pause 1
+	run -4 raft-append --resume=ck -t 1s < <(printf 'first\nhalf')
+	[[ $output == *'only line 1 was appended'* ]]
+	raft-cluster resume 1
+	printf '%s\n' first 'half and half' | raft-append --resume=ck
+	[ "$(raft-dump --raw | paste -sd,)" = 'first,half and half' ]
+}
+
+@test "raft-append --resume: it sends no fragment of a line that may still be under way" {
+	start_shipper --resume=ck -t 1s
+	raft-cluster pause 1
+	echo 'half and half' >&5
+	ends_with 6 "$shipper"
+	raft-cluster kill 1
+	raft-cluster restart 1
+	run -7 raft-append --resume=ck < <(printf '{"data":"first"}\nhalf')
+	[[ $output == *'line 2: the input ends within a line that an earlier run has sent whole'* ]]
+	printf '{"data":"first"}\nhalf and half\nlast' | raft-append --resume=ck
+	[ "$(raft-dump --raw | tail -n +2 | paste -sd,)" = 'half and half,last' ]
+	fails grep sent ck
 }
 
 @test "raft-append --resume: a last line without a newline completes a fragment, also after an outage" {
