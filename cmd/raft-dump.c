@@ -16,6 +16,7 @@ enum {
 	OPTION_ALL = 0x2000,
 	OPTION_RAW,
 	OPTION_STALE,
+	OPTION_SKIP,
 	OPTION_SINCE,
 	OPTION_UNTIL,
 	OPTION_LATEST,
@@ -42,7 +43,11 @@ struct dump {
 	bool single;          /* Only one entry is asked for. */
 	bool exact;           /* Print nothing after its data. */
 	bool is_probe;        /* Count entries, but do not print them. */
+	bool skips;           /* Continue after entries that were forgotten. */
 	uint64_t count;       /* Entries read. */
+	rk_index newest;      /* The highest index among them. */
+	rk_index passed;      /* With `skips`: print no entry up to this. */
+	rk_index first;       /* With `skips`: of the log, at the last gap. */
 	rk_index uncommitted; /* The first uncommitted entry; 0: none. */
 	/* For the progress line: the index before the source's first entry, and
 	 * the number of its entries, which is 0 if unknown. */
@@ -147,7 +152,11 @@ on_entry(void *user, const struct rk_entry *entry)
 {
 	struct dump *d = user;
 
+	if (entry->index <= d->passed)
+		return true;
 	d->count++;
+	if (entry->index > d->newest)
+		d->newest = entry->index;
 	if (d->is_probe)
 		return false;
 	if (!entry->committed && d->uncommitted == 0)
@@ -216,7 +225,32 @@ read_once(struct dump *d, struct older *o, struct rk_error *err)
 				 d, err);
 }
 
-/* Start over if entries are forgotten before any was printed. */
+/* With --skip, prepare to read what is left of the entries that were not
+ * printed yet, including those that --keep has preserved. `err` has RK_ABSENT.
+ */
+static bool
+skip_gap(struct dump *d, struct rk_client *client, struct rk_error *err)
+{
+	const rk_index before = d->first;
+	struct rk_error why;
+
+	if (rk_client_first(client, &d->what, &d->first, &why)) {
+		*err = why;
+		return false;
+	}
+	if (d->what.from > 0)
+		d->passed = (rk_index)d->what.from - 1;
+	if (d->count > 0)
+		d->passed = d->newest;
+	if (d->passed > 0) {
+		d->what.from = 0;
+		d->what.last = 0;
+	}
+	return d->first > 1 && d->first > before;
+}
+
+/* Start over if entries are forgotten before any was printed, or with --skip.
+ */
 static enum rk_code
 read_entries(struct dump *d, struct rk_client *client, struct rk_reader *reader,
 	     struct rk_error *err)
@@ -231,16 +265,21 @@ read_entries(struct dump *d, struct rk_client *client, struct rk_reader *reader,
 	rk_index before;
 	enum rk_code rc;
 
-	do {
+	for (;;) {
 		before = o.first;
-		if (before != 0 && d->what.follow)
-			cmd_warn(&d->cmd, "entries were forgotten before they "
-					  "were searched; starting again");
 		o.what = d->what;
 		rc = read_once(d, &o, err);
-	} while (rc == RK_ABSENT && client != NULL && d->count == 0 &&
-		 o.first > before);
-	return rc;
+		if (rc != RK_ABSENT || client == NULL)
+			return rc;
+		if (d->skips ? !skip_gap(d, client, err)
+			     : d->count > 0 || o.first <= before)
+			return err->code;
+		if (d->what.follow)
+			cmd_warn(&d->cmd,
+				 "entries were forgotten before they were "
+				 "searched; %s",
+				 d->skips ? "continuing" : "starting again");
+	}
 }
 
 /* Read the entries of a directory or file, and report which part is half
@@ -312,6 +351,10 @@ read_source(struct dump *d, const char *source, struct rk_error *err)
 	rc = read_entries(d, client, NULL, err);
 	if (rc && d->what.follow && rk_client_cluster(client)[0] != '\0')
 		cmd_add_patience(&d->cmd, err);
+	if (rc == RK_ABSENT && d->what.follow && !d->skips &&
+	    err->hint[0] == '\0')
+		snprintf(err->hint, sizeof err->hint,
+			 "--skip continues with the entries that are left");
 	rows_flush(&d->rows);
 	rk_client_close(client);
 	return rc;
@@ -640,6 +683,8 @@ static const struct cmd_option options[] = {
 	 "7) is printed without one"},
 	{OPTION_STALE, "stale", NULL,
 	 "read from one member, even without a leader"},
+	{OPTION_SKIP, "skip", NULL,
+	 "with -f: continue if unread entries were forgotten"},
 	{OPTION_CHECK, "verify", NULL, "verify every byte of a data directory"},
 	{OPTION_CHECK, "check", NULL, ""},
 	{OPTION_HEAD, "head", "FILE",
@@ -730,6 +775,9 @@ parse_options(struct dump *d, int argc, char **argv)
 		case OPTION_STALE:
 			d->what.level = RK_STALE;
 			break;
+		case OPTION_SKIP:
+			d->skips = true;
+			break;
 		case OPTION_SINCE:
 			d->what.since_ms =
 				cmd_time_ms(&d->cmd, "--since", optarg);
@@ -775,6 +823,8 @@ check_options(struct dump *d, int sources, char **argv)
 	if (d->what.follow && (d->mode != 0 || d->what.until_ms != 0))
 		cmd_usage(&d->cmd, "-f cannot be used with --until, --check, "
 				   "--diff, --meta, --print-head or --stats");
+	if (d->skips && !(d->what.follow && is_cluster(argv[0])))
+		cmd_usage(&d->cmd, "--skip needs -f, and a cluster");
 	if (d->by != NULL && d->mode != 0 && d->mode != OPTION_STATS)
 		cmd_usage(&d->cmd, "--by cannot be used with --check, --diff, "
 				   "--meta or --print-head");

@@ -29,7 +29,8 @@ struct held_event {
 
 struct rk_follower {
 	struct rk_follower_options options;
-	char *key; /* The copy in options.keys. */
+	char *key;  /* The copy in options.keys. */
+	bool skips; /* It continues after forgotten entries. */
 	pid_t process;
 	pthread_t thread;
 	struct wakeup stop; /* Set once it is closed: cancels the call. */
@@ -166,6 +167,35 @@ on_state(void *user, enum rk_table_state state, rk_index index)
 	return send_event(user, &event);
 }
 
+static enum rk_code
+follow_log(struct rk_follower *f, struct rk_error *err)
+{
+	const struct rk_read now = {.level = f->options.what.level};
+	struct rk_read what = f->options.what;
+	struct rk_error why;
+	enum rk_code rc;
+	rk_index first;
+
+	for (;;) {
+		rc = rk_client_read_keys(f->c, &what, &f->options.keys,
+					 on_entry, f, &why);
+		if (rc != RK_ABSENT || !f->skips)
+			break;
+		if (rk_client_first(f->c, &now, &first, err))
+			return err->code;
+		if (first <= f->index + 1 || (int64_t)first <= what.from)
+			break; /* The error has another cause. */
+		if (!on_state(f, RK_TABLE_RESET, first - 1) ||
+		    (what.to != 0 && what.to < first))
+			return RK_OK;
+		what.from = (int64_t)first;
+		what.last = 0;
+	}
+	if (rc)
+		*err = why;
+	return rc;
+}
+
 static void *
 run(void *user)
 {
@@ -182,8 +212,7 @@ run(void *user)
 		rc = rk_client_follow_table(f->c, &o->what, f->key, on_entry,
 					    on_state, f, &err);
 	else
-		rc = rk_client_read_keys(f->c, &o->what, &o->keys, on_entry, f,
-					 &err);
+		rc = follow_log(f, &err);
 	if (rc)
 		f->end = err;
 	send_event(f, &(struct rk_follow_event){.type = RK_FOLLOW_END,
@@ -227,9 +256,9 @@ follower_new(const struct rk_follower_options *options)
 	return f;
 }
 
-enum rk_code
-rk_follower_open(struct rk_client *c, const struct rk_follower_options *options,
-		 struct rk_follower **out, struct rk_error *err)
+static enum rk_code
+start(struct rk_client *c, const struct rk_follower_options *options,
+      bool skips, struct rk_follower **out, struct rk_error *err)
 {
 	const struct rk_follower_options defaults = {0};
 	struct rk_follower *f;
@@ -240,6 +269,7 @@ rk_follower_open(struct rk_client *c, const struct rk_follower_options *options,
 	if (check_options(options, err))
 		return err->code;
 	f = follower_new(options);
+	f->skips = skips;
 	if (rk_client_copy(c, &f->c, err) || wakeup_open(&f->stop, err) ||
 	    (options->event == NULL && wakeup_open(&f->ready, err))) {
 		follower_free(f);
@@ -255,6 +285,21 @@ rk_follower_open(struct rk_client *c, const struct rk_follower_options *options,
 	if (rc)
 		follower_free(f);
 	return rc;
+}
+
+enum rk_code
+rk_follower_open(struct rk_client *c, const struct rk_follower_options *options,
+		 struct rk_follower **out, struct rk_error *err)
+{
+	return start(c, options, false, out, err);
+}
+
+enum rk_code
+rk_follower_open_skipping(struct rk_client *c,
+			  const struct rk_follower_options *options,
+			  struct rk_follower **out, struct rk_error *err)
+{
+	return start(c, options, true, out, err);
 }
 
 int

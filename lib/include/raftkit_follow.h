@@ -21,7 +21,7 @@ struct rk_follower;
 
 enum rk_follow_type {
 	RK_FOLLOW_ENTRY,
-	/* Only for a table; see enum rk_table_state. */
+	/* For a table; see enum rk_table_state. */
 	RK_FOLLOW_COMPLETE, /* All keys were delivered, if there are any. */
 	RK_FOLLOW_RESET,    /* Empty the table: all keys are delivered again. */
 	RK_FOLLOW_END,      /* The last event; `error` says why. */
@@ -70,6 +70,12 @@ struct rk_follower_options {
 RK_CALL rk_follower_open(struct rk_client *c,
 			 const struct rk_follower_options *options,
 			 struct rk_follower **f, struct rk_error *err);
+
+/* Like rk_follower_open(), but if the next entry of the log was forgotten, send
+ * RK_FOLLOW_RESET with the last forgotten index, and continue after it. */
+RK_CALL rk_follower_open_skipping(struct rk_client *c,
+				  const struct rk_follower_options *options,
+				  struct rk_follower **f, struct rk_error *err);
 
 /* A descriptor that is readable while an event waits; -1 with a callback. Only
  * poll it, and stop that before rk_follower_close(). */

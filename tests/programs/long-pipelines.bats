@@ -415,6 +415,39 @@ while_away() { # COMMAND...
 	grep 'deletion of a key' said
 }
 
+@test "follower: with --skip, one that was away warns, continues, and prints nothing twice" {
+	raft-append -K= alarm/a=1 alarm/b=2
+	start_follower --skip -n 1 -k 'alarm/*'
+	while_away true
+	raft-append -k alarm/c 3
+	wait_for has_printed 'alarm/b=2 alarm/c=3'
+	while_away raft-append -k alarm/d lost
+	raft-append -k alarm/e 5
+	wait_for has_printed 'alarm/b=2 alarm/c=3 alarm/e=5'
+	[ "$(grep -c 'before they were searched; continuing' said)" -eq 2 ]
+}
+
+@test "follower: with --skip and --latest, one that has missed a deletion prints the changed keys" {
+	raft-append -K= a=1 b=1 c=1
+	start_follower --skip --latest
+	wait_for has_printed 'a=1 b=1 c=1'
+	while_away sh -c 'raft-append -k a --delete && raft-append -k b 2'
+	raft-append -k d 1
+	wait_for has_printed 'a=1 b=1 c=1 b=2 d=1'
+	grep continuing said
+}
+
+@test "follower: from a forgotten index, it names --skip, which begins with what is left" {
+	raft-append -k kept 1
+	forget_all
+	run -3 raft-dump -f -i 2:
+	[[ $output == *'--skip continues'* ]]
+	start_follower --skip -i 2:
+	[ "$(head -n 1 out)" = =10 ]
+	run -2 raft-dump --skip
+	run -2 raft-dump --skip -f .
+}
+
 @test "follower: after an outage it names -t 0" {
 	raft-append a
 	start_follower -t 1s

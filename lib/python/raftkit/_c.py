@@ -137,7 +137,7 @@ class Member(Structure):
 def _load(kind: type[ctypes.CDLL]) -> ctypes.CDLL:
     try:
         lib = kind("libraftkit.so.0")
-        lib.rk_client_copy  # The newest function that the module uses.
+        lib.rk_follower_open_skipping  # The newest function that the module uses.
         for name in ("client_cancelled", "client_config_has_timeout", "follower_take",
                      "worker_is_drained"):
             getattr(lib, "rk_" + name).restype = c_bool

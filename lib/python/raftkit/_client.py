@@ -156,11 +156,12 @@ class Client:
         with self.table(pattern) as table:
             return dict(table)
 
-    def follow(self, key: str | None = None, *, start: int = 0) -> Iterator[Entry]:
+    def follow(self, key: str | None = None, *, start: int = 0,
+               skip: bool = False) -> Iterator[Entry]:
         """The entries from the index `start` on, and then the new ones."""
         options = _c.FollowerOptions(keys=_c.KeyRead(key=c_text(key)))
         setattr(options.what, "from", c_number(start, "start"))
-        return entries(self._pool, options)
+        return entries(self._pool, options, skip)
 
     def lock(self, name: str, *, wait: float | None = None, ttl: float | None = None,
              data: str | None = None) -> AbstractContextManager[Lock]:

@@ -1,6 +1,7 @@
 """Follow the log, or a table of keys."""
 
 import ctypes
+import logging
 import os
 import select
 import weakref
@@ -21,9 +22,10 @@ class _Handle(c_void_p):
 
 
 class _Events:
-    def __init__(self, pool: Pool, options: _c.FollowerOptions) -> None:
+    def __init__(self, pool: Pool, options: _c.FollowerOptions, skip: bool = False) -> None:
         follower = c_void_p()
-        pool.call(lib.rk_follower_open, byref(options), byref(follower))
+        pool.call(lib.rk_follower_open_skipping if skip else lib.rk_follower_open,
+                  byref(options), byref(follower))
         self._handle: _Handle | None = _Handle(follower.value)
         weakref.finalize(self._handle, lib.rk_follower_close, follower).atexit = False
         self._process = os.getpid()
@@ -75,14 +77,17 @@ def _entry_of(event: _c.FollowEvent) -> Entry:
                  text_of(author.value), data_of(entry.data, entry.len))
 
 
-def entries(pool: Pool, options: _c.FollowerOptions) -> Iterator[Entry]:
-    events = _Events(pool, options)
+def entries(pool: Pool, options: _c.FollowerOptions, skip: bool) -> Iterator[Entry]:
+    events = _Events(pool, options, skip)
 
     def generate() -> Iterator[Entry]:
         try:
             while event := events.take(True):
                 kind, entry = event
-                if entry is not None and kind == _c.ENTRY_DATA:
+                if entry is None:
+                    logging.getLogger("raftkit").warning(
+                        "entries were forgotten before they were searched; continuing")
+                elif kind == _c.ENTRY_DATA:
                     yield entry
         finally:
             events.close()

@@ -172,6 +172,8 @@ use_threads(struct rk_client *c)
 	rk_queue_close(queue);
 	KEPT(rk_follower_open(c, NULL, &follower, e));
 	rk_follower_close(follower);
+	KEPT(rk_follower_open_skipping(c, NULL, &follower, e));
+	rk_follower_close(follower);
 }
 
 static void

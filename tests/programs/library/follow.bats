@@ -96,6 +96,28 @@ has_forgotten() { # INDEX
 	[ ! -s late ]
 }
 
+@test "follower: one that skips reports forgotten entries, and continues after them" {
+	cluster_start 1
+	raft-append -k a/1 one
+	begin polled -g -k 'a/*'
+	begin called -gc -k 'a/*'
+	echo 'data a/1 one' >wanted
+	printed polled called
+	signal STOP polled called
+	raft-cluster kill 1
+	raft-cluster restart 1
+	missed=$(raft-append missed)
+	raft-forget --yes --before="$(raft-append -k a/2 two)"
+	wait_for has_forgotten "$missed"
+	signal CONT polled called
+	raft-append -k a/3 three
+	printf '%s\n' reset 'data a/2 two' 'data a/3 three' >>wanted
+	printed polled called
+
+	run -0 --separate-stderr "$follow" -g -f 1 -t "$missed"
+	[ "$(xargs <<<"$output")" = "reset end ok $missed" ]
+}
+
 @test "follower: a table is complete, and is reset if changes were forgotten" {
 	cluster_start 1
 	for mode in -l -lc -b; do

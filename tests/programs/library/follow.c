@@ -6,7 +6,8 @@
  *   -b  use the blocking call for a table    -f FROM  the first index
  *   -l  follow a table                       -t TO    the last index
  *   -p  take nothing before SIGUSR1          -n N     close after N events
- *   -r  keep trying                          -s       set a spare field */
+ *   -r  keep trying                          -s       set a spare field
+ *   -g  continue after a gap */
 
 #include <assert.h>
 #include <fcntl.h>
@@ -25,7 +26,7 @@
 struct test {
 	struct rk_follower_options options;
 	struct rk_follower *f;
-	bool is_blocking, is_paused;
+	bool is_blocking, is_paused, skips;
 	uint64_t left; /* Events until it closes; 0: no limit. */
 	int signals;
 };
@@ -172,7 +173,8 @@ follow(struct test *t, struct rk_client *c, struct rk_error *err)
 	sigaddset(&set, SIGUSR2);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	t->signals = signalfd(-1, &set, SFD_CLOEXEC);
-	rc = rk_follower_open(c, &t->options, &t->f, err);
+	rc = t->skips ? rk_follower_open_skipping(c, &t->options, &t->f, err)
+		      : rk_follower_open(c, &t->options, &t->f, err);
 	rk_client_close(c);
 	if (rc)
 		return rc;
@@ -193,8 +195,9 @@ read_options(struct test *t, int argc, char **argv)
 	struct rk_follower_options *o = &t->options;
 	int option;
 
-	while ((option = getopt(argc, argv, "bcf:k:ln:prst:")) != -1) {
+	while ((option = getopt(argc, argv, "bcf:gk:ln:prst:")) != -1) {
 		t->is_blocking |= option == 'b';
+		t->skips |= option == 'g';
 		t->is_paused |= option == 'p';
 		o->keys.latest |= option == 'l';
 		o->keep_trying |= option == 'r';

@@ -94,6 +94,7 @@ def errors() -> None:
     with raftkit.Client() as client:
         sh(f"raft-forget --yes --before={client.append('x')}")
         raises(raftkit.Absent, lambda: next(client.follow(start=1)))
+        assert next(client.follow(start=1, skip=True)).data == b"x"
     raises(ValueError, lambda: client.get("k"))
 
 
