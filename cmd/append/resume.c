@@ -31,8 +31,8 @@
  *   pending N                  only while such an entry may be under way
  *   replaced N                 only after such an entry was appended again,
  *                              whole; that begins a successor, too
- *   sent N                     only while whole entries up to this one may be
- *                              under way */
+ *   sent N                     only while whole entries of a pipe, up to this
+ *                              one, may be under way */
 
 #define FILE_BYTES 512
 
@@ -650,8 +650,8 @@ resume_append(struct resume *r, struct rk_client *client,
 	}
 	snprintf(r->cluster, sizeof r->cluster, "%s",
 		 rk_client_cluster(client));
-	if (rc == RK_UNKNOWN && last_whole > r->sent &&
-	    last_whole > r->acknowledged) {
+	if (rc == RK_UNKNOWN && r->input->isolates_last &&
+	    last_whole > r->sent && last_whole > r->acknowledged) {
 		r->sent = last_whole;
 		(void)!resume_save(r, &ignored);
 	}

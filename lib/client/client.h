@@ -236,8 +236,10 @@ struct client_request {
 	/* Fail once all endpoints were tried, if only another cluster answers.
 	 */
 	bool ends_at_other_cluster;
-	bool may_be_blocked; /* Any 4xx of a gateway counts as RK_DENIED. */
-	uint64_t wait_ms;    /* How long the member may hold the request. */
+	/* A gateway's own reply counts as RK_DENIED, unless it reports an
+	 * outage. That ends the call once all endpoints were tried. */
+	bool may_be_blocked;
+	uint64_t wait_ms; /* How long the member may hold the request. */
 	/* If not NULL, this callback receives the body of a 2xx reply in
 	 * pieces. It returns false to stop, which counts as RK_OK. If the
 	 * connection breaks after some data, the call returns RK_OK and sets

@@ -736,7 +736,7 @@ after_stranger(struct tries *t, const struct attempt *a)
 		report_doubt(t, q);
 		return q->is_idempotent ? STEP_NEXT : STEP_FAIL;
 	}
-	e->has_denied = q->may_be_blocked && status / 100 == 4;
+	e->has_denied = q->may_be_blocked && (status < 500 || status == 501);
 	/* Keep what a member has said. */
 	if (t->last.code == RK_NO_LEADER || t->last.code == RK_DENIED)
 		return STEP_NEXT;
@@ -960,7 +960,8 @@ denied(const struct client *c, const struct client_request *q,
 			   "%s. Get a new one with `raft-setup client', or see "
 			   "raft-cert(1)",
 			   nothing_done(q));
-	if (q->once || t->is_final || t->foreign_count != 0 || all_deny(c, q))
+	if (q->once || q->may_be_blocked || t->is_final ||
+	    t->foreign_count != 0 || all_deny(c, q))
 		return err->code;
 	describe_endpoints(c, &text);
 	error_set(err, RK_NO_LEADER, "%.200s; the others are unavailable%s%.*s",
@@ -1016,6 +1017,9 @@ cannot_succeed(const struct client *c, const struct client_request *q,
 
 	if (q->once || all_deny(c, q) ||
 	    (q->ends_at_other_cluster && is_other_cluster(c, t)))
+		return true;
+	if (q->may_be_blocked && t->last.code == RK_DENIED &&
+	    t->count >= c->endpoint_count)
 		return true;
 	/* A silent member may only be busy. */
 	for (i = 0; i < c->endpoint_count; i++) {
