@@ -242,10 +242,8 @@ skip_gap(struct dump *d, struct rk_client *client, struct rk_error *err)
 		d->passed = (rk_index)d->what.from - 1;
 	if (d->count > 0)
 		d->passed = d->newest;
-	if (d->passed > 0) {
-		d->what.from = 0;
-		d->what.last = 0;
-	}
+	d->what.from = 0;
+	d->what.last = 0;
 	return d->first > 1 && d->first > before;
 }
 
@@ -825,6 +823,8 @@ check_options(struct dump *d, int sources, char **argv)
 				   "--diff, --meta, --print-head or --stats");
 	if (d->skips && !(d->what.follow && is_cluster(argv[0])))
 		cmd_usage(&d->cmd, "--skip needs -f, and a cluster");
+	if (d->skips && d->what.from < 0)
+		cmd_usage(&d->cmd, "--skip cannot be used with -i -N:; use -n");
 	if (d->by != NULL && d->mode != 0 && d->mode != OPTION_STATS)
 		cmd_usage(&d->cmd, "--by cannot be used with --check, --diff, "
 				   "--meta or --print-head");

@@ -170,7 +170,6 @@ on_state(void *user, enum rk_table_state state, rk_index index)
 static enum rk_code
 follow_log(struct rk_follower *f, struct rk_error *err)
 {
-	const struct rk_read now = {.level = f->options.what.level};
 	struct rk_read what = f->options.what;
 	struct rk_error why;
 	enum rk_code rc;
@@ -181,7 +180,7 @@ follow_log(struct rk_follower *f, struct rk_error *err)
 					 on_entry, f, &why);
 		if (rc != RK_ABSENT || !f->skips)
 			break;
-		if (rk_client_first(f->c, &now, &first, err))
+		if (rk_client_first(f->c, &what, &first, err))
 			return err->code;
 		if (first <= f->index + 1 || (int64_t)first <= what.from)
 			break; /* The error has another cause. */

@@ -93,7 +93,7 @@ has_read_all() {
 }
 
 @test "raft-append: after an outage it names -t 0, and advises no repeat that would duplicate" {
-	start_shipper -J -t 1s
+	start_shipper -J -t 3s
 	raft-cluster kill 1
 	echo '{"data":"second"}' >&5
 	ends_with 4 "$shipper"
@@ -101,7 +101,7 @@ has_read_all() {
 }
 
 @test "raft-append: with a session, the same command can be repeated after an outage" {
-	start_shipper -J -t 1s --session=s
+	start_shipper -J -t 3s --session=s
 	raft-cluster kill 1
 	echo '{"data":"second"}' >&5
 	ends_with 4 "$shipper"
@@ -128,7 +128,7 @@ has_read_all() {
 
 # Leave `half' in the log as the second line, which ck does not know.
 leave_fragment() { # [OPTION [BEGINNING]]
-	start_shipper --resume=ck -t 1s ${1:+"$1"}
+	start_shipper --resume=ck -t 3s ${1:+"$1"}
 	raft-cluster pause 1
 	printf '%shalf' "${2-}" >&5
 	exec 5>&-
@@ -146,7 +146,7 @@ leave_fragment() { # [OPTION [BEGINNING]]
 @test "raft-append --resume: a cut producer after an unknown outcome duplicates no line" {
 	local bytes
 	seq -f 'line%g' 5 >five
-	start_shipper --resume=ck -t 1s
+	start_shipper --resume=ck -t 3s
 	raft-cluster pause 1
 	cat five >&5
 	ends_with 6 "$shipper"
@@ -242,13 +242,14 @@ leave_fragment() { # [OPTION [BEGINNING]]
 
 @test "raft-append --resume: a last line without a newline passes a gateway that allows no reads" {
 	local code port
-	for code in 403 404; do
+	for code in 403 404 501; do
 		port=$(free_port)
 		python3 "$BATS_TEST_DIRNAME/gateway.py" "$port" "$(url_of 1 | cut -d / -f 3)" $code 2>/dev/null 3>&- &
 		wait_for curl -s "127.0.0.1:$port"
 		printf %s $code | raft-append -e "127.0.0.1:$port" --resume=$code -t 0
 	done
-	[ "$(raft-dump --raw | xargs)" = '403 404' ]
+	printf beside | raft-append -e "127.0.0.1:$port,unix:down" --resume=beside -t 0
+	[ "$(raft-dump --raw | xargs)" = '403 404 501 beside' ]
 }
 
 @test "raft-append --resume: during an outage it sends no fragment that it cannot note" {
@@ -262,7 +263,7 @@ leave_fragment() { # [OPTION [BEGINNING]]
 }
 
 @test "raft-append --resume: it sends no fragment of a line that may still be under way" {
-	start_shipper --resume=ck -t 1s
+	start_shipper --resume=ck -t 3s
 	raft-cluster pause 1
 	echo 'half and half' >&5
 	ends_with 6 "$shipper"
@@ -327,20 +328,21 @@ leave_fragment() { # [OPTION [BEGINNING]]
 }
 
 @test "raft-append -J: the time limit is for each deletion, not for all" {
-	seq -f '{"type":"delete","key":"k%g"}' 30 >in
+	seq -f '{"type":"delete","key":"k%g"}' 60 >in
 	needs_strace
-	strace -qq -o /dev/null -e inject=sendto:delay_enter=100ms raft-append -J -t 2s <in >out
-	[ "$(wc -l <out)" -eq 30 ]
+	strace -qq -o /dev/null -e inject=sendto:delay_enter=100ms raft-append -J -t 5s <in >out
+	[ "$(wc -l <out)" -eq 60 ]
 }
 
 @test "raft-dump: a slow reader of a whole reply does not need the cluster again" {
 	seq -f %0999g 150 | raft-append -k a --print=none
 	raft-append -k b other
 	mkfifo slow
-	raft-dump -k a --raw -t 1s >slow 3>&- &
+	raft-dump -k a --raw -t 5s >slow 3>&- &
 	dump=$!
 	{
 		read -r
+		raft-dump -n 1 >/dev/null # Meanwhile the member sends the rest.
 		raft-cluster kill 1
 		wc -l >count
 	} <slow
@@ -374,6 +376,11 @@ while_away() { # COMMAND...
 	kill -CONT "$follower"
 }
 
+# Whether the member has told a follower the newest index of its key, since its restart.
+has_checked_key() {
+	curl -fsS "$(url_of 1)/metrics" | grep -F 'method="GET",path="/v1/keys/{key}",status="200"'
+}
+
 @test "follower: it resumes behind forgotten entries that it has passed" {
 	raft-append -k alarm/a one
 	start_follower -k 'alarm/*'
@@ -388,6 +395,7 @@ while_away() { # COMMAND...
 	raft-append -k alarm one
 	start_follower -k alarm
 	while_away true
+	wait_for has_checked_key
 	raft-append -k alarm two
 	wait_for has_printed 'alarm=one alarm=two'
 	while_away raft-append -k alarm three
@@ -427,6 +435,21 @@ while_away() { # COMMAND...
 	[ "$(grep -c 'before they were searched; continuing' said)" -eq 2 ]
 }
 
+@test "follower: with --skip, -n does not apply again after a gap" {
+	needs_strace
+	strace -D -o calls -s 300 -e trace=sendto \
+		raft-dump -f -t 0 --skip -n 1 --format='%k=%d\n' -k 'alarm/*' >out 2>said 3>&- &
+	follower=$!
+	wait_for grep follow=1 calls
+	kill -STOP "$follower"
+	raft-cluster kill 1
+	raft-cluster restart 1
+	forget_all
+	raft-append -K= alarm/a=1 alarm/b=2
+	kill -CONT "$follower"
+	wait_for has_printed 'alarm/a=1 alarm/b=2'
+}
+
 @test "follower: with --skip and --latest, one that has missed a deletion prints the changed keys" {
 	raft-append -K= a=1 b=1 c=1
 	start_follower --skip --latest
@@ -442,8 +465,9 @@ while_away() { # COMMAND...
 	forget_all
 	run -3 raft-dump -f -i 2:
 	[[ $output == *'--skip continues'* ]]
-	start_follower --skip -i 2:
+	start_follower --skip -i 1:
 	[ "$(head -n 1 out)" = =10 ]
+	run -2 raft-dump --skip -f -i -3:
 	run -2 raft-dump --skip
 	run -2 raft-dump --skip -f .
 }

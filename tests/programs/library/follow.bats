@@ -118,6 +118,17 @@ has_forgotten() { # INDEX
 	[ "$(xargs <<<"$output")" = "reset end ok $missed" ]
 }
 
+@test "follower: one that skips needs no leader" {
+	cluster_start 3 "$STEADY"
+	missed=$(raft-append missed)
+	raft-forget --yes --before="$(raft-append kept)"
+	RAFT_ENDPOINTS=only=$(url_of 1) wait_for has_forgotten "$missed"
+	raft-cluster kill 2
+	raft-cluster kill 3
+	run -0 --separate-stderr "$follow" -g -f 1 -n 2
+	[ "$(xargs <<<"$output")" = 'reset data - kept' ]
+}
+
 @test "follower: a table is complete, and is reset if changes were forgotten" {
 	cluster_start 1
 	for mode in -l -lc -b; do
