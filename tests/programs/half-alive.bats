@@ -235,8 +235,9 @@ followers_have() { # VALUE
 	raft-cluster restart 3
 	wait_for reply_holds "$(url_of 1)/v1/status" '.streams[1].state == "snapshotting"'
 	raft-status --wait=members=3
-	run -7 raft-member remove -t 2s 2
-	[[ $output == *'member 3 lags behind'*'wait until it has caught up'* ]]
+	run_in_vain 7 raft-member remove -t 2s 2
+	# shellcheck disable=SC2154 # It is set by run.
+	[[ $stderr == *'member 3 lags behind'*'wait until it has caught up'* ]]
 }
 
 @test "half alive: a follower whose disk hangs says so" {

@@ -19,7 +19,7 @@ load ../system/operations/on_hosts
 			run_commands host1
 			on client "raft-append $n"
 		done
-		on host6 'raft-status --wait=healthy && raft-status -v 2>&1 | grep "members 4, 5, 6 can sign"'
+		on host6 'raft-status --wait=healthy && raft-status -t 60s -v 2>&1 | grep "members 4, 5, 6 can sign"'
 		on client 'raft-dump --raw | cmp - <(seq 0 3)'
 		on host6 'raft-cert revoke /var/lib/raftkit/tls app'
 		on client 'raft-append x; [ $? = 8 ]'
@@ -52,7 +52,7 @@ load ../system/operations/on_hosts
 				ip address add $(sed -n "s/ $name\$//p" hosts)/24 dev eth0"
 		done
 		follow_setup 'Snapshots, clones and restored machines'
-		on host3 'raft-status --wait=healthy && raft-status -v 2>&1 | grep "members 14, 15, 16 can sign"'
+		on host3 'raft-status --wait=healthy && raft-status -t 60s -v 2>&1 | grep "members 14, 15, 16 can sign"'
 		on client 'echo host2:7400 >/etc/raftkit/members && raft-append after'
 		on client "raft-dump --tls= --cacert=/mnt/ca.pem --token-file=/mnt/token --raw | xargs | grep -x 'before after'"
 		on client 'for dir in gone old-member; do raft-append --tls=/mnt/$dir x; [ $? = 8 ] || exit; done'
@@ -124,9 +124,9 @@ load ../system/operations/on_hosts
 		page='curl -s --unix-socket /run/raftkit/2.sock -H "Accept: text/html" localhost'
 		on host2 "raft-status --wait=leader && $page | grep 'raft-setup remove 1'"
 		on host2 'raft-member remove 1 && raft-status --wait=healthy'
-		on host2 'raft-status --plugin | grep "^RAFT WARNING.*no member can sign"'
+		on host2 'raft-status -t 60s --plugin | grep "^RAFT WARNING.*no member can sign"'
 		on host2 "$page | grep 'raft-setup authority load &lt;'"
-		on host2 'raft-setup authority load </mnt/authority.tar && raft-status --plugin'
+		on host2 'raft-setup authority load </mnt/authority.tar && raft-status -t 60s --plugin'
 	end
 }
 

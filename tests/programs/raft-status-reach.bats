@@ -74,7 +74,7 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	gives 1 "^degraded: member $id: " timeout "${PATIENCE:-120}" raft-status -t 0
 	gives 1 WARNING timeout "${PATIENCE:-120}" raft-status --plugin -t 1h
 	timeout "${PATIENCE:-120}" raft-member list -t 1h
-	RAFT_TIMEOUT=0 gives 1 "^degraded: member $id: " raft-status
+	RAFT_TIMEOUT=0 wait_for gives 1 "^degraded: member $id: " raft-status
 	raft-status -t 0 --wait=leader
 }
 

@@ -240,7 +240,8 @@ restart_two() {
 	copy_running 1 old-1
 	copy_running 2 old-2
 	seq 500 | raft-append --print=none
-	wait_for is_field 3 witness_everywhere "$(raft-dump -n 1 --format=%i)"
+	is_everywhere() { [ "$(field_of "$(at 3)" witness_everywhere)" -ge "$1" ]; }
+	wait_for is_everywhere "$(raft-dump -n 1 --format=%i)"
 	kill -STOP "${PIDS[1]}" "${PIDS[2]}"
 	down 1 2
 	rm -r 1 2

@@ -335,7 +335,9 @@ def work() -> None:
         raftkit.work(pass_on, "passed", "jobs", drain=True)
     assert sh("raft-each -g passed --failed")
     raises(TypeError, lambda: raftkit.work(lambda job: (yield), "i", "jobs"))
-    raises(SystemExit, lambda: raftkit.work(sys.exit, "i", "jobs", jobs=2))
+    both = threading.Barrier(2)  # A slot that is stopped while it joins leaves a lease.
+    raises(SystemExit, lambda: raftkit.work(lambda job: sys.exit(both.wait(60) + 1), "i", "jobs",
+                                            jobs=2))
     assert left("i") == sorted(data)
     raises(raftkit.UsageError, lambda: raftkit.work(id, "g", "other", jobs=2))
     raises(raftkit.UsageError, lambda: raftkit.work(id, "g", "jobs", jobs=0))
