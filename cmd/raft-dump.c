@@ -823,8 +823,10 @@ check_options(struct dump *d, int sources, char **argv)
 				   "--diff, --meta, --print-head or --stats");
 	if (d->skips && !(d->what.follow && is_cluster(argv[0])))
 		cmd_usage(&d->cmd, "--skip needs -f, and a cluster");
-	if (d->skips && d->what.from < 0)
-		cmd_usage(&d->cmd, "--skip cannot be used with -i -N:; use -n");
+	if (d->skips &&
+	    (d->what.from < 0 || (d->what.from > 0 && d->what.last > 0)))
+		cmd_usage(&d->cmd,
+			  "with --skip, begin by either -n N or -i INDEX:");
 	if (d->by != NULL && d->mode != 0 && d->mode != OPTION_STATS)
 		cmd_usage(&d->cmd, "--by cannot be used with --check, --diff, "
 				   "--meta or --print-head");

@@ -237,7 +237,7 @@ struct client_request {
 	 */
 	bool ends_at_other_cluster;
 	/* A gateway's own reply counts as RK_DENIED, unless it reports an
-	 * outage. That ends the call once all endpoints were tried. */
+	 * outage. That ends the call if the other endpoints are absent. */
 	bool may_be_blocked;
 	uint64_t wait_ms; /* How long the member may hold the request. */
 	/* If not NULL, this callback receives the body of a 2xx reply in

@@ -945,6 +945,19 @@ all_deny(const struct client *c, const struct client_request *q)
 	return true;
 }
 
+/* Whether some endpoints replied RK_DENIED, and nothing runs at the others. */
+static bool
+is_blocked(const struct client *c, const struct tries *t)
+{
+	const struct endpoint *e;
+
+	for (e = c->endpoints; e < c->endpoints + c->endpoint_count; e++) {
+		if (!e->has_denied && !cause_is_absence(e->cause))
+			return false;
+	}
+	return t->last.code == RK_DENIED && t->count >= c->endpoint_count;
+}
+
 /* An endpoint replied RK_DENIED. If others were unreachable, they may accept
  * the request later, so the error is RK_NO_LEADER. But if an endpoint belongs
  * to another cluster, keep the error: the user must correct that. */
@@ -960,8 +973,8 @@ denied(const struct client *c, const struct client_request *q,
 			   "%s. Get a new one with `raft-setup client', or see "
 			   "raft-cert(1)",
 			   nothing_done(q));
-	if (q->once || q->may_be_blocked || t->is_final ||
-	    t->foreign_count != 0 || all_deny(c, q))
+	if (q->once || t->is_final || all_deny(c, q) ||
+	    (q->may_be_blocked ? is_blocked(c, t) : t->foreign_count != 0))
 		return err->code;
 	describe_endpoints(c, &text);
 	error_set(err, RK_NO_LEADER, "%.200s; the others are unavailable%s%.*s",
@@ -1016,10 +1029,8 @@ cannot_succeed(const struct client *c, const struct client_request *q,
 	size_t i;
 
 	if (q->once || all_deny(c, q) ||
+	    (q->may_be_blocked && is_blocked(c, t)) ||
 	    (q->ends_at_other_cluster && is_other_cluster(c, t)))
-		return true;
-	if (q->may_be_blocked && t->last.code == RK_DENIED &&
-	    t->count >= c->endpoint_count)
 		return true;
 	/* A silent member may only be busy. */
 	for (i = 0; i < c->endpoint_count; i++) {

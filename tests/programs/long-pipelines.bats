@@ -253,10 +253,17 @@ leave_fragment() { # [OPTION [BEGINNING]]
 }
 
 @test "raft-append --resume: during an outage it sends no fragment that it cannot note" {
+	local port
+	port=$(free_port)
+	python3 "$BATS_TEST_DIRNAME/gateway.py" "$port" "$(url_of 1 | cut -d / -f 3)" 404 2>/dev/null 3>&- &
+	wait_for curl -s "127.0.0.1:$port"
 	raft-append --resume=ck <<<first
 	raft-cluster pause 1
 	run -4 raft-append --resume=ck -t 1s < <(printf 'first\nhalf')
 	[[ $output == *'only line 1 was appended'* ]]
+	# Nor if another endpoint blocks reads.
+	run raft-append --resume=ck -t 2s -e "127.0.0.1:$port,$(url_of 1)" < <(printf 'first\nhalf')
+	[[ $status == [45] ]]
 	raft-cluster resume 1
 	printf '%s\n' first 'half and half' | raft-append --resume=ck
 	[ "$(raft-dump --raw | paste -sd,)" = 'first,half and half' ]
@@ -468,6 +475,7 @@ has_checked_key() {
 	start_follower --skip -i 1:
 	[ "$(head -n 1 out)" = =10 ]
 	run -2 raft-dump --skip -f -i -3:
+	run -2 raft-dump --skip -f -i 1: -n 1
 	run -2 raft-dump --skip
 	run -2 raft-dump --skip -f .
 }
