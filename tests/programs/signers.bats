@@ -40,6 +40,10 @@ add() { # ID [OPTION]
 	raft-status --wait="voter=$1" -t "${PATIENCE:-120}s"
 }
 
+join_as() { # DIR
+	raft-cert join --address=a "$1" <invitation
+}
+
 owner() { # DIR
 	raft-cert owner -J "$1" | jq -r .name
 }
@@ -113,7 +117,7 @@ is_refused_at() { # ID OPTION...
 	lead_by 1
 	as 1 welcome >invitation
 	kill -STOP "$(<2.pid)"
-	run -5 raft-cert join --address=a guest <invitation
+	run_in_vain 5 join_as guest
 	[ ! -e guest ]
 	kill -CONT "$(<2.pid)"
 	wait_for raft-cert -q join --address=a guest <invitation
@@ -191,7 +195,7 @@ is_refused_at() { # ID OPTION...
 @test "signers: a member that cannot store an id does not reserve it" {
 	mkdir tls1/reserved-id.tmp
 	as 1 welcome >invitation
-	run -5 raft-cert -q join --address=a second <invitation
+	run_in_vain 5 join_as second
 	grep 'is not reserved: .*reserved-id.tmp' 1.trace
 	rmdir tls1/reserved-id.tmp
 	as 1 welcome | raft-cert -q join --address=a other
