@@ -349,10 +349,6 @@ read_source(struct dump *d, const char *source, struct rk_error *err)
 	rc = read_entries(d, client, NULL, err);
 	if (rc && d->what.follow && rk_client_cluster(client)[0] != '\0')
 		cmd_add_patience(&d->cmd, err);
-	if (rc == RK_ABSENT && d->what.follow && !d->skips &&
-	    err->hint[0] == '\0')
-		snprintf(err->hint, sizeof err->hint,
-			 "--skip continues with the entries that are left");
 	rows_flush(&d->rows);
 	rk_client_close(client);
 	return rc;

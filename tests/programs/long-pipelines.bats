@@ -467,11 +467,10 @@ has_checked_key() {
 	grep continuing said
 }
 
-@test "follower: from a forgotten index, it names --skip, which begins with what is left" {
+@test "follower: from a forgotten index, only one with --skip begins with what is left" {
 	raft-append -k kept 1
 	forget_all
 	run -3 raft-dump -f -i 2:
-	[[ $output == *'--skip continues'* ]]
 	start_follower --skip -i 1:
 	[ "$(head -n 1 out)" = =10 ]
 	run -2 raft-dump --skip -f -i -3:
