@@ -13,9 +13,9 @@
 /* How long another member's copy may stall. */
 #define FETCH_MS 30000
 
-/* This disk, an older snapshot, the log, and the histories and the logs of all
- * that `addresses` may have. */
-#define COPIES_MOST (3 + 2 * 2 * LIMIT_MEMBERS)
+/* This disk, an older snapshot, the log, and for all that `addresses` may
+ * have, the history and two readings of the log. */
+#define COPIES_MOST (3 + 3 * 2 * LIMIT_MEMBERS)
 
 /* The source of a copy that is no member's history. */
 #define FROM_LOG UINT64_MAX
@@ -43,7 +43,7 @@ struct rebuild {
 	const uint8_t *log;
 	bool is_guess;     /* A line of `log` may lack a mark. */
 	size_t asked;      /* How many members were passed or asked. */
-	size_t logs_asked; /* Like `asked`, for their logs. */
+	size_t logs_asked; /* Like `asked`, for their logs; in two rounds. */
 	struct member_address other; /* The member that was asked last. */
 	bool lacks_route;            /* `other` is to be asked for lines. */
 	bool has_sent;               /* `other` has sent bytes. */
@@ -472,11 +472,13 @@ on_log(void *user, struct outbound_call *call,
 
 /* Ask the next member for the lines in its log, or the same one for more. A
  * witness has no history, and a member that repairs its log may have lost it.
- * False if all were asked. */
+ * The second round asks such a member for the lines that it cannot confirm;
+ * here the checksum can. False if all were asked. */
 static bool
 ask_next_log(struct rebuild *r)
 {
 	const struct node *n = r->node;
+	const size_t count = n->addresses.count;
 	char path[128];
 	const struct outbound_request request = {
 		.url = r->other.url,
@@ -489,16 +491,16 @@ ask_next_log(struct rebuild *r)
 	};
 
 	while (!r->has_more) {
-		if (r->index == 0 || r->logs_asked >= n->addresses.count)
+		if (r->index == 0 || r->logs_asked >= 2 * count)
 			return false;
-		r->other = n->addresses.members[r->logs_asked++];
+		r->other = n->addresses.members[r->logs_asked++ % count];
 		r->next = r->index;
 		r->at = r->start;
 		if (r->other.id != n->self.id && r->other.id != r->silent)
 			break;
 	}
-	snprintf(path, sizeof path, "/v1/peer/log?holes=1&from=%" PRIu64,
-		 r->next);
+	snprintf(path, sizeof path, "/v1/peer/log?%s=1&from=%" PRIu64,
+		 r->logs_asked <= count ? "holes" : "unsure", r->next);
 	r->call = node_ask(n, request);
 	return true;
 }

@@ -43,6 +43,8 @@ static struct {
 	struct outbound_request request; /* Not answered; `done` NULL: none. */
 	uint64_t from;                   /* A place, or with `to` 0 an index. */
 	uint64_t to;
+	bool asks_unsure;
+	bool has_unsure;   /* The other's damaged log has the first 20 lines. */
 	bool is_released;  /* The other members give only lines. */
 	uint64_t bad_page; /* It cannot be read until it is written; 0: none. */
 	int sync_error;
@@ -200,9 +202,12 @@ __wrap_outbound_start(struct outbound *out,
 	assert_non_null(from);
 	/* Else the lines lack what this member has of them. */
 	assert_non_null(strstr(request->path, request->data == NULL
-						      ? "/v1/peer/log?holes=1"
+						      ? "/v1/peer/log?"
 					      : to ? "/v1/peer/history?"
 						   : "all&gone=1&keys=1"));
+	world.asks_unsure = strstr(request->path, "unsure=1") != NULL;
+	assert_true(request->data != NULL || world.asks_unsure ||
+		    strstr(request->path, "holes=1") != NULL);
 	world.from = strtoull(from + 5, NULL, 10);
 	world.to = to ? strtoull(to + 4, NULL, 10) : 0;
 	world.request = *request;
@@ -296,16 +301,19 @@ answer(struct fixture *f)
 	size_t end = world.to ? world.to : f->lines.len;
 
 	world.request.done = NULL;
-	if (world.damaged)
+	if (world.damaged && r.data != NULL)
 		f->lines.data[world.damaged]++;
 	if (world.to && world.is_released)
 		reply.status = 404;
+	else if (world.asks_unsure && world.has_unsure && world.from <= 20)
+		reply.body =
+			(struct slice){f->lines.data + at, f->ends[20] - at};
 	else if (r.data == NULL)
 		reply.body.len = 0; /* Its log no longer has the lines. */
 	else if (!r.data(r.user, call,
 			 (struct slice){f->lines.data + at, end - at}))
 		reply.outcome = OUTBOUND_CANCELLED;
-	if (world.damaged)
+	if (world.damaged && r.data != NULL)
 		f->lines.data[world.damaged]--;
 	r.done(r.user, call, &reply);
 }
@@ -443,6 +451,19 @@ copies_that_are_damaged_at_other_places_are_merged(void **state)
 	clear(f, 50 * PAGE, 51 * PAGE);
 	world.damaged = f->ends[21] + 100;
 	steps(f, 10);
+	assert_true(is_whole(f));
+	assert_null(scrub_trouble(&f->node));
+}
+
+static void
+line_that_a_damaged_log_cannot_confirm_mends_the_history(void **state)
+{
+	struct fixture *f = *state;
+
+	damage(f, f->ends[10] + 100);
+	world.damaged = f->ends[10] + 100;
+	world.has_unsure = true;
+	steps(f, 20);
 	assert_true(is_whole(f));
 	assert_null(scrub_trouble(&f->node));
 }
@@ -870,6 +891,7 @@ main(void)
 		TEST(too_many_open_files_delay_it),
 		TEST(lost_piece_does_not_keep_others_from_being_mended),
 		TEST(copies_that_are_damaged_at_other_places_are_merged),
+		TEST(line_that_a_damaged_log_cannot_confirm_mends_the_history),
 		TEST(released_members_give_lines),
 		TEST(any_piece_of_a_member_alone_comes_from_its_log),
 		TEST(lost_entries_are_named_and_those_of_the_log_are_saved),
