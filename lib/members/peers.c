@@ -398,10 +398,17 @@ is_out_of_reach(const struct node *n, const struct peer_call *c,
 	 * waits for a handshake. */
 	core_status(n->core, &s);
 	for (i = 0; i < s.stream_count; i++) {
-		if (s.streams[i].peer == c->sent.to)
-			return s.streams[i].contact_ms <=
-			       c->sent_ms +
-				       n->settings.core.heartbeat_interval_ms;
+		if (s.streams[i].peer != c->sent.to)
+			continue;
+		/* Older connections outlast a certificate, and reach.c reports
+		 * that new ones fail. */
+		if (outcome == OUTBOUND_DISTRUSTED)
+			return s.streams[i].contact_ms +
+				       n->settings.core
+					       .election_timeout_min_ms <=
+			       n->now_ms;
+		return s.streams[i].contact_ms <=
+		       c->sent_ms + n->settings.core.heartbeat_interval_ms;
 	}
 	return true;
 }
