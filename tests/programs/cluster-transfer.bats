@@ -80,7 +80,8 @@ sent_by() { # ID
 	for id in 1 2 3; do
 		wait_for has_newer_snapshot $id 999 # Or the next one is put off.
 	done
-	seq 400 | raft-append -w 400 --print=none # None ends at 1500.
+	# One batch passes 1500. It must not reach 2000, even if it is sent again.
+	seq $((1510 - $(raft-dump --all -n 1 --format=%i))) | raft-append -w 400 --print=none
 	for id in 1 2 3; do
 		wait_for has_snapshot $id 1500
 	done
