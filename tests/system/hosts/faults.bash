@@ -75,8 +75,9 @@ fault_loss() {
 	tolerance_is unsure "$UNREACHED|$(of_member 'stalled|behind|cannot reach')"
 }
 
+# Rate and queue are times, too: they decide whether a probe is late.
 fault_narrow() {
-	narrow 1 64 1000
+	narrow 1 $((64 / SCALE)) $((1000 * SCALE))
 	tolerance_is unsure "$UNREACHED|$(of_member 'stalled|behind|catching up')"
 }
 
