@@ -573,14 +573,15 @@ may_succeed(const struct resume *r, struct rk_client *client,
 }
 
 /* Set the batch's session and numbers. If it may be a fragment, save its `mark`
- * first, but only if its number is free: an earlier run may have appended the
- * whole entry, and a successor would then repeat that. An entry that is still
- * under way could take the number later. */
+ * first, unless its number is taken: an earlier run may have appended the whole
+ * entry, and a successor would then repeat that. The file shows what earlier
+ * runs have sent. Only the members know what a killed run has sent; if they
+ * cannot be asked, a repeat is the lesser harm. */
 static enum rk_code
 prepare(struct resume *r, struct rk_client *client, struct rk_batch *batch,
 	uint64_t mark, struct rk_error *err)
 {
-	bool is_free = r->is_at_end;
+	bool is_taken = false;
 
 	number(r, batch);
 	if (mark == 0)
@@ -590,9 +591,15 @@ prepare(struct resume *r, struct rk_client *client, struct rk_batch *batch,
 				 "repeat this with the whole input",
 				 "the input ends within a line that an earlier "
 				 "run has sent whole");
-	if (!is_free && rk_client_batch_is_new(client, batch, &is_free, err))
+	if (r->pending != 0 && r->pending != mark)
+		return cmd_error(
+			err, RK_REJECTED, "repeat this with the whole input",
+			"an earlier run has sent more of this line, or "
+			"a different one");
+	if (!r->is_at_end &&
+	    rk_client_batch_is_repeat(client, batch, &is_taken, err))
 		return err->code;
-	if (!is_free)
+	if (is_taken)
 		return RK_OK;
 	r->pending = mark;
 	return resume_save(r, err);

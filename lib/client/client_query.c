@@ -86,8 +86,9 @@ rk_client_last_seq(struct rk_client *client, const char *session, uint64_t *seq,
 }
 
 enum rk_code
-rk_client_batch_is_new(struct rk_client *client, const struct rk_batch *batch,
-		       bool *is_new, struct rk_error *err)
+rk_client_batch_is_repeat(struct rk_client *client,
+			  const struct rk_batch *batch, bool *is_repeat,
+			  struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	const struct client_request request = {
@@ -99,12 +100,11 @@ rk_client_batch_is_new(struct rk_client *client, const struct rk_batch *batch,
 
 	if (c == NULL)
 		return err->code;
-	*is_new = batch->session == NULL;
-	if (*is_new)
+	*is_repeat = false;
+	if (batch->session == NULL)
 		return RK_OK;
 	rc = ask_last_seq(c, request, batch->session, &last, &why);
-	*is_new = rc ? rc == RK_ABSENT && batch->first_seq == 1
-		     : last < batch->first_seq;
+	*is_repeat = rc == RK_OK && last >= batch->first_seq;
 	/* An endpoint that blocks this route may pass the append on. */
 	for (i = 0; i < c->endpoint_count; i++)
 		c->endpoints[i].has_denied = false;

@@ -225,12 +225,12 @@ RK_API void rk_session_new(char id[17]);
 RK_CALL rk_client_last_seq(struct rk_client *c, const char *session,
 			   uint64_t *seq, struct rk_error *err);
 
-/* Ask whether the batch's first number is known to be unused. `*is_new` is also
+/* Ask whether the batch's first number is known to be used. `*is_repeat` is
  * false if the members cannot tell, or if a gateway blocks the question. During
  * an outage the call fails. */
-RK_CALL rk_client_batch_is_new(struct rk_client *c,
-			       const struct rk_batch *batch, bool *is_new,
-			       struct rk_error *err);
+RK_CALL rk_client_batch_is_repeat(struct rk_client *c,
+				  const struct rk_batch *batch, bool *is_repeat,
+				  struct rk_error *err);
 
 enum rk_level {
 	RK_LINEARIZABLE, /* Sees everything committed before the call. */

@@ -240,29 +240,64 @@ leave_fragment() { # [OPTION [BEGINNING]]
 	has_logged 1
 }
 
+# Start a gateway that answers each read with STATUS, at the address $gateway.
+start_gateway() { # STATUS
+	gateway=127.0.0.1:$(free_port)
+	python3 "$BATS_TEST_DIRNAME/gateway.py" "${gateway#*:}" "$(url_of 1 | cut -d / -f 3)" "$1" 2>/dev/null 3>&- &
+	wait_for curl -s "$gateway"
+}
+
 @test "raft-append --resume: a last line without a newline passes a gateway that allows no reads" {
-	local code port
+	local code
 	for code in 403 404 501; do
-		port=$(free_port)
-		python3 "$BATS_TEST_DIRNAME/gateway.py" "$port" "$(url_of 1 | cut -d / -f 3)" $code 2>/dev/null 3>&- &
-		wait_for curl -s "127.0.0.1:$port"
-		printf %s $code | raft-append -e "127.0.0.1:$port" --resume=$code -t 0
+		start_gateway $code
+		printf %s $code | raft-append -e "$gateway" --resume=$code -t 0
 	done
-	printf beside | raft-append -e "127.0.0.1:$port,unix:down" --resume=beside -t 0
+	printf beside | raft-append -e "$gateway,unix:down" --resume=beside -t 0
 	[ "$(raft-dump --raw | xargs)" = '403 404 501 beside' ]
 }
 
+# Like leave_fragment, in the first request of a run that cannot read.
+leave_fragment_behind_gateway() {
+	start_gateway 403
+	raft-append -e "$gateway" --resume=ck <<<first
+	raft-cluster pause 1
+	run -6 raft-append -e "$gateway" --resume=ck -t 3s < <(printf 'first\nhalf')
+	raft-cluster resume 1
+	wait_for has_logged 2
+}
+
+@test "raft-append --resume: behind a gateway that allows no reads, it completes an unconfirmed fragment" {
+	leave_fragment_behind_gateway
+	printf '%s\n' first 'half and half' more | raft-append -e "$gateway" --resume=ck
+	[ "$(raft-dump --raw | paste -sd,)" = 'first,half,half and half,more' ]
+}
+
+@test "raft-append --resume: behind a gateway that allows no reads, it skips no line whose fragment was forgotten" {
+	leave_fragment_behind_gateway
+	forget_all
+	printf '%s\n' first 'half and half' more | raft-append -e "$gateway" --resume=ck
+	[ "$(raft-dump -n 2 --raw | paste -sd,)" = 'half and half,more' ]
+}
+
+@test "raft-append --resume: it sends no fragment of an unconfirmed last line" {
+	leave_fragment_behind_gateway
+	raft-cluster pause 1
+	run -7 raft-append -e "$gateway" --resume=ck -t 1s < <(printf 'first\nha')
+	[[ $output == *'line 2: an earlier run has sent more of this line'* ]]
+	raft-cluster resume 1
+	printf 'first\nhalf' | raft-append -e "$gateway" --resume=ck
+	[ "$(raft-dump --raw | paste -sd,)" = 'first,half' ]
+}
+
 @test "raft-append --resume: during an outage it sends no fragment that it cannot note" {
-	local port
-	port=$(free_port)
-	python3 "$BATS_TEST_DIRNAME/gateway.py" "$port" "$(url_of 1 | cut -d / -f 3)" 404 2>/dev/null 3>&- &
-	wait_for curl -s "127.0.0.1:$port"
+	start_gateway 404
 	raft-append --resume=ck <<<first
 	raft-cluster pause 1
 	run -4 raft-append --resume=ck -t 1s < <(printf 'first\nhalf')
 	[[ $output == *'only line 1 was appended'* ]]
 	# Nor if another endpoint blocks reads.
-	run raft-append --resume=ck -t 2s -e "127.0.0.1:$port,$(url_of 1)" < <(printf 'first\nhalf')
+	run raft-append --resume=ck -t 2s -e "$gateway,$(url_of 1)" < <(printf 'first\nhalf')
 	[[ $status == [45] ]]
 	raft-cluster resume 1
 	printf '%s\n' first 'half and half' | raft-append --resume=ck

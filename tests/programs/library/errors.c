@@ -144,7 +144,7 @@ use_log(struct rk_client *c)
 	KEPT(rk_client_key_delete(c, &keyed, NULL, e));
 	KEPT(rk_client_first(c, &all, &n, e));
 	KEPT(rk_client_last_seq(c, "new", &n, e));
-	KEPT(rk_client_batch_is_new(
+	KEPT(rk_client_batch_is_repeat(
 		c, &(struct rk_batch){.session = "new", .first_seq = 1},
 		&(bool){false}, e));
 	KEPT(rk_client_query(c, "?", 1, RK_LINEARIZABLE, &answer, e));
