@@ -400,9 +400,9 @@ is_out_of_reach(const struct node *n, const struct peer_call *c,
 	for (i = 0; i < s.stream_count; i++) {
 		if (s.streams[i].peer != c->sent.to)
 			continue;
-		/* Older connections outlast a certificate, and reach.c reports
-		 * that new ones fail. */
-		if (outcome == OUTBOUND_DISTRUSTED)
+		/* Older connections outlast a certificate. For a voter, reach.c
+		 * reports that new ones fail. */
+		if (outcome == OUTBOUND_DISTRUSTED && s.streams[i].voter)
 			return s.streams[i].contact_ms +
 				       n->settings.core
 					       .election_timeout_min_ms <=

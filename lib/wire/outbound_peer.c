@@ -266,6 +266,7 @@ on_connected(struct transfer *t, CURLcode result)
 	struct outbound_call *c = l->call;
 	curl_socket_t fd = CURL_SOCKET_BAD;
 	const char *why = OUTBOUND_UNWATCHED;
+	bool is_distrusted = false;
 
 	if (result == CURLE_OK && transfer_check_revoked(t)) {
 		curl_easy_getinfo(t->easy, CURLINFO_ACTIVESOCKET, &fd);
@@ -281,13 +282,15 @@ on_connected(struct transfer *t, CURLcode result)
 		}
 	} else {
 		host_forget_tls(t);
-		transfer_explain(t, result);
+		is_distrusted = transfer_explain(t, result);
 		why = t->why;
 	}
-	if (c != NULL) {
+	while ((c = l->call) != NULL) {
 		c->may_have_moved = result != CURLE_OK;
 		c->result.cause = t->cause;
 		link_call_unconnected(c, why);
+		if (is_distrusted && !c->was_sent)
+			c->result.outcome = OUTBOUND_DISTRUSTED;
 	}
 	link_free(l);
 }

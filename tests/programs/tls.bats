@@ -496,6 +496,48 @@ follows_until_expiry() {
 	wait_for raft-append --tls=certs x
 }
 
+stream_errors() {
+	status_at "http://$RAFT_ENDPOINTS" | jq -e '.streams[0].errors'
+}
+
+# Under load, the leader needs further connections.
+load_brings_errors_to() { # COUNT
+	raft-bench -t 1s -c 16 -N 200 || true
+	[ "$(stream_errors)" -ge "$1" ]
+}
+
+# Let member 2 join. Then its certificate expires, by the clock of member 1,
+# and three requests to it fail.
+# shellcheck disable=SC2086 # STEADY has several options.
+expire_connected_member() { # learner|voter
+	local port errors
+	port=$(free_port)
+	raft-cert new -q certs 127.0.0.1
+	raft-cert member -q --for=1d certs 2 127.0.0.1
+	mv certs/member-2 two
+	ln -s 0 days
+	skewed "$PWD/days" serve $STEADY
+	export RAFT_TLS=certs
+	wait_for raft-member add --learner 2 "127.0.0.1:$port"
+	raft-node serve -D 2 --id=2 --tls=two -l "$port" --join="$RAFT_ENDPOINTS" $STEADY 2>2.trace 3>&- &
+	echo $! >>pids
+	wait_for raft-dump -e "127.0.0.1:$port" --stale -i "$(raft-append first)"
+	[ "$1" = learner ] || wait_for raft-member promote 2
+	errors=$(stream_errors)
+	ln -sfn 2 days
+	wait_for load_brings_errors_to $((errors + 3))
+}
+
+@test "tls: the leader reports a learner whose certificate expires while an older connection works" {
+	expire_connected_member learner
+	wait_for grep 'member 2 (.*) cannot be reached: .*expired' trace
+}
+
+@test "tls: the leader does not report a voter as lost whose certificate expires while an older connection works" {
+	expire_connected_member voter
+	fails grep -E 'member 2 \(.*\) cannot be reached: (.*expired|lost connection)' trace
+}
+
 @test "tls: who may change members cannot make one" {
 	raft-cert new -q certs
 	raft-cert client -q --scope=admin certs alice
