@@ -36,6 +36,7 @@ static const struct release {
 	{"raft-dump",
 	 "last entry-key by type verify head print-head request-timeout "
 	 "cluster-id tls-key"},
+	{"raft-dump", "skip"},
 	/* --remove is older than its row. But --re must not delete a group when
 	 * --retry or --resume is meant, so it stays ambiguous. */
 	{"raft-each",
