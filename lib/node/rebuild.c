@@ -499,8 +499,8 @@ ask_next_log(struct rebuild *r)
 		if (r->other.id != n->self.id && r->other.id != r->silent)
 			break;
 	}
-	snprintf(path, sizeof path, "/v1/peer/log?%s=1&from=%" PRIu64,
-		 r->logs_asked <= count ? "holes" : "unsure", r->next);
+	snprintf(path, sizeof path, "/v1/peer/log?%s&from=%" PRIu64,
+		 r->logs_asked <= count ? "holes=1" : "unsure=next", r->next);
 	r->call = node_ask(n, request);
 	return true;
 }

@@ -47,7 +47,8 @@
  * ones, up to the first damaged entry. With holes=1, a repairing member skips
  * damaged entries, and any member skips those that have left its log. With
  * unsure=1, a repairing member also gives entries that a damaged write may have
- * replaced, as uncommitted. Raft-Torn-Term has the term of DIR/torn.
+ * replaced, as uncommitted; with unsure=next, it begins at the first entry that
+ * it has from INDEX on. Raft-Torn-Term has the term of DIR/torn.
  *
  * A running member that meets damage in its log hands leadership over, and
  * starts again by itself. */

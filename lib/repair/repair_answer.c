@@ -79,18 +79,21 @@ static enum rk_code
 read_wanted(struct log_salvage *s, const struct inbound_request *r,
 	    struct bytes *out, rk_index *commit, struct rk_error *err)
 {
+	const char *unsure = inbound_query(r, "unsure");
+	rk_index from = wanted_entry(r);
+
 	*commit = log_salvage_state(s).commit;
 	if (inbound_query(r, "holes") != NULL)
-		return log_salvage_read_across(s, wanted_entry(r), LIMIT_NUMBER,
+		return log_salvage_read_across(s, from, LIMIT_NUMBER,
 					       LIMIT_PEER_LOG_BYTES, out, err);
-	if (log_salvage_read(s, wanted_entry(r), LIMIT_PEER_LOG_BYTES, out,
-			     err))
+	if (unsure != NULL && strcmp(unsure, "next") == 0)
+		from = log_salvage_next(s, from);
+	if (log_salvage_read(s, from, LIMIT_PEER_LOG_BYTES, out, err))
 		return err->code;
-	if (out->len != 0 || inbound_query(r, "unsure") == NULL)
+	if (out->len != 0 || unsure == NULL)
 		return RK_OK;
 	*commit = 0;
-	return log_salvage_read_unsure(s, wanted_entry(r), LIMIT_PEER_LOG_BYTES,
-				       out, err);
+	return log_salvage_read_unsure(s, from, LIMIT_PEER_LOG_BYTES, out, err);
 }
 
 static void

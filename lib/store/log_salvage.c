@@ -257,6 +257,20 @@ log_salvage_read_unsure(struct log_salvage *s, rk_index from, size_t max_bytes,
 	return RK_OK;
 }
 
+rk_index
+log_salvage_next(const struct log_salvage *s, rk_index from)
+{
+	const struct span *next = find_span(s, from);
+	size_t i;
+
+	for (i = 0; i < s->unsure_count; i++) {
+		if (span_last(&s->unsure[i]) >= from &&
+		    (next == NULL || s->unsure[i].first < next->first))
+			next = &s->unsure[i];
+	}
+	return next != NULL && next->first > from ? next->first : from;
+}
+
 /* ---- filling holes ---- */
 
 /* Read the next one of consecutive lines, of a log or a history. An entry whose

@@ -136,6 +136,10 @@ RK_CHECKED enum rk_code log_salvage_read_unsure(struct log_salvage *s,
 						struct bytes *out,
 						struct rk_error *err);
 
+/* The first entry from `from` on that is left, also if it is unsure; `from` if
+ * there is none. */
+rk_index log_salvage_next(const struct log_salvage *s, rk_index from);
+
 /* The newest configuration entry that is left; 0: none. */
 rk_index log_salvage_configuration(const struct log_salvage *s);
 

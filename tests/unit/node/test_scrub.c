@@ -44,7 +44,9 @@ static struct {
 	uint64_t from;                   /* A place, or with `to` 0 an index. */
 	uint64_t to;
 	bool asks_unsure;
-	bool has_unsure;   /* The other's damaged log has the first 20 lines. */
+	/* The other's damaged log has the lines from this one to 20; 0: none.
+	 */
+	uint64_t first_unsure;
 	bool is_released;  /* The other members give only lines. */
 	uint64_t bad_page; /* It cannot be read until it is written; 0: none. */
 	int sync_error;
@@ -205,7 +207,7 @@ __wrap_outbound_start(struct outbound *out,
 						      ? "/v1/peer/log?"
 					      : to ? "/v1/peer/history?"
 						   : "all&gone=1&keys=1"));
-	world.asks_unsure = strstr(request->path, "unsure=1") != NULL;
+	world.asks_unsure = strstr(request->path, "unsure=next") != NULL;
 	assert_true(request->data != NULL || world.asks_unsure ||
 		    strstr(request->path, "holes=1") != NULL);
 	world.from = strtoull(from + 5, NULL, 10);
@@ -301,11 +303,13 @@ answer(struct fixture *f)
 	size_t end = world.to ? world.to : f->lines.len;
 
 	world.request.done = NULL;
+	if (world.asks_unsure && world.from < world.first_unsure)
+		at = f->ends[world.first_unsure - 1];
 	if (world.damaged && r.data != NULL)
 		f->lines.data[world.damaged]++;
 	if (world.to && world.is_released)
 		reply.status = 404;
-	else if (world.asks_unsure && world.has_unsure && world.from <= 20)
+	else if (world.asks_unsure && world.first_unsure && world.from <= 20)
 		reply.body =
 			(struct slice){f->lines.data + at, f->ends[20] - at};
 	else if (r.data == NULL)
@@ -462,7 +466,20 @@ line_that_a_damaged_log_cannot_confirm_mends_the_history(void **state)
 
 	damage(f, f->ends[10] + 100);
 	world.damaged = f->ends[10] + 100;
-	world.has_unsure = true;
+	world.first_unsure = 1;
+	steps(f, 20);
+	assert_true(is_whole(f));
+	assert_null(scrub_trouble(&f->node));
+}
+
+static void
+damaged_log_that_begins_within_the_piece_mends_the_history(void **state)
+{
+	struct fixture *f = *state;
+
+	damage(f, f->ends[10] + 100);
+	world.damaged = f->ends[10] + 100;
+	world.first_unsure = 11;
 	steps(f, 20);
 	assert_true(is_whole(f));
 	assert_null(scrub_trouble(&f->node));
@@ -892,6 +909,7 @@ main(void)
 		TEST(lost_piece_does_not_keep_others_from_being_mended),
 		TEST(copies_that_are_damaged_at_other_places_are_merged),
 		TEST(line_that_a_damaged_log_cannot_confirm_mends_the_history),
+		TEST(damaged_log_that_begins_within_the_piece_mends_the_history),
 		TEST(released_members_give_lines),
 		TEST(any_piece_of_a_member_alone_comes_from_its_log),
 		TEST(lost_entries_are_named_and_those_of_the_log_are_saved),

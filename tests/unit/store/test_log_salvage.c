@@ -417,6 +417,10 @@ unsure_entries_are_given_only_as_such(void **state)
 	lines_of(&l->now, 2, 3, &want);
 	assert_int_equal(got.len, want.len);
 	assert_memory_equal(got.data, want.data, want.len);
+	assert_int_equal(log_salvage_next(l->salvage, 2), 2);
+	assert_int_equal(log_salvage_next(l->salvage, 3), 3);
+	assert_int_equal(log_salvage_next(l->salvage, 4), 5);
+	assert_int_equal(log_salvage_next(l->salvage, 9), 9);
 	bytes_close(&want);
 	bytes_close(&got);
 }
