@@ -16,7 +16,8 @@
 struct contact {
 	struct contact *next;
 	rk_id id;
-	uint64_t back_ms; /* When it last came back; 0: never. */
+	uint64_t back_ms;   /* When it last came back; 0: never. */
+	bool is_distrusted; /* Since then, and the trace has said so. */
 	struct damper damper;
 	uint64_t changes; /* Since the last line that was written. */
 	enum trace_level level;
@@ -108,11 +109,25 @@ contact_failed(struct node *n, rk_id id, uint64_t sent_ms, const char *why)
 }
 
 void
+contact_distrusted(struct node *n, rk_id id, uint64_t sent_ms, const char *why)
+{
+	struct contact *c = find(n, id);
+
+	if (sent_ms <= c->back_ms)
+		return;
+	if (!c->is_distrusted)
+		id_set_remove(&n->down, id);
+	c->is_distrusted = true;
+	contact_lost(n, id, why);
+}
+
+void
 contact_found(struct node *n, rk_id id)
 {
 	if (!id_set_contains(&n->down, id))
 		return;
 	find(n, id)->back_ms = n->now_ms;
+	find(n, id)->is_distrusted = false;
 	id_set_remove(&n->down, id);
 	contact_trace(n, id, TRACE_INFO, "member %" PRIu64 " is back", id);
 }

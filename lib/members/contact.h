@@ -16,6 +16,10 @@ void contact_lost(struct node *n, rk_id id, const char *why);
  * connect still time out. */
 void contact_failed(struct node *n, rk_id id, uint64_t sent_ms,
 		    const char *why);
+/* Like contact_failed(), for a certificate that is not accepted. That is traced
+ * also if the member was down before. */
+void contact_distrusted(struct node *n, rk_id id, uint64_t sent_ms,
+			const char *why);
 void contact_found(struct node *n, rk_id id);
 /* Whether another voter may be running. */
 bool contact_has_voter(const struct node *n);

@@ -414,6 +414,18 @@ is_out_of_reach(const struct node *n, const struct peer_call *c,
 }
 
 static void
+note_failure(struct node *n, const struct peer_call *c,
+	     enum outbound_outcome outcome, const char *why)
+{
+	if (!is_out_of_reach(n, c, outcome))
+		return;
+	if (outcome == OUTBOUND_DISTRUSTED)
+		contact_distrusted(n, c->sent.to, c->sent_ms, why);
+	else
+		contact_failed(n, c->sent.to, c->sent_ms, why);
+}
+
+static void
 on_reply(void *user, struct outbound_call *call,
 	 const struct outbound_reply *reply)
 {
@@ -444,8 +456,7 @@ on_reply(void *user, struct outbound_call *call,
 		if (reply->outcome == OUTBOUND_OK && reply->status != 200)
 			members_note_refusal(n, c->sent.to, reply->body,
 					     err.text);
-		if (is_out_of_reach(n, c, reply->outcome))
-			contact_failed(n, c->sent.to, c->sent_ms, err.text);
+		note_failure(n, c, reply->outcome, err.text);
 		peer_call_failed(n, c->sent.to, c->stream, c->number);
 	}
 	peer_calls_tick(n);

@@ -538,6 +538,22 @@ expire_connected_member() { # learner|voter
 	fails grep -E 'member 2 \(.*\) cannot be reached: (.*expired|lost connection)' trace
 }
 
+@test "tls: the leader reports once that a member which was down has a foreign certificate" {
+	local port
+	port=$(free_port)
+	raft-cert new -q certs 127.0.0.1
+	raft-cert new -q foreign 127.0.0.1
+	raft-cert member -q foreign 2 127.0.0.1
+	serve
+	wait_for raft-member --tls=certs add --learner 2 "127.0.0.1:$port"
+	wait_for grep 'member 2 .*connection refused' trace
+	raft-node serve -D 2 --id=2 --new-cluster --tls=foreign/member-2 -l "$port" 2>2.trace 3>&- &
+	echo $! >>pids
+	wait_for grep 'member 2 .*another authority' trace
+	RAFT_TLS=certs wait_for load_brings_errors_to $(($(stream_errors) + 2))
+	[ "$(grep -c 'member 2 .*another authority' trace)" -eq 1 ]
+}
+
 @test "tls: who may change members cannot make one" {
 	raft-cert new -q certs
 	raft-cert client -q --scope=admin certs alice
