@@ -31,8 +31,8 @@
  *   pending N                  only while such an entry may be under way
  *   replaced N                 only after such an entry was appended again,
  *                              whole; that begins a successor, too
- *   sent N                     only while whole entries of a pipe, up to this
- *                              one, may be under way */
+ *   sent N                     only while whole entries, up to this one, may be
+ *                              under way */
 
 #define FILE_BYTES 512
 
@@ -405,9 +405,10 @@ in_short(uint64_t hash)
 	return (hash >> 16) + 1;
 }
 
-/* Whether a beginning of `entry` takes `hash` to `wanted`, in short. */
-static bool
-has_fragment(uint64_t hash, const struct rk_data *entry, uint64_t wanted)
+/* The length of the beginning of `entry` that takes `hash` to `wanted`, in
+ * short; 0: there is none. */
+static size_t
+find_fragment(uint64_t hash, const struct rk_data *entry, uint64_t wanted)
 {
 	const unsigned char *p = entry->data;
 	size_t len;
@@ -415,28 +416,9 @@ has_fragment(uint64_t hash, const struct rk_data *entry, uint64_t wanted)
 	for (len = 1; len < entry->len; len++) {
 		hash = (hash ^ p[len - 1]) * HASH_PRIME;
 		if (in_short((hash ^ len) * HASH_PRIME) == wanted)
-			return true;
+			return len;
 	}
-	return false;
-}
-
-/* If a fragment of the next entry may have taken its number, begin a successor.
- * That is saved before it is used, so that every later run uses it, too. */
-static enum rk_code
-pass_pending(struct resume *r, const struct rk_data *next, struct rk_error *err)
-{
-	if (r->pending == 0 || !has_fragment(r->hash, next, r->pending))
-		return RK_OK;
-	cmd_warn(r->cmd,
-		 "an earlier run may have appended only the beginning of line "
-		 "%" PRIu64 ", which is now appended whole",
-		 r->acknowledged + 1);
-	r->before = r->acknowledged;
-	/* The same fragment may come again, and needs another successor. */
-	r->replaced =
-		in_short((r->replaced * HASH_PRIME + r->pending) * HASH_PRIME);
-	r->pending = 0;
-	return resume_save(r, err);
+	return 0;
 }
 
 enum rk_code
@@ -460,8 +442,8 @@ resume_skip(struct resume *r, const struct rk_data *entries, size_t *count,
 		r->hash = r->seen_hash;
 	if (r->hash == r->seen_hash)
 		return RK_OK;
-	if (r->fragment == 0 ||
-	    !has_fragment(before_last, &entries[--*skip], in_short(r->hash)))
+	if (r->fragment == 0 || find_fragment(before_last, &entries[--*skip],
+					      in_short(r->hash)) == 0)
 		return refuse_input(r, err);
 	cmd_warn(r->cmd,
 		 "the entry at index %" PRIu64 " has only the beginning of "
@@ -572,16 +554,117 @@ may_succeed(const struct resume *r, struct rk_client *client,
 			       r->acknowledged - r->before, successor);
 }
 
+/* The arguments of resume_append(). */
+struct sending {
+	struct rk_client *client;
+	struct rk_batch *batch;
+	const struct rk_keyed *keyed;
+	const struct rk_later *later;
+	uint64_t mark; /* If the first entry may be a fragment; or 0. */
+};
+
+/* Append only the first `len` bytes of the batch's first entry. RK_ABSENT: they
+ * are refused. */
+static enum rk_code
+try_entry(const struct resume *r, const struct sending *s, size_t len,
+	  struct rk_appended *done, struct rk_error *err)
+{
+	const struct rk_data entry = {s->batch->entries[0].data, len};
+	struct rk_batch batch = *s->batch;
+	rk_index there;
+	enum rk_code rc;
+
+	batch.entries = &entry;
+	batch.count = 1;
+	rc = append(r, s->client, &batch, s->keyed, s->later, done, &there,
+		    err);
+	return rc == RK_REJECTED || rc == RK_USAGE ? RK_ABSENT : rc;
+}
+
+/* RK_OK if the batch's first number is free, or belongs to the fragment of
+ * `len` bytes. RK_ABSENT if it belongs to a longer entry: another copy of the
+ * command may have sent that. The members tell by comparing a repeat. */
+static enum rk_code
+check_fragment(struct resume *r, const struct sending *s, size_t len,
+	       const char *successor, struct rk_error *err)
+{
+	struct rk_appended done;
+	struct rk_error ignored;
+	bool is_taken;
+	enum rk_code rc;
+
+	rc = rk_client_batch_is_repeat(s->client, s->batch, &is_taken, err);
+	if (rc && rc != RK_ABSENT)
+		return rc;
+	if (!rc && !is_taken && r->sent <= r->acknowledged)
+		return RK_OK;
+	/* If the number is free, the whole entry should get it. */
+	if (!is_taken && s->mark == 0) {
+		rc = try_entry(r, s, s->batch->entries[0].len, &done, err);
+		if (rc == RK_UNKNOWN && r->sent <= r->acknowledged) {
+			r->sent = r->acknowledged + 1;
+			(void)!resume_save(r, &ignored);
+		}
+		if (rc && rc != RK_ABSENT)
+			return rc;
+		if (!rc && !done.replayed) {
+			r->pending = 0;
+			return RK_ABSENT;
+		}
+	}
+	rc = try_entry(r, s, len, &done, err);
+	if (done.expired && expired_ends_at(s->client, s->batch->session,
+					    s->batch->first_seq, successor))
+		return RK_OK;
+	return rc;
+}
+
+/* If a fragment of the batch's first entry may have taken its number, begin a
+ * successor. That is saved before it is used, so that every later run uses it,
+ * too. */
+static enum rk_code
+pass_pending(struct resume *r, const struct sending *s, struct rk_error *err)
+{
+	const size_t len =
+		r->pending != 0
+			? find_fragment(r->hash, s->batch->entries, r->pending)
+			: 0;
+	struct resume next;
+	enum rk_code rc;
+
+	if (len == 0)
+		return RK_OK;
+	next = *r;
+	next.before = r->acknowledged;
+	/* The same fragment may come again, and needs another successor. */
+	next.replaced =
+		in_short((r->replaced * HASH_PRIME + r->pending) * HASH_PRIME);
+	next.pending = 0;
+	name_successor(&next, next.before, next.successor);
+	number(r, s->batch);
+	rc = check_fragment(r, s, len, next.successor, err);
+	if (rc)
+		return rc == RK_ABSENT ? RK_OK : rc;
+	*r = next;
+	if (resume_save(r, err))
+		return err->code;
+	cmd_warn(r->cmd,
+		 "an earlier run may have appended only the beginning of line "
+		 "%" PRIu64 ", which is now appended whole",
+		 r->acknowledged + 1);
+	return RK_OK;
+}
+
 /* Set the batch's session and numbers. If it may be a fragment, save its `mark`
  * first, unless its number is taken: an earlier run may have appended the whole
- * entry, and a successor would then repeat that. The file shows what earlier
- * runs have sent. Only the members know what a killed run has sent; if they
- * cannot be asked, a repeat is the lesser harm. */
+ * entry, and a successor would then repeat that. An entry that is still under
+ * way could take the number later. */
 static enum rk_code
 prepare(struct resume *r, struct rk_client *client, struct rk_batch *batch,
 	uint64_t mark, struct rk_error *err)
 {
 	bool is_taken = false;
+	enum rk_code rc = RK_OK;
 
 	number(r, batch);
 	if (mark == 0)
@@ -591,16 +674,18 @@ prepare(struct resume *r, struct rk_client *client, struct rk_batch *batch,
 				 "repeat this with the whole input",
 				 "the input ends within a line that an earlier "
 				 "run has sent whole");
-	if (r->pending != 0 && r->pending != mark)
-		return cmd_error(
-			err, RK_REJECTED, "repeat this with the whole input",
-			"an earlier run has sent more of this line, or "
-			"a different one");
-	if (!r->is_at_end &&
-	    rk_client_batch_is_repeat(client, batch, &is_taken, err))
-		return err->code;
+	if (!r->is_at_end)
+		rc = rk_client_batch_is_repeat(client, batch, &is_taken, err);
+	if (rc && rc != RK_ABSENT)
+		return rc;
 	if (is_taken)
 		return RK_OK;
+	if (rc && r->pending != 0 && r->pending != mark)
+		return cmd_error(
+			err, RK_REJECTED,
+			"repeat this with the same input, whole",
+			"an earlier run has sent more of this line, or "
+			"a different one");
 	r->pending = mark;
 	return resume_save(r, err);
 }
@@ -625,7 +710,9 @@ resume_append(struct resume *r, struct rk_client *client,
 
 	*done = (struct rk_appended){.count = 0};
 	*there = RK_KEY_NO_INDEX;
-	if (pass_pending(r, &batch->entries[0], err))
+	if (pass_pending(r,
+			 &(struct sending){client, batch, keyed, later, mark},
+			 err))
 		return err->code;
 	earlier = r->pending;
 	if (prepare(r, client, batch, mark, err))
@@ -657,7 +744,7 @@ resume_append(struct resume *r, struct rk_client *client,
 	}
 	snprintf(r->cluster, sizeof r->cluster, "%s",
 		 rk_client_cluster(client));
-	if (rc == RK_UNKNOWN && r->input->isolates_last &&
+	if (rc == RK_UNKNOWN && !r->input->is_whole && r->path != NULL &&
 	    last_whole > r->sent && last_whole > r->acknowledged) {
 		r->sent = last_whole;
 		(void)!resume_save(r, &ignored);

@@ -108,8 +108,10 @@ rk_client_batch_is_repeat(struct rk_client *client,
 	/* An endpoint that blocks this route may pass the append on. */
 	for (i = 0; i < c->endpoint_count; i++)
 		c->endpoints[i].has_denied = false;
-	if (rc != RK_UNREACHABLE && rc != RK_NO_LEADER && rc != RK_USAGE)
+	if (rc == RK_OK || (rc == RK_ABSENT && batch->first_seq == 1))
 		return RK_OK;
 	*err = why;
-	return rc;
+	if (rc != RK_UNREACHABLE && rc != RK_NO_LEADER && rc != RK_USAGE)
+		err->code = RK_ABSENT;
+	return err->code;
 }

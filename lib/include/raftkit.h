@@ -225,9 +225,8 @@ RK_API void rk_session_new(char id[17]);
 RK_CALL rk_client_last_seq(struct rk_client *c, const char *session,
 			   uint64_t *seq, struct rk_error *err);
 
-/* Ask whether the batch's first number is known to be used. `*is_repeat` is
- * false if the members cannot tell, or if a gateway blocks the question. During
- * an outage the call fails. */
+/* Ask whether the batch's first number is used. RK_ABSENT: the members cannot
+ * tell, or a gateway blocks the question. */
 RK_CALL rk_client_batch_is_repeat(struct rk_client *c,
 				  const struct rk_batch *batch, bool *is_repeat,
 				  struct rk_error *err);

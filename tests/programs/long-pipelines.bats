@@ -200,10 +200,10 @@ leave_fragment() { # [OPTION [BEGINNING]]
 @test "raft-append --resume: a shorter fragment after an unconfirmed whole line duplicates no line" {
 	leave_fragment
 	printf '%s\n' '{"data":"first"}' 'half and half' more >in
+	start_gateway 403
 	raft-cluster pause 1
-	run -6 raft-append --resume=ck -t 1s < <(cat in)
+	run -6 raft-append -e "$gateway" --resume=ck -t 1s < <(cat in)
 	raft-cluster resume 1
-	wait_for has_logged 4
 	run -7 raft-append --resume=ck < <(head -c 19 in)
 	raft-append --resume=ck < <(cat in)
 	[ "$(raft-dump --raw | tail -n +2 | paste -sd,)" = 'half,half and half,more' ]
@@ -226,9 +226,7 @@ leave_fragment() { # [OPTION [BEGINNING]]
 	needs_strace
 	leave_fragment
 	printf '%s\n' '{"data":"first"}' 'half and half' more >in
-	raft-cluster kill 1
-	run -4 raft-append --resume=ck -t 100ms < <(cat in)
-	raft-cluster restart 1
+	run -7 raft-append --resume=ck --if=none=1 < <(cat in)
 	run -137 killed_at_rename 2 raft-append --resume=ck < <(head -c 21 in)
 	raft-append --resume=ck < <(cat in)
 	[ "$(raft-dump --raw | tail -n +2 | paste -sd,)" = 'half,half,half and half,more' ]
@@ -278,6 +276,62 @@ leave_fragment_behind_gateway() {
 	forget_all
 	printf '%s\n' first 'half and half' more | raft-append -e "$gateway" --resume=ck
 	[ "$(raft-dump -n 2 --raw | paste -sd,)" = 'half and half,more' ]
+}
+
+@test "raft-append --resume: behind a gateway that allows no reads, it repeats no line that its file does not know" {
+	start_gateway 403
+	printf '%s\n' first 'half and half' more >in
+	raft-append --resume=ck <<<first
+	cp ck other
+	raft-append --resume=other <in
+	raft-cluster pause 1
+	run -6 raft-append -e "$gateway" --resume=ck -t 3s < <(head -c 10 in)
+	raft-cluster resume 1
+	raft-append -e "$gateway" --resume=ck < <(cat in)
+	raft-dump --raw | cmp - in
+}
+
+@test "raft-append --resume: an unconfirmed fragment repeats no line that a second run has appended" {
+	start_shipper --resume=ck -t 3s
+	wait_for grep 'acknowledged 1' ck
+	printf '%s\n' '{"data":"first"}' 'half and half' more >in
+	raft-append --resume=ck <in
+	raft-cluster pause 1
+	printf half >&5
+	exec 5>&-
+	ends_with 6 "$shipper"
+	raft-cluster resume 1
+	raft-append --resume=ck < <(cat in)
+	raft-dump --raw | cmp - in
+}
+
+@test "raft-append --resume: behind a gateway that allows no reads, it does not append a fragment that was lost" {
+	local cut
+	start_gateway 403
+	for cut in k l:half; do
+		raft-append -K: --resume="$cut" <<<z:first
+		raft-cluster pause 1
+		run -6 raft-append -K: -e "$gateway" --resume="$cut" -t 1s < <(printf 'z:first\n%s' "$cut")
+		raft-cluster kill 1
+		raft-cluster restart 1
+		printf 'z:first\n%s:half and half\n' "${cut%:*}" |
+			raft-append -K: -e "$gateway" --resume="$cut" --if="${cut%:*}=0"
+	done
+	[ "$(raft-dump --raw | paste -sd,)" = 'first,half and half,first,half and half' ]
+}
+
+@test "raft-append --resume: it sends no fragment of an unconfirmed line that came from a file" {
+	printf '%s\n' first 'half and half' more >in
+	raft-append --resume=ck <<<first
+	raft-cluster pause 1
+	run -6 raft-append --resume=ck -t 3s <in
+	raft-cluster resume 1
+	wait_for has_logged 3
+	forget_all
+	run -7 raft-append --resume=ck < <(head -c 10 in)
+	raft-append --resume=ck < <(cat in)
+	raft-dump --raw >left
+	fails grep half left
 }
 
 @test "raft-append --resume: it sends no fragment of an unconfirmed last line" {

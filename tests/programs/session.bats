@@ -321,9 +321,28 @@ last" ]
 	cluster_start 1 --sync=off
 	raft-append --resume=ck <<<first
 	begin_sessions 10001
-	run -137 killed_at_rename 2 raft-append --resume=ck < <(printf 'first\nhalf')
+	run -137 killed_at_rename 3 raft-append --resume=ck < <(printf 'first\nhalf')
 	printf 'first\nhalf and half\n' | raft-append --resume=ck
 	[ "$(raft-dump --raw | grep -v x | paste -sd,)" = 'first,half,half and half' ]
+}
+
+@test "session: --resume completes an unconfirmed fragment after an expiry, unless another run went further" {
+	local name
+	needs_strace
+	cluster_start 1 --sync=off
+	for name in a b; do
+		raft-append --resume=$name <<<$name
+	done
+	cp b other
+	printf '%s\n' b 'half and half' more | raft-append --resume=other
+	run -137 killed_at_rename 2 raft-append --resume=a < <(printf 'a\nhalf')
+	grep pending a
+	begin_sessions 10001
+	run -137 killed_at_rename 2 raft-append --resume=b < <(printf 'b\nhalf')
+	grep pending b
+	printf 'a\nhalf of a\n' | raft-append --resume=a
+	run -7 raft-append --resume=b < <(printf '%s\n' b 'half and half' more)
+	[ "$(raft-dump --raw | grep -v x | paste -sd,)" = 'a,b,half and half,more,half,half of a' ]
 }
 
 @test "session: locks and workers use one for many writes" {
