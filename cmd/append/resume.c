@@ -589,22 +589,18 @@ check_fragment(struct resume *r, const struct sending *s, size_t len,
 	       const char *successor, struct rk_error *err)
 {
 	struct rk_appended done;
-	struct rk_error ignored;
+	const bool was_sent_whole = r->sent > r->acknowledged;
 	bool is_taken;
 	enum rk_code rc;
 
 	rc = rk_client_batch_is_repeat(s->client, s->batch, &is_taken, err);
 	if (rc && rc != RK_ABSENT)
 		return rc;
-	if (!rc && !is_taken && r->sent <= r->acknowledged)
+	if (!rc && !is_taken && !was_sent_whole)
 		return RK_OK;
 	/* If the number is free, the whole entry should get it. */
 	if (!is_taken && s->mark == 0) {
 		rc = try_entry(r, s, s->batch->entries[0].len, &done, err);
-		if (rc == RK_UNKNOWN && r->sent <= r->acknowledged) {
-			r->sent = r->acknowledged + 1;
-			(void)!resume_save(r, &ignored);
-		}
 		if (rc && rc != RK_ABSENT)
 			return rc;
 		if (!rc && !done.replayed) {
@@ -613,8 +609,9 @@ check_fragment(struct resume *r, const struct sending *s, size_t len,
 		}
 	}
 	rc = try_entry(r, s, len, &done, err);
-	if (done.expired && expired_ends_at(s->client, s->batch->session,
-					    s->batch->first_seq, successor))
+	if (done.expired && !was_sent_whole &&
+	    expired_ends_at(s->client, s->batch->session, s->batch->first_seq,
+			    successor))
 		return RK_OK;
 	return rc;
 }
@@ -680,7 +677,8 @@ prepare(struct resume *r, struct rk_client *client, struct rk_batch *batch,
 		return rc;
 	if (is_taken)
 		return RK_OK;
-	if (rc && r->pending != 0 && r->pending != mark)
+	if (rc && r->pending != 0 && r->pending != mark &&
+	    find_fragment(r->hash, batch->entries, r->pending) == 0)
 		return cmd_error(
 			err, RK_REJECTED,
 			"repeat this with the same input, whole",
@@ -688,6 +686,21 @@ prepare(struct resume *r, struct rk_client *client, struct rk_batch *batch,
 			"a different one");
 	r->pending = mark;
 	return resume_save(r, err);
+}
+
+/* Return `rc`. If the outcome is unknown, save that the entries up to
+ * `last_whole` may be under way. */
+static enum rk_code
+note_sent(struct resume *r, uint64_t last_whole, enum rk_code rc)
+{
+	struct rk_error ignored;
+
+	if (rc == RK_UNKNOWN && !r->input->is_whole && last_whole > r->sent &&
+	    last_whole > r->acknowledged) {
+		r->sent = last_whole;
+		(void)!resume_save(r, &ignored);
+	}
+	return rc;
 }
 
 enum rk_code
@@ -704,16 +717,15 @@ resume_append(struct resume *r, struct rk_client *client,
 			: 0;
 	const uint64_t last_whole = r->acknowledged + batch->count -
 				    (r->input->lacks_end && !r->is_cut);
+	const struct sending sending = {client, batch, keyed, later, mark};
 	struct rk_error ignored;
 	uint64_t earlier;
 	enum rk_code rc;
 
 	*done = (struct rk_appended){.count = 0};
 	*there = RK_KEY_NO_INDEX;
-	if (pass_pending(r,
-			 &(struct sending){client, batch, keyed, later, mark},
-			 err))
-		return err->code;
+	if (pass_pending(r, &sending, err))
+		return note_sent(r, last_whole, err->code);
 	earlier = r->pending;
 	if (prepare(r, client, batch, mark, err))
 		return err->code;
@@ -744,12 +756,7 @@ resume_append(struct resume *r, struct rk_client *client,
 	}
 	snprintf(r->cluster, sizeof r->cluster, "%s",
 		 rk_client_cluster(client));
-	if (rc == RK_UNKNOWN && !r->input->is_whole && r->path != NULL &&
-	    last_whole > r->sent && last_whole > r->acknowledged) {
-		r->sent = last_whole;
-		(void)!resume_save(r, &ignored);
-	}
-	return rc;
+	return note_sent(r, last_whole, rc);
 }
 
 void

@@ -320,6 +320,16 @@ leave_fragment_behind_gateway() {
 	[ "$(raft-dump --raw | paste -sd,)" = 'first,half and half,first,half and half' ]
 }
 
+@test "raft-append --resume: a last line without a newline follows a fragment that was not valid" {
+	start_gateway 403
+	raft-append -K: --resume=ck <<<a:first
+	raft-cluster pause 1
+	run -6 raft-append -K: -e "$gateway" --resume=ck -t 1s < <(printf 'a:first\nbb')
+	raft-cluster resume 1
+	printf 'a:first\nbbb:last' | raft-append -K: -e "$gateway" --resume=ck
+	[ "$(raft-dump --raw | xargs)" = 'first last' ]
+}
+
 @test "raft-append --resume: it sends no fragment of an unconfirmed line that came from a file" {
 	printf '%s\n' first 'half and half' more >in
 	raft-append --resume=ck <<<first

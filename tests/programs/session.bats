@@ -345,6 +345,20 @@ last" ]
 	[ "$(raft-dump --raw | grep -v x | paste -sd,)" = 'a,b,half and half,more,half,half of a' ]
 }
 
+@test "session: after an expiry, --resume does not take a whole line for its unconfirmed fragment" {
+	needs_strace
+	cluster_start 1 --sync=off
+	raft-append --resume=ck <<<first
+	cp ck other
+	run -137 killed_at_rename 2 raft-append --resume=ck --if=none=1 < <(printf 'first\nhalf')
+	grep pending ck
+	printf 'first\nhalf and half\n' | raft-append --resume=other
+	echo 'sent 2' >>ck
+	begin_sessions 10001
+	run -7 raft-append --resume=ck < <(printf 'first\nhalf and half\n')
+	[ "$(raft-dump --raw | grep -v x | paste -sd,)" = 'first,half and half' ]
+}
+
 @test "session: locks and workers use one for many writes" {
 	cluster_start 1 --sync=off
 	seq 100 | raft-append -k jobs --print=none

@@ -497,7 +497,7 @@ follows_until_expiry() {
 }
 
 stream_errors() {
-	status_at "http://$RAFT_ENDPOINTS" | jq -e '.streams[0].errors'
+	status_at "http://$RAFT_ENDPOINTS" | jq '.streams[0].errors'
 }
 
 # Under load, the leader needs further connections.
