@@ -402,11 +402,12 @@ is_out_of_reach(const struct node *n, const struct peer_call *c,
 			continue;
 		/* Older connections outlast a certificate. For a voter, reach.c
 		 * reports that new ones fail. */
-		if (outcome == OUTBOUND_DISTRUSTED && s.streams[i].voter)
-			return s.streams[i].contact_ms +
-				       n->settings.core
-					       .election_timeout_min_ms <=
-			       n->now_ms;
+		if (outcome == OUTBOUND_DISTRUSTED)
+			return !s.streams[i].voter ||
+			       s.streams[i].contact_ms +
+					       n->settings.core
+						       .election_timeout_min_ms <=
+				       n->now_ms;
 		return s.streams[i].contact_ms <=
 		       c->sent_ms + n->settings.core.heartbeat_interval_ms;
 	}

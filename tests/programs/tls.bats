@@ -500,10 +500,17 @@ stream_errors() {
 	status_at "http://$RAFT_ENDPOINTS" | jq '.streams[0].errors'
 }
 
-# Under load, the leader needs further connections.
-load_brings_errors_to() { # COUNT
-	raft-bench -t 1s -c 16 -N 200 || true
+has_stream_errors() { # COUNT
 	[ "$(stream_errors)" -ge "$1" ]
+}
+
+# While a member does not answer, its leader opens further connections.
+pause_brings_errors_to() { # COUNT PID
+	kill -STOP "$2"
+	seq 4 | xargs -P 4 -n 1 raft-append -t 500ms || true
+	sleep 0.3
+	kill -CONT "$2"
+	has_stream_errors "$1"
 }
 
 # Let member 2 join. Then its certificate expires, by the clock of member 1,
@@ -518,19 +525,23 @@ expire_connected_member() { # learner|voter
 	ln -s 0 days
 	skewed "$PWD/days" serve $STEADY
 	export RAFT_TLS=certs
-	wait_for raft-member add --learner 2 "127.0.0.1:$port"
 	raft-node serve -D 2 --id=2 --tls=two -l "$port" --join="$RAFT_ENDPOINTS" $STEADY 2>2.trace 3>&- &
 	echo $! >>pids
+	wait_for quorum_is '2 of 2, 2 up'
+	if [ "$1" = learner ]; then
+		wait_for raft-member remove 2
+		wait_for raft-member add --learner 2 "127.0.0.1:$port"
+	fi
 	wait_for raft-dump -e "127.0.0.1:$port" --stale -i "$(raft-append first)"
-	[ "$1" = learner ] || wait_for raft-member promote 2
 	errors=$(stream_errors)
 	ln -sfn 2 days
-	wait_for load_brings_errors_to $((errors + 3))
+	wait_for pause_brings_errors_to $((errors + 3)) "$(tail -n 1 pids)"
 }
 
 @test "tls: the leader reports a learner whose certificate expires while an older connection works" {
 	expire_connected_member learner
 	wait_for grep 'member 2 (.*) cannot be reached: .*expired' trace
+	[ "$(kind_of 2)" = learner ]
 }
 
 @test "tls: the leader does not report a voter as lost whose certificate expires while an older connection works" {
@@ -550,7 +561,7 @@ expire_connected_member() { # learner|voter
 	raft-node serve -D 2 --id=2 --new-cluster --tls=foreign/member-2 -l "$port" 2>2.trace 3>&- &
 	echo $! >>pids
 	wait_for grep 'member 2 .*another authority' trace
-	RAFT_TLS=certs wait_for load_brings_errors_to $(($(stream_errors) + 2))
+	wait_for has_stream_errors $(($(stream_errors) + 2))
 	[ "$(grep -c 'member 2 .*another authority' trace)" -eq 1 ]
 }
 
