@@ -582,21 +582,21 @@ try_entry(const struct resume *r, const struct sending *s, size_t len,
 }
 
 /* RK_OK if the batch's first number is free, or belongs to the fragment of
- * `len` bytes. RK_ABSENT if it belongs to a longer entry: another copy of the
- * command may have sent that. The members tell by comparing a repeat. */
+ * `len` bytes. RK_ABSENT if it may belong to a longer entry: another copy of
+ * the command may have sent that. The members tell by comparing a repeat, until
+ * the session expires. */
 static enum rk_code
 check_fragment(struct resume *r, const struct sending *s, size_t len,
-	       const char *successor, struct rk_error *err)
+	       struct rk_error *err)
 {
 	struct rk_appended done;
-	const bool was_sent_whole = r->sent > r->acknowledged;
 	bool is_taken;
 	enum rk_code rc;
 
 	rc = rk_client_batch_is_repeat(s->client, s->batch, &is_taken, err);
 	if (rc && rc != RK_ABSENT)
 		return rc;
-	if (!rc && !is_taken && !was_sent_whole)
+	if (!rc && !is_taken && r->sent <= r->acknowledged)
 		return RK_OK;
 	/* If the number is free, the whole entry should get it. */
 	if (!is_taken && s->mark == 0) {
@@ -608,12 +608,7 @@ check_fragment(struct resume *r, const struct sending *s, size_t len,
 			return RK_ABSENT;
 		}
 	}
-	rc = try_entry(r, s, len, &done, err);
-	if (done.expired && !was_sent_whole &&
-	    expired_ends_at(s->client, s->batch->session, s->batch->first_seq,
-			    successor))
-		return RK_OK;
-	return rc;
+	return try_entry(r, s, len, &done, err);
 }
 
 /* If a fragment of the batch's first entry may have taken its number, begin a
@@ -626,23 +621,19 @@ pass_pending(struct resume *r, const struct sending *s, struct rk_error *err)
 		r->pending != 0
 			? find_fragment(r->hash, s->batch->entries, r->pending)
 			: 0;
-	struct resume next;
 	enum rk_code rc;
 
 	if (len == 0)
 		return RK_OK;
-	next = *r;
-	next.before = r->acknowledged;
-	/* The same fragment may come again, and needs another successor. */
-	next.replaced =
-		in_short((r->replaced * HASH_PRIME + r->pending) * HASH_PRIME);
-	next.pending = 0;
-	name_successor(&next, next.before, next.successor);
 	number(r, s->batch);
-	rc = check_fragment(r, s, len, next.successor, err);
+	rc = check_fragment(r, s, len, err);
 	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc;
-	*r = next;
+	r->before = r->acknowledged;
+	/* The same fragment may come again, and needs another successor. */
+	r->replaced =
+		in_short((r->replaced * HASH_PRIME + r->pending) * HASH_PRIME);
+	r->pending = 0;
 	if (resume_save(r, err))
 		return err->code;
 	cmd_warn(r->cmd,

@@ -326,37 +326,22 @@ last" ]
 	[ "$(raft-dump --raw | grep -v x | paste -sd,)" = 'first,half,half and half' ]
 }
 
-@test "session: --resume completes an unconfirmed fragment after an expiry, unless another run went further" {
+@test "session: after an expiry, --resume continues only if the number of an unconfirmed fragment is free" {
 	local name
 	needs_strace
 	cluster_start 1 --sync=off
-	for name in a b; do
+	for name in free taken; do
 		raft-append --resume=$name <<<$name
+		cp $name $name.other
+		run -137 killed_at_rename 2 raft-append --resume=$name --if=none=1 < <(printf '%s\nhalf' $name)
+		grep pending $name
 	done
-	cp b other
-	printf '%s\n' b 'half and half' more | raft-append --resume=other
-	run -137 killed_at_rename 2 raft-append --resume=a < <(printf 'a\nhalf')
-	grep pending a
+	printf 'taken\nhalf and half\n' | raft-append --resume=taken.other
 	begin_sessions 10001
-	run -137 killed_at_rename 2 raft-append --resume=b < <(printf 'b\nhalf')
-	grep pending b
-	printf 'a\nhalf of a\n' | raft-append --resume=a
-	run -7 raft-append --resume=b < <(printf '%s\n' b 'half and half' more)
-	[ "$(raft-dump --raw | grep -v x | paste -sd,)" = 'a,b,half and half,more,half,half of a' ]
-}
-
-@test "session: after an expiry, --resume does not take a whole line for its unconfirmed fragment" {
-	needs_strace
-	cluster_start 1 --sync=off
-	raft-append --resume=ck <<<first
-	cp ck other
-	run -137 killed_at_rename 2 raft-append --resume=ck --if=none=1 < <(printf 'first\nhalf')
-	grep pending ck
-	printf 'first\nhalf and half\n' | raft-append --resume=other
-	echo 'sent 2' >>ck
-	begin_sessions 10001
-	run -7 raft-append --resume=ck < <(printf 'first\nhalf and half\n')
-	[ "$(raft-dump --raw | grep -v x | paste -sd,)" = 'first,half and half' ]
+	printf 'free\nhalf of it' | raft-append --resume=free
+	run -7 raft-append --resume=taken < <(printf 'taken\nhalf and half\n')
+	[[ $output == *'has expired'* ]]
+	[ "$(raft-dump --raw | grep -v x | paste -sd,)" = 'free,taken,half and half,half of it' ]
 }
 
 @test "session: locks and workers use one for many writes" {
