@@ -41,6 +41,7 @@ static const struct {
 	[WITH_458E4B4] = {"458e4b4", 30},
 	[WITH_3A34355C] = {"3a34355c", 25},
 	[WITH_AB0CB360] = {"ab0cb360", 25},
+	[WITH_6031D54F] = {"6031d54f", 35},
 	[WITH_NARROW] = {"narrow", 70},
 };
 _Static_assert(LEN(circumstances) == WITH_COUNT, "name every circumstance");
@@ -66,7 +67,9 @@ static const char *const conflicts[][2] = {
 	{"458e4b4", "delays"},
 	/* Five members: a witness, one of this version, and three releases. */
 	{"9a102be", "ab0cb360"},
-	/* A released leader needs fast links. */
+	{"9a102be", "6031d54f"},
+	{"458e4b4", "6031d54f"},
+	/* A leader before 0.4.0 needs fast links. */
 	{"narrow", "9a102be"},
 	{"narrow", "458e4b4"},
 	{"narrow", "3a34355c"},
@@ -151,7 +154,8 @@ static uint64_t
 count_releases(const struct plan *p)
 {
 	return (uint64_t)p->with[WITH_9A102BE] + p->with[WITH_458E4B4] +
-	       p->with[WITH_3A34355C] + p->with[WITH_AB0CB360];
+	       p->with[WITH_3A34355C] + p->with[WITH_AB0CB360] +
+	       p->with[WITH_6031D54F];
 }
 
 /* All but the nemeses and the circumstances. */
@@ -331,7 +335,7 @@ plan_cluster(const struct plan *p, struct cluster *c, char words[512])
 	c->is_narrow = p->with[WITH_NARROW];
 	c->is_verbose = p->is_verbose;
 	c->members[p->members - 1].is_witness = p->with[WITH_WITNESS];
-	for (i = WITH_9A102BE; i <= WITH_AB0CB360; i++) {
+	for (i = WITH_9A102BE; i <= WITH_6031D54F; i++) {
 		if (p->with[i])
 			m++->release = circumstances[i].name;
 	}

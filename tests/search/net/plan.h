@@ -19,6 +19,7 @@ enum with {
 	WITH_458E4B4,
 	WITH_3A34355C,
 	WITH_AB0CB360,
+	WITH_6031D54F,
 	WITH_NARROW, /* The link to one member, for the whole round. */
 };
 #define WITH_COUNT (WITH_NARROW + 1)

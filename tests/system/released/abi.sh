@@ -13,9 +13,10 @@ trap 'rm "$released"' EXIT
 number=0 failed=0
 readelf -S "$library" | grep -qF .debug_info ||
 	echo '# abi: the library was built without -g, so only names are compared'
+# shellcheck disable=SC2046 # Commits are words.
+set -- $(awk '!/^#/ { print $1 }' "$here/releases.txt")
 # Each release has all that those before it had.
-set -- ab0cb360
-[ -n "${SAMPLE-}" ] || set -- 9a102be 458e4b4 3a34355c "$@"
+[ -z "${SAMPLE-}" ] || shift $(($# - 1))
 echo "1..$#"
 for commit; do
 	number=$((number + 1))

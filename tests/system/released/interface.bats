@@ -1,10 +1,11 @@
 #!/usr/bin/env bats
 
-# What commits 458e4b4, 3a34355c and ab0cb360 offered: interface.txt has a fact on each
+# What the releases since commit 458e4b4 offered: interface.txt has a fact on each
 # line, and each must still be true; there may be more. Of replies, only the names of the
 # fields are compared. exits.txt has exit statuses. interface-5.txt and exits-5.txt have
 # those of a cluster with a witness, jobs, a queue and locks. interface-6.txt and
-# exits-6.txt have what ab0cb360 added; python.bats checks the facts about Python.
+# exits-6.txt have what ab0cb360 added, and the files with 0.4.0 in their names what that
+# release added. python.bats checks the facts about Python.
 
 load ../../programs/helpers
 load facts
@@ -43,6 +44,7 @@ options_of() { # PROGRAM
 		raft-setup --complete authority '' | sed 's/^/command raft-setup authority /'
 	} >>facts
 	has_all 'option|command|setting' interface-6.txt <facts
+	has_all 'option|setting' interface-0.4.0.txt <facts
 }
 
 @test "interface: all alerts, units and shared files have their names" {
@@ -50,6 +52,7 @@ options_of() { # PROGRAM
 	sed -n 's/^ *- alert: /alert /p' "$files/share/raftkit/alerts.yml" >facts
 	find "$files" ! -type d -printf 'file %P\n' >>facts
 	has_all 'alert|file' interface-6.txt <facts
+	has_all alert interface-0.4.0.txt <facts
 }
 
 # Ask the leader, which has certificates.
@@ -254,4 +257,45 @@ say_headers_of_version_6() {
 		raft-lock l -- env | sed -nE 's/^(RAFT_[A-Z_]+)=.*/variable raft-lock \1/p'
 	} >>facts
 	has_all 'route|field|header|line|json|metric|variable' interface-6.txt <facts
+}
+
+say_routes_of_0_4_0() {
+	local path
+	for path in /v1/cluster /v1/status /v1/work; do
+		say_route GET "$path"
+	done
+	say_route POST /v1/ids -d '{"id":0}'
+	say_route DELETE '/v1/keys/nothing?always=1' | sed '1s/$/ # always=1/'
+	ask GET '/v1/keys?key=q&digest=1' | jq -r '"line digest=1 " + .data'
+	raft-append --print=none passed
+	ask GET '/v1/log?key=nothing&follow=1&positions=1' -N |
+		sed -E 's/^\{"next":[0-9]+\}$/line positions=1 {"next":N}/; q'
+}
+
+@test "interface: all that 0.4.0 has added is there" {
+	SAFE=1 cluster_start 3 "$STEADY"
+	raft-status --wait=healthy
+	lead_by 1
+	cp -r "$RAFT_TLS"/{ca-key.pem,issued} "$RAFT_TLS/member-1" # So that it gives ids.
+	exit_as_they_did exits-0.4.0.txt
+	raft-append -k q x
+	raft-each -g g -k q --drain -- true
+	raft-status --metrics=.
+	leader=$(url_of 1)
+	leader=https://${leader#*://}
+	{
+		say_routes_of_0_4_0
+		raft-append -J <<<'{}' 2>&1 | jq -r '"json raft-append -J <<<{} 2>1: \(keys[])"'
+		ask GET /metrics | tee metrics | cat - raftkit-work-*.prom | say_metric_names
+		sed -nE 's/^raftkit_problem\{kind="(.*)",level="(.*)"\} .*/problem \1 \2/p' metrics
+	} >facts
+	has_all 'route|field|line|json|metric|problem' interface-0.4.0.txt <facts
+}
+
+@test "interface: each release has its options and a description of its library" {
+	local commit
+	grep -v '^#' "$BATS_TEST_DIRNAME/releases.txt" | while read -r commit _; do
+		grep "^$commit	raft-append	" "$BATS_TEST_DIRNAME/options.txt"
+		[ -s "$BATS_TEST_DIRNAME/$commit.abi.xz" ]
+	done
 }

@@ -1,13 +1,9 @@
 #!/usr/bin/env bats
 
-# Programs for the Python module of commit ab0cb360 run with this one.
+# Programs for the Python module of 0.3.0 and of 0.4.0 run with this one.
 
 load sample
 load facts
-
-setup() {
-	unpack version-6
-}
 
 run_python() { # FILE
 	LD_LIBRARY_PATH=$(dirname "$(command -v raft-node)")/../lib \
@@ -16,12 +12,21 @@ run_python() { # FILE
 }
 
 @test "python: all classes, functions and parameters are there" {
+	cd "$BATS_TEST_TMPDIR"
 	run_python signatures.py >facts
 	has_all python interface-6.txt <facts
+	has_all python interface-0.4.0.txt <facts
 }
 
-@test "python: a program for the released module runs" {
+@test "python: a program for the module of 0.3.0 runs" {
+	unpack version-6
 	serve 1 2 3
 	wait_for raft-status --wait=healthy
 	run_python program.py
+}
+
+@test "python: a program for the module of 0.4.0 runs" {
+	unpack 0.4.0
+	serve_alone alone
+	run_python program-0.4.0.py
 }

@@ -5,6 +5,12 @@
 #   host/etc, host/state  /etc/raftkit and /var/lib/raftkit of host1, a sole voter
 #   authority.tar         from `raft-setup authority save' there
 #   host/client           /etc/raftkit of the client laptop, which has used `invitation'
+#
+# And that of 0.4.0. In 0.4.0.tar.xz:
+#
+#   host                  as above, from `raft-setup new --share-key'; it has reserved id 7
+#   authority.tar         its authority, with revocations and tokens; backup.snap is its log
+#   ann, bob, token.*     its clients. ann and token.fired are revoked
 
 load sample
 load facts
@@ -81,4 +87,48 @@ on_host() { # DIR
 @test "setup: exit statuses are as they were" {
 	mkdir -p empty/{etc,state}
 	on_host empty <<<'RAFT_CONFIG= exit_as_they_did exits-setup.txt 1'
+}
+
+unpack_newer() {
+	mkdir 0.4.0
+	tar -xf "$BATS_TEST_DIRNAME/0.4.0.tar.xz" -C 0.4.0
+}
+
+@test "setup: a signer of 0.4.0 goes on sharing its key, and keeps its reserved ids" {
+	unpack_newer
+	on_host 0.4.0/host <<-'end'
+		tls=/var/lib/raftkit/tls
+		systemctl start raftkit@1
+		raft-status --wait=healthy
+		raft-setup -q new --share-key --address=127.0.0.1:30551 --for=7000d
+		raft-setup invite | raft-cert join --signer --name=other --address=127.0.0.1:30552 next
+		cmp next/ca-key.pem $tls/ca-key.pem
+		[ -e next/share-key ]
+		raft-setup invite | raft-cert join --renew --address=127.0.0.1:30552 next
+		raft-cert owner next | grep '^member 8\b'
+		systemctl stop raftkit@1
+		rm -r $tls/{ca-key.pem,issued,share-key}
+		systemctl start raftkit@1
+		raft-status --wait=healthy
+		raft-setup authority load <0.4.0/authority.tar
+		[ -e $tls/share-key ]
+	end
+}
+
+@test "setup: a restore with an authority of 0.4.0 keeps clients, tokens and revocations" {
+	unpack_newer
+	mkdir -p empty/{etc,state}
+	on_host empty <<-'end'
+		cd 0.4.0
+		export RAFT_CONFIG=
+		raft-setup restore --authority=authority.tar --address=127.0.0.1:30551 backup.snap
+		[ -e /var/lib/raftkit/tls/share-key ]
+		export RAFT_ENDPOINTS=only=127.0.0.1:30551
+		[ "$(raft-dump --tls=bob --raw)" = 'before the backup' ]
+		raft-append --cacert=bob/ca.pem --token-file=token.hook x
+		for who in '--cacert=bob/ca.pem --token-file=token.fired' --tls={ann,host/state/tls}; do
+			raft-append $who x || echo "$?"
+		done >statuses
+	end
+	[ "$(xargs <0.4.0/statuses)" = '8 8 8' ]
 }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# systemctl.sh - what raft-setup needs of systemctl, for raftkit@1 on a host of setup.bats
+# systemctl.sh - what raft-setup needs of systemctl, for the one member on a host of setup.bats
 #
 # The member holds a lock while it runs. Its pid is in the host's own /run, so no other
 # PID namespace sees it.
@@ -13,7 +13,7 @@ start() {
 	# This also closes the descriptor of raft-setup's own lock.
 	exec 9>/run/member.lock
 	flock -n 9 || return 0
-	raft-node serve --id=1 -D /var/lib/raftkit/1 --config=/etc/raftkit/1.conf \
+	raft-node serve --id="$id" -D "/var/lib/raftkit/$id" --config="/etc/raftkit/$id.conf" \
 		--ready-fd=4 >>"$HOME/member.trace" 2>&1 4>/run/member.ready &
 	echo "$!" >/run/member.pid
 	read -r _ </run/member.ready
@@ -25,6 +25,7 @@ stop() {
 	flock /run/member.lock true
 }
 
+for unit; do id=${unit#*@}; done
 [ -p /run/member.ready ] || mkfifo /run/member.ready
 [ "$1" != -q ] || shift
 case $1 in

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 
-# Members and programs of commit ab0cb360, which knows cluster version 6, beside ours.
+# Members and programs of a release that knows cluster version 6 beside ours: those of
+# the commit RELEASE, or else of 0.3.0.
 
 # shellcheck disable=SC2016 # The command's own shell expands them.
 
@@ -8,7 +9,7 @@ load moves
 load ../../programs/restore
 
 setup_file() {
-	find_both ab0cb360
+	find_both "${RELEASE:-ab0cb360}"
 }
 
 setup() {
