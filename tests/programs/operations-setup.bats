@@ -27,6 +27,7 @@ load ../system/operations/on_hosts
 }
 
 @test "setup: the manual's examples for curl work on a member's host" {
+	needs_local_sockets
 	on_hosts host1 <<-'end'
 		allow_setup host1
 		on host1 'raft-setup -q new'
@@ -114,6 +115,7 @@ load ../system/operations/on_hosts
 }
 
 @test "setup: without --share-key one host signs, and the status warns once that is removed" {
+	needs_local_sockets
 	on_hosts host1 host2 host3 <<-'end'
 		allow_setup host1 host2 host3
 		on host1 'raft-setup -q new && raft-setup authority save >/mnt/authority.tar'

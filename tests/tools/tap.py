@@ -44,7 +44,8 @@ def judge(stdout: str, stderr: str, status: int, may_fail: set[str]) -> Outcome:
                 outcome.skips.append(("all tests", plan["reason"]))
         elif test := TEST.fullmatch(line):
             ran += 1
-            if test["not"]:
+            # cmocka before 1.1.7 prints a skip as "not ok 1 # SKIP name".
+            if test["not"] and (test["name"] or not test["skip"]):
                 not_ok += 1
                 outcome.details.append(line)
                 if test["name"] in may_fail:

@@ -13,3 +13,9 @@ on_hosts() { # NAME...
 			hosts_install client $*
 			$(cat)" 3>&-
 }
+
+# In the namespace of an ordinary user, / belongs to an unknown one. A member then opens
+# no socket for local users.
+needs_local_sockets() {
+	[ -O / ] || skip 'only for root do members in namespaces open their sockets'
+}
