@@ -3,7 +3,8 @@
 # GNU make, Linux and C11; no configure step.
 #
 #   make                 build everything into build/
-#   make check           install what is missing, build, test every rule
+#   make check           install what is missing, build, run the main tests
+#   make check FULL=1    ... and all others, of which some need root
 #   make demo            install what is missing, build, show the main job
 #   make lint            what scripts can hold of the style
 #   make check-released  data, members and programs of earlier versions
@@ -225,13 +226,19 @@ $B/raftkit.pc:
 
 PARALLEL = $(if $(findstring jobserver,$(MAKEFLAGS)),,-j$$(nproc))
 
-# Installing packages changes what pkg-config says, hence the second make.
-check demo:
-	@sh tests/tools/deps.sh build $(if $(filter check,$@),test)
-	@$(MAKE) --no-print-directory $(PARALLEL) $@-now
+AGAIN = $(MAKE) --no-print-directory $(PARALLEL)
+BUILD = +@$(if $(QUIET),,sh tests/tools/progress.sh '$1') $(AGAIN) $2
 
-demo-now: all
+# Installing packages changes what pkg-config says, hence the second make.
+demo:
+	@sh tests/tools/deps.sh build
+	$(call BUILD,raftkit,all)
 	@sh tests/demo.sh
+
+check:
+	@sh tests/tools/deps.sh build test $(if $(FULL),full)
+	$(call BUILD,raftkit and its tests,check-build)
+	+@$(AGAIN) check-now
 
 format:
 	$(CLANG_FORMAT) -i $$(git ls-files '*.c' '*.h')
@@ -319,7 +326,7 @@ deb:
 clean:
 	rm -rf build
 
-.PHONY: all html libraries check demo demo-now format install uninstall dist deb \
+.PHONY: all html libraries check demo format install uninstall dist deb \
 	clean always $B/raftkit.pc
 .SECONDARY:
 

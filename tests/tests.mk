@@ -11,6 +11,17 @@ UNIT_BIN := $(addprefix $B/tests/,$(basename $(notdir $(UNIT_SRC))))
 UNIT_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/unit/support/*.c))
 SCENARIOS := $(wildcard tests/scenario/*.txt)
 BATS := $(wildcard tests/programs/*.bats tests/programs/library/*.bats)
+# The files of `make check', beside the unit tests and the scenarios: those that prove most
+# for their time. A test there that needs a right, or a package of the kind `full', has the
+# tag `full', and runs only with FULL=1.
+MAIN_BATS = $(patsubst %,tests/programs/%.bats,raft-append raft-append-keys raft-append-text \
+	raft-backup raft-bench raft-cluster raft-dump raft-dump-follow raft-each raft-forget \
+	raft-lock raft-member raft-node raft-node-program raft-once raft-setup raft-snapshot \
+	raft-status invitations commands http keys later cluster-failover cluster-snapshot library \
+	$(addprefix library/,arguments calls errors lock member python queue worker))
+MAIN_UNIT_BIN = $(filter-out %/test_outbound_lost,$(UNIT_BIN))
+# The commits of the releases, oldest first.
+RELEASES := $(shell awk '/^[0-9a-f]/ { print $$1 }' tests/system/released/releases.txt)
 # These take longest, and mostly wait for timers or the disk. So they begin first, and
 # what computes runs beside them.
 LONGEST = $(foreach name,raft-each cluster-full cluster-transfer cluster-stress half-alive \
@@ -89,18 +100,22 @@ RUN_TESTS = python3 -B $(CURDIR)/tests/tools/run_tests.py
 # `make check' takes a sample of long enumerations, with the seed SAMPLE.
 NEW_SEED = $(shell awk 'BEGIN { srand(); printf "%d", 1 + rand() * 999999 }')
 check-now: override SAMPLE := $(if $(FULL),,$(or $(SAMPLE),$(NEW_SEED)))
-check-now: TESTS = $(BATS) $(RELEASED) $(UNIT_BIN) $(SCENARIOS)
+check-now: TESTS = $(if $(FULL),$(BATS) $(RELEASED) $(UNIT_BIN) $(HTTP_BIN),\
+	$(MAIN_BATS) $(MAIN_RELEASED) $(MAIN_UNIT_BIN)) $(SCENARIOS)
+check-now: export WITHOUT_FULL = $(if $(FULL),,1)
+check-now: EPILOGUE = $(if $(FULL),,--epilogue \
+	'These are the main tests. To run all: make check FULL=1 (best as root; see tests/README.md)')
 check-unit: TESTS = $(UNIT_BIN)
 check-scenario: TESTS = $(SCENARIOS)
 check-cmd: TESTS = $(BATS)
 check-cluster: TESTS = $(filter tests/programs/cluster-%,$(BATS))
-check-now: tools
+check-build check-now: all tools
 check-unit: $(UNIT_BIN)
 check-scenario check-cluster: $(TOOL_BIN)
 check-cmd: $(if $(filter-out tests/programs/library/%,$(BATS)),$(TOOL_BIN))
 check-now check-unit check-scenario check-cmd check-cluster: all
-	$(if $(SAMPLE),@echo 'SAMPLE=$(SAMPLE) repeats the sampled cases; FULL=1 runs them all.')
-	@SAMPLE=$(SAMPLE) $(RUN_TESTS) --jobs $(JOBS) $(LONGEST) \
+	$(if $(SAMPLE),@echo 'SAMPLE=$(SAMPLE) repeats the sampled cases.')
+	@SAMPLE=$(SAMPLE) $(RUN_TESTS) --jobs $(JOBS) $(EPILOGUE) $(LONGEST) \
 		$(filter-out $(LONGEST),$(TESTS))
 
 # For clangd and other tools that need the compiler's arguments.
@@ -116,7 +131,8 @@ lint: all
 rows:
 	@sh tests/tools/rows.sh
 
-.PHONY: tools check-now check-unit check-scenario check-cmd check-cluster lint rows
+.PHONY: tools check-build check-now check-unit check-scenario check-cmd check-cluster \
+	lint rows
 
 include $(wildcard tests/*/suite.mk tests/*/*/suite.mk)
 

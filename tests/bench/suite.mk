@@ -59,13 +59,13 @@ LINK_ROWS = $(foreach row,random2M lines2M random10M lines10M,$(row) etcd-$(row)
 		$(row) $(row)-30ms $(row)-300ms)
 bench-peers: ROWS = $(PEER_ROWS)
 bench-peers:
-	@sh tests/tools/deps.sh build test peers
+	@sh tests/tools/deps.sh build test full peers
 	@$(MAKE) --no-print-directory links $B/tests/bench-etcd \
 		$B/tests/bench-libraft $B/tests/bench-delay $B/tests/bench-idle
 	@sh tests/bench/bench.sh
 
 bench-frugal:
-	@sh tests/tools/deps.sh build test
+	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory all
 	@sh tests/bench/frugal.sh
 

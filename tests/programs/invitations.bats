@@ -40,6 +40,7 @@ add() { # ID
 	raft-status --wait="voter=$1" -t "${PATIENCE:-120}s"
 }
 
+# bats test_tags=full
 @test "invitations: each member gets an id that was never used" {
 	begin
 	raft-member welcome >a
@@ -111,6 +112,7 @@ add() { # ID
 	[[ $output != *remove* ]]
 }
 
+# bats test_tags=full
 @test "invitations: guests get the cluster's lifetime, and a silent follower renews in time" {
 	local end
 	begin --for=9s

@@ -251,6 +251,7 @@ setup() {
 	[[ ${stderr_lines[0]} == "raft-bench: --floor: missing: No such file"* ]]
 }
 
+# bats test_tags=full
 @test "raft-bench: it measures where epoll_pwait2 is forbidden" {
 	needs_strace
 	cluster_start 1
@@ -299,6 +300,7 @@ setup() {
 		<<<"$output"
 }
 
+# bats test_tags=full
 @test "raft-bench: with certificates it encrypts also where it need not" {
 	needs_strace
 	SAFE=1 cluster_start 1

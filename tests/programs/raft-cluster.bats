@@ -82,6 +82,7 @@ dead() { # ID
 }
 
 # Every file there, as any may lead to a command.
+# bats test_tags=full
 @test "raft-cluster: files of another user are neither run nor printed" {
 	[ "$(id -u)" -eq 0 ] || skip 'only root can give files away'
 	cluster_start 1
@@ -99,6 +100,7 @@ dead() { # ID
 	alive 1
 }
 
+# bats test_tags=full
 @test "raft-cluster: links to and of another user are not followed" {
 	[ "$(id -u)" -eq 0 ] || skip 'only root can give files away'
 	cluster_start 1

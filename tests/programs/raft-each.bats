@@ -94,6 +94,7 @@ finish_after_kills() {
 	[ "$(paste -sd' ' "$OUT")" = "1 2" ]
 }
 
+# bats test_tags=full
 @test "raft-each: --batch gives several entries as lines" {
 	cluster_start 1
 	seq 2500 | raft-append --print=none
@@ -248,6 +249,7 @@ finish_after_kills() {
 
 # What it sends: to get its key, the group's entry and the next entries, to take
 # them, to its guard for each command, and to say that they are done.
+# bats test_tags=full
 @test "raft-each: killed before each thing that it sends, it leaves nothing out" {
 	local call n status most=0
 	needs_strace
@@ -431,6 +433,7 @@ finish_after_kills() {
 
 # What it sends then is lost. Such as that it takes the next entries, which it has
 # at hand already.
+# bats test_tags=full
 @test "raft-each: told to end before each thing that it sends, it leaves a group whole" {
 	local n status=143
 	needs_strace
@@ -539,6 +542,7 @@ finish_after_kills() {
 }
 
 # A large entry comes in several pieces.
+# bats test_tags=full
 @test "raft-each: if the connection breaks within an entry, it comes all the same" {
 	local n
 	needs_strace
@@ -609,6 +613,7 @@ finish_after_kills() {
 }
 
 # In containers all may be process 1 of a host of the same name.
+# bats test_tags=full
 @test "raft-each: two workers may have the same host name and process id" {
 	needs_namespaces
 	cluster_start 1

@@ -348,6 +348,7 @@ talks_to_leader() { # PID
 	lock_ends_with 0
 }
 
+# bats test_tags=full
 @test "raft-lock: in a PID namespace, it does not kill its caller's group" {
 	needs_namespaces
 	cluster_start 1

@@ -140,6 +140,7 @@ catches_both() { # PID
 	prints_nothing ls -A "$TMPDIR"
 }
 
+# bats test_tags=full
 @test "raft-node: --dev removes its files from overlayfs, and none behind a link or a mount" {
 	needs_namespaces
 	cd "$BATS_TEST_TMPDIR"

@@ -260,6 +260,7 @@ has_read() { # ID RESULT
 	wait_for grep "$2" "$RAFT_CLUSTER_DIR/$1.trace"
 }
 
+# bats test_tags=full
 @test "raft-status: a member that cannot read whom to refuse is degraded" {
 	local id list why='certificates not read again: revoked.pem: Permission denied'
 	# root reads everything, unless it lacks these capabilities.

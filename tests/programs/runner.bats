@@ -10,7 +10,7 @@ RUNNER=(python3 -B "$BATS_TEST_DIRNAME/../tools/run_tests.py")
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
-	unset CI ONLY EXCEPT ONLY_TESTS
+	unset FORBID_SKIPS WITHOUT_FULL ONLY EXCEPT ONLY_TESTS
 }
 
 # Run each SCRIPT as a test file, with the options in $OPTIONS.
@@ -64,10 +64,25 @@ run_scripts() { # STATUS SCRIPT...
 	[ -e precious/file ]
 }
 
-@test "runner: in CI, an unexpected skip fails for root only" {
+@test "runner: an unexpected skip fails with FORBID_SKIPS, and not with CI" {
 	local skips='echo 1..1; echo "ok 1 a # skip no disk"'
-	CI=true run_scripts $((EUID == 0)) "$skips"
-	CI=true OPTIONS=--may-skip=disk run_scripts 0 "$skips"
+	CI=true run_scripts 0 "$skips"
+	FORBID_SKIPS=1 run_scripts 1 "$skips"
+	FORBID_SKIPS=1 OPTIONS=--may-skip=disk run_scripts 0 "$skips"
+}
+
+@test "runner: a skip as cmocka 1.1.5 prints it is no failure" {
+	run_scripts 0 'echo 1..2; echo "ok 1 - a"; echo "not ok 2 # SKIP b"'
+	[ "${lines[-1]}" = '1 passed, 0 failed, 1 skipped' ]
+}
+
+@test "runner: WITHOUT_FULL leaves out the tests that have the tag full" {
+	printf '%s\n' '@test a { true; }' '# bats test_tags=full' '@test b { false; }' >a.bats
+	PATH=${PATH//$BATS_LIBEXEC:/} # It has an inner script of that name.
+	KEEP_NETWORK=1 WITHOUT_FULL=1 run -0 "${RUNNER[@]}" a.bats
+	[ "${lines[-1]}" = '1 passed, 0 failed, 0 skipped' ]
+	KEEP_NETWORK=1 run -1 "${RUNNER[@]}" a.bats
+	[ "${lines[-1]}" = '1 passed, 1 failed, 0 skipped' ]
 }
 
 @test "runner: a test may fail only if it is listed with a reason" {
@@ -105,4 +120,16 @@ run_scripts() { # STATUS SCRIPT...
 	[ "$(wc -l <chosen)" -eq 5 ]
 	seq 100 | SAMPLE=1 sample 5 | cmp - chosen
 	seq 100 | SAMPLE=2 sample 5 | fails cmp - chosen
+}
+
+@test "progress: a build gets one line, a warning its own, and a failure is passed on" {
+	local progress=(env -u MAKEFLAGS sh "$BATS_TEST_DIRNAME/../tools/progress.sh" it make -s)
+	printf '%s\n' 'all: 1 2 3 4' "1 2 3 4:; @printf '%-4s %s\\n' CC \$@" \
+		'warns: all; @echo careful >&2' 'fails: all; @false' >Makefile
+	run -0 "${progress[@]}"
+	[ "$output" = 'Building it: 20% 50% 70% done' ]
+	run -0 --separate-stderr "${progress[@]}" warns
+	[ "$stderr" = careful ]
+	run -1 --separate-stderr "${progress[@]}" fails
+	[[ $stderr == *'Error 1' ]]
 }

@@ -4,6 +4,7 @@
 # The file is a unit test (a program), a bats file, a shell script or a scenario.
 # After TEST_SECONDS it is ended, with all that it started, and the exit status is 124.
 # ONLY_TESTS is a regular expression for the names of the bats tests to run.
+# WITHOUT_FULL=1 leaves out the bats tests that have the tag `full'.
 #
 # No other process may take a port that a test has chosen, or that a member will need
 # again. So where root may make one, each file has a network of its own, with nothing
@@ -35,6 +36,7 @@ case $1 in
 	# To look for leaks takes a program as long as all the rest.
 	export ASAN_OPTIONS="${BATS_ASAN_OPTIONS:-detect_leaks=0}"
 	set -- bats --tap --print-output-on-failure \
+		${WITHOUT_FULL:+--filter-tags '!full'} \
 		${ONLY_TESTS:+--filter "$ONLY_TESTS"} "$1"
 	;;
 *.sh) set -- sh "$1" ;;

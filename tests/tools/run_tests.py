@@ -134,7 +134,8 @@ def parse_arguments() -> argparse.Namespace:
     add("--comments", action="store_true", help="show comments of files that pass")
     add("--may-fail", type=Path, metavar="LIST", help="tests whose failure is a skip")
     add("--may-skip", metavar="REGEX", default="(?!)",
-        help="expected reasons; in CI, as root, any other skip is a failure")
+        help="expected reasons; with FORBID_SKIPS=1, any other skip is a failure")
+    add("--epilogue", metavar="TEXT", help="print this before the totals")
     add("files", nargs="*")
     arguments = parser.parse_args()
     if arguments.jobs < 1:
@@ -145,13 +146,12 @@ def parse_arguments() -> argparse.Namespace:
 def main() -> int:
     arguments = parse_arguments()
     may_fail = read_names(arguments.may_fail) if arguments.may_fail else set()
-    is_strict = os.environ.get("CI", "") not in ("", "false") and os.geteuid() == 0
     passed = 0
     failures: list[str] = []
     skips: Counter[str] = Counter()
     for job in run_all(arguments.exec, arguments.files, arguments.jobs):
         outcome = job.finish(may_fail)
-        if is_strict:
+        if os.environ.get("FORBID_SKIPS"):
             outcome.forbid_skips(arguments.may_skip)
         passed += outcome.passed
         failures += [f"{job.name}: {failure}" for failure in outcome.failures]
@@ -169,6 +169,8 @@ def main() -> int:
         print(f"skipped {count}: {reason}")
     for failure in failures:
         print(f"failed: {failure}")
+    if arguments.epilogue:
+        print(arguments.epilogue)
     print(f"{passed} passed, {len(failures)} failed, {sum(skips.values())} skipped")
     return 1 if failures else 0
 

@@ -7,7 +7,6 @@ $(HTTP_BIN): $(HTTP_OBJ) $(LIB_OBJ)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $^ $(DEPS_LIBS)
 
 tools: $(HTTP_BIN)
-check-now: TESTS += $(HTTP_BIN)
 
 check-http: TESTS = $(HTTP_BIN)
 check-http: all tools

@@ -100,6 +100,7 @@ has_reached() { # SESSION SEQ
 	[[ $output == *--tls=DIR*'endpoints from https.conf' ]]
 }
 
+# bats test_tags=full
 @test "calls: C++ sees every constant of the headers" {
 	local lib=$BATS_TEST_DIRNAME/../../../lib/include
 	{

@@ -18,7 +18,7 @@ check-cmd: $(if $(filter tests/programs/library/%,$(BATS)),$(LIBRARY_BIN) $(PREL
 # Under the address and the thread sanitizer. The first tree is that of check-sanitize;
 # the second is quick to build.
 check-library:
-	@sh tests/tools/deps.sh build test proof
+	@sh tests/tools/deps.sh build test full proof
 	@$(MAKE) --no-print-directory $(SANITIZED_KIND) check-library-now
 	@$(MAKE) --no-print-directory SANITIZE=thread B=build/thread-O0 CFLAGS='-O0 -g1' \
 		check-library-now

@@ -37,7 +37,7 @@ CRASH_SH := $(patsubst %,tests/search/crash/%.sh,cuts gates kills) tests/search/
 
 # SOME= takes that many of these programs and scripts, which SEED= chooses.
 check-crash:
-	@sh tests/tools/deps.sh build test proof
+	@sh tests/tools/deps.sh build test full proof
 	@$(MAKE) --no-print-directory check-crash-now
 
 check-crash-now: all $(CRASH_MEM) $B/tests/crash-drive $B/tests/crash-kill.so

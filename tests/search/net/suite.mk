@@ -26,12 +26,12 @@ net: all $(NET_BIN)
 
 # What members of released versions run.
 released:
-	@for commit in 9a102be 458e4b4 3a34355c ab0cb360; do \
+	@for commit in $(RELEASES); do \
 		sh tests/system/released/build.sh $$commit >/dev/null || exit; done
 
 # COUNT= histories from SEED= on, none of which begins after LIMIT= seconds.
 check-net:
-	@sh tests/tools/deps.sh build test proof net
+	@sh tests/tools/deps.sh build test full proof net
 	@$(MAKE) --no-print-directory check-net-now
 
 check-net-now: net released

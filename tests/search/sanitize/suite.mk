@@ -18,7 +18,7 @@ check-sanitize: sanitize
 	@$(MAKE) --no-print-directory $(SANITIZED_KIND) check-sanitize-now
 
 sanitize:
-	@sh tests/tools/deps.sh build test proof
+	@sh tests/tools/deps.sh build test full proof
 	@$(MAKE) --no-print-directory $(SANITIZED_KIND) sanitize-now
 
 # A sample leaves out raft-each.bats, which takes longer than all the rest of it.
@@ -44,7 +44,7 @@ MEMCHECK_TESTS = codec_peer_append_forged codec_members codec_peer \
 	codec_peer_forged identity line problem session snapshot snapshot_sink
 
 check-memory:
-	@sh tests/tools/deps.sh build test proof
+	@sh tests/tools/deps.sh build test full proof
 	@$(MAKE) --no-print-directory $(MEMORY_KIND) check-memory-now
 	@$(MAKE) --no-print-directory check-memcheck-now
 
@@ -65,7 +65,7 @@ THREAD_TESTS := $(call some,$(filter %_client %_client_batch %_client_read \
 THREAD_BIN = $(addprefix $B/tests/,$(filter-out %.bats,$(THREAD_TESTS)))
 
 check-threads:
-	@sh tests/tools/deps.sh build test
+	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory SANITIZE=thread check-threads-now
 
 # No test sees the exit status of a member that it kills. So reports go to files, and

@@ -2,7 +2,7 @@
 #
 # SEED= is the first simulated cluster, and COUNT= their number.
 check-spec:
-	@sh tests/tools/deps.sh build test
+	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory check-spec-now
 
 check-spec-now: all tools $B/tests/sim-run

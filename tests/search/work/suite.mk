@@ -19,7 +19,7 @@ work: all $(WORK_BIN) $(filter %.so,$(NET_BIN))
 
 # COUNT= rounds from SEED= on, none of which begins after LIMIT= seconds.
 check-work:
-	@sh tests/tools/deps.sh build test proof net
+	@sh tests/tools/deps.sh build test full proof net
 	@$(MAKE) --no-print-directory check-work-now
 
 check-work-now: work released

@@ -4,7 +4,7 @@
 ALERTS = tests/system/alerts/rules.sh $(wildcard tests/system/alerts/*.bats)
 
 check-alerts:
-	@sh tests/tools/deps.sh build test alerts
+	@sh tests/tools/deps.sh build test full alerts
 	@$(MAKE) --no-print-directory check-alerts-now
 
 check-alerts-now: export PATH := $(PATH):$(abspath build/debian/prometheus/usr/bin)

@@ -5,7 +5,7 @@ TRIPLET_armhf = arm-linux-gnueabihf
 TRIPLET_arm64 = aarch64-linux-gnu
 
 check-arm:
-	@sh tests/tools/deps.sh build test arm
+	@sh tests/tools/deps.sh build test full arm
 	@$(MAKE) --no-print-directory -j$(ARM_JOBS) all $(ARCHES:%=cross-%)
 	@ARCHES='$(ARCHES)' $(RUN_TESTS) --jobs $(ARM_JOBS) \
 		tests/system/arm/mixed.bats \

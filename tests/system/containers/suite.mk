@@ -1,6 +1,6 @@
 # suite.mk - the example of raftkit-containers(7), with podman; needs root
 check-containers:
-	@sh tests/tools/deps.sh test containers
+	@sh tests/tools/deps.sh test full containers
 	@sh tests/system/containers/podman.sh build/containers \
 		sh tests/system/containers/image.sh
 	@unshare --net sh tests/system/containers/podman.sh build/containers \

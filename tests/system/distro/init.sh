@@ -43,7 +43,7 @@ cd "$here"
 
 status=0
 env -i HOME=/root LANG=C.UTF-8 CI="${CI-}" WERROR="${WERROR-}" TEST_UID="$TEST_UID" \
-	TEST_SECONDS="${TEST_SECONDS-3600}" \
+	TEST_SECONDS="${TEST_SECONDS-3600}" FORBID_SKIPS="${FORBID_SKIPS-}" \
 	PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
 	"$@" || status=$?
 for pid in $bystanders; do

@@ -1,8 +1,9 @@
 # suite.mk - tests on a fresh Debian
 #
 #   make check-distro          the packages, and what depends on libraries
-#   make check-distro WHO=...  all of `make check', as root, user or container. It takes
-#                              the last commit: FROM=clone (shallow), or FROM=dist
+#   make check-distro WHO=...  `make check', perhaps with FULL=1, as root, user, container
+#                              or confined (see check.sh). It takes the last commit:
+#                              FROM=clone (shallow), or FROM=dist
 SUITE ?= trixie
 FROM = clone
 DISTRO_SOURCES = build/distro/$(SUITE)-$(WHO)
@@ -12,12 +13,12 @@ check-distro: distro-$(or $(WHO),packages)
 
 # The packages are installed there, and only there. What was built for them is tested.
 distro-packages:
-	@$(ON_DISTRO) sh -c 'sh tests/tools/deps.sh build test deb && \
+	@$(ON_DISTRO) sh -c 'sh tests/tools/deps.sh build test full deb && \
 		KEEP_NETWORK=1 $(RUN_TESTS) tests/system/distro/packages.bats && \
 		make check-libraries B=$D/build/plain'
 
-distro-root distro-user distro-container: distro-from-$(FROM)
-	@$(ON_DISTRO) sh tests/system/distro/check.sh $(WHO) $(DISTRO_SOURCES)
+distro-root distro-user distro-container distro-confined: distro-from-$(FROM)
+	@$(ON_DISTRO) sh tests/system/distro/check.sh $(WHO) $(DISTRO_SOURCES) $(FULL)
 
 distro-from-clone:
 	@rm -rf $(DISTRO_SOURCES)
@@ -36,10 +37,10 @@ DEPENDENT_TESTS = $(HTTP_BIN) $(filter %_cert_dir %_client %_query,$(UNIT_BIN)) 
 		operations.bats operations-members.bats tls.bats)
 
 check-libraries:
-	@sh tests/tools/deps.sh build test
+	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory -j$$(nproc) all $(TOOL_BIN) \
 		$(filter $B/%,$(DEPENDENT_TESTS))
 	@$(RUN_TESTS) --jobs $(JOBS) $(DEPENDENT_TESTS)
 
 .PHONY: check-distro check-libraries distro-packages distro-root distro-user \
-	distro-container distro-from-clone distro-from-dist
+	distro-container distro-confined distro-from-clone distro-from-dist

@@ -20,7 +20,7 @@ HOSTS_CELLS = $(call some,$(filter-out machine:witness $(if $(SOME),loss:%), \
 	$(foreach fault,$(FAULTS),$(addprefix $(fault):,$(ROLES)))))
 
 check-hosts:
-	@sh tests/tools/deps.sh build test
+	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory check-hosts-now
 
 check-hosts-now: $(if $(filter file,$(origin RAFTKIT_BIN)),all) \

@@ -4,7 +4,7 @@
 INSTALL_BATS = tests/system/install/install.bats tests/system/install/setup.bats
 
 check-install:
-	@sh tests/tools/deps.sh build test system install
+	@sh tests/tools/deps.sh build test full system install
 	@sh tests/system/install/prepare.sh
 	@$(MAKE) --no-print-directory check-install-now
 

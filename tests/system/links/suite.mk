@@ -12,7 +12,7 @@ $B/tests/link-cable: $B/tests/system/links/cable.o $(patsubst %,$B/lib/base/%.o,
 links: all $B/tests/link-cable
 
 check-links check-links-quick:
-	@sh tests/tools/deps.sh build test
+	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory $@-now
 
 # A compiler beside the tests would cause elections.

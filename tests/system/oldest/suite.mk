@@ -10,7 +10,7 @@ OLDEST_TESTS = $(filter $B/tests/test_outbound%,$(UNIT_BIN)) \
 	$(OLDEST_BATS:%=tests/programs/%.bats)
 
 check-oldest:
-	@sh tests/tools/deps.sh build test
+	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory $(OLDEST_ROOT)/others
 	@$(MAKE) --no-print-directory B=build/oldest WERROR=1 \
 		CC=$(OLDEST_ROOT)/bin/x86_64-conda-linux-gnu-gcc \

@@ -1,6 +1,6 @@
 # suite.mk - the page at GET / in a real browser
 check-page:
-	@sh tests/tools/deps.sh build test page
+	@sh tests/tools/deps.sh build test full page
 	@$(MAKE) --no-print-directory check-page-now
 
 check-page-now: all

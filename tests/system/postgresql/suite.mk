@@ -6,7 +6,7 @@ FEATURES = $(PATRONI_SOURCE)/features/*.feature
 PG_TREE = build/debian/patroni-postgresql
 
 postgresql-deps:
-	@sh tests/tools/deps.sh build test postgresql $(if $(PATRONI_SOURCE),features)
+	@sh tests/tools/deps.sh build test full postgresql $(if $(PATRONI_SOURCE),features)
 	@sh tests/system/postgresql/unpack.sh $(PG_TREE)
 
 check-postgresql: postgresql-deps

@@ -14,17 +14,14 @@ released=$(sh tests/system/released/build.sh "$commit")
 rm -rf "$tree"
 mkdir -p "$there/lib" "$there/tests"
 git -c safe.directory='*' archive "$commit" | tar -x -C "$tree"
-# COMMIT has these directly below cmd.
-rm -r "$tree/cmd/python"
-cp -R lib/python "$tree/cmd/python"
+rm -r "$tree/lib/python"
+cp -R lib/python "$tree/lib"
 for part in lib share/raftkit share/bash-completion share/fish share/zsh; do
-	rm -r "$tree/cmd/$part"
-	cp -R "cmd/files/$part" "$tree/cmd/$part"
+	rm -r "$tree/cmd/files/$part"
+	cp -R "cmd/files/$part" "$tree/cmd/files/$part"
 done
 # A test demands that this page lists exactly the metrics of a member.
 cp man/raftkit-metrics.7 "$tree/man"
-# Those tests may signal stale pids. This guards the builtin kill, and bin/kill the program.
-cat tests/programs/signals.bash >>"$tree/tests/programs/helpers.bash"
 cp -R "$build/bin" "$build/raftkit.pc" "$build/needed.so" "$there"
 cp -P "$build"/lib/libraftkit.* "$there/lib"
 cp "$build/tests/core-drive" "$there/tests" # It contains the core.

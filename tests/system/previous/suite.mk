@@ -2,14 +2,14 @@
 #
 # They run this tree's programs, library and Python module. SOME= takes that many
 # files, which SEED= chooses; FILES= names some, as in FILES='keys.bats library/lock.bats'.
-PREVIOUS = ab0cb360
+PREVIOUS = $(lastword $(RELEASES))
 PREVIOUS_TREE = $(abspath build/previous)
 PREVIOUS_B = $(PREVIOUS_TREE)/build/plain
 PREVIOUS_FILES = $(or $(FILES:%=tests/programs/%),\
 	tests/programs/*.bats tests/programs/library/*.bats build/plain/tests/http-abuse)
 
 check-previous:
-	@sh tests/tools/deps.sh build test
+	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory $(PARALLEL) check-previous-now
 
 check-previous-now: all $B/tests/core-drive

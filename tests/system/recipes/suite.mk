@@ -3,7 +3,7 @@
 RECIPES = $(filter-out %/postgresql.bats,$(wildcard tests/system/recipes/*.bats))
 
 check-recipes:
-	@sh tests/tools/deps.sh build test alerts recipes
+	@sh tests/tools/deps.sh build test full alerts recipes
 	@$(MAKE) --no-print-directory check-recipes-now
 
 # The hosts have a network of their own; the test itself may have to install a program.

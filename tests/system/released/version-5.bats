@@ -141,6 +141,7 @@ drain() {
 		cut -d / -f 2)"
 }
 
+# bats test_tags=full
 @test "version 5: a lock outlives the reboot of its host, which then releases it" {
 	needs_namespaces
 	serve 1 2 3

@@ -2,7 +2,7 @@
 WITNESS = $(wildcard tests/system/witness/*.bats)
 
 check-witness:
-	@sh tests/tools/deps.sh build test
+	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory check-witness-now
 
 check-witness-now: all

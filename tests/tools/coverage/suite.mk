@@ -10,7 +10,7 @@ REPLAY_BIN := $(patsubst tests/search/fuzz/fuzz_%.c,$B/fuzz/replay_%, \
 	$(wildcard tests/search/fuzz/fuzz_*.c))
 
 coverage:
-	@sh tests/tools/deps.sh build test proof
+	@sh tests/tools/deps.sh build test full proof
 	@find $(COVERAGE_B) -name '*.gcda' -delete 2>/dev/null; true
 	@$(MAKE) --no-print-directory B=$(COVERAGE_B) LDFLAGS=--coverage \
 		CFLAGS='-O0 -w -U_FORTIFY_SOURCE --coverage' coverage-now
