@@ -83,6 +83,14 @@ witness() { # SEEDS STEPS [FIRST]
 	simulate --witness "$@"
 }
 
+model() { # NAME
+	# shellcheck disable=SC2046 # Objects are words.
+	link "$dir/model" "$1" '' $(printenv "BUG_MODEL_$1")
+	fails 120 "$dir/model" || no 'it passes'
+	grep -q '^not ok' "$dir/out" || no 'it breaks no rule'
+	printf 'fails'
+}
+
 crash() { # SEED
 	link "$dir/crash-states" crash '' $BUG_CRASH_OBJ $BUG_CRASH_LIB_OBJ
 	SEED=$1 fails 60 "$dir/crash-states" || no 'it passes'

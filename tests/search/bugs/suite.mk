@@ -19,6 +19,9 @@ check-bugs: export BUG_SIM_LIB_OBJ = $(SIM_LIB_OBJ)
 check-bugs: export BUG_CRASH_OBJ = $B/tests/search/crash/states.o $(CRASH_WORK) \
 	$(CRASH_RAM)
 check-bugs: export BUG_CRASH_LIB_OBJ = $(CRASH_LIB_OBJ)
+$(foreach m,call resume,\
+	$(eval check-bugs: export BUG_MODEL_$m = $$(MODEL_$m))\
+	$(eval check-bugs: export BUG_LDFLAGS_$m = $$(MODEL_WRAP_$m)))
 check-bugs: export BUG_LDFLAGS_crash = $(CRASH_CALLS:%=-Wl,--wrap=%)
 check-bugs: export BUG_LDFLAGS_sim = $(SIM_CALLS:%=-Wl,--wrap=%)
 $(foreach v,$(filter WRAP_test_%,$(.VARIABLES)),\
