@@ -111,6 +111,22 @@ refuse_hyphen(const struct cmd *c, char **argv)
 	}
 }
 
+/* Many programs read a file that they get as an argument. */
+static void
+note_file_name(const struct cmd *c, char **argv)
+{
+	struct stat st;
+	char word[200];
+
+	if (argv[optind] != NULL && argv[optind + 1] == NULL &&
+	    strcmp(argv[optind - 1], "--") != 0 &&
+	    stat(argv[optind], &st) == 0 && S_ISREG(st.st_mode))
+		cmd_note(c,
+			 "the argument is appended as it is; for the lines of "
+			 "that file: raft-append <%s",
+			 rk_shell_word(argv[optind], word, sizeof word));
+}
+
 /* With -1 or --one, an empty standard input is one empty entry. Exits if the
  * option was -1 (`may_be_data`) and standard input is not a file. */
 static size_t
@@ -210,7 +226,13 @@ parse_key(const struct cmd *c, struct keyed *k)
 	struct rk_error err;
 
 	if (rk_key_check(optarg, &err))
-		cmd_usage(c, "-k: %s", err.text);
+		cmd_usage(
+			c, "-k: %s%s", err.text,
+			strchr(optarg, '*') == NULL
+				? ""
+				: "; to delete all keys with a prefix: "
+				  "raft-dump --latest -J -k 'PREFIX*' | jq -c "
+				  "'{type: \"delete\", key}' | raft-append -J");
 	if (optarg[0] == '@')
 		cmd_usage(c,
 			  "-k: '%s' begins with @, which is reserved for "
@@ -487,7 +509,7 @@ explain(const struct append *a, size_t at, size_t count, struct rk_error *err)
 		hint += strlen(nothing);
 		gap = "";
 	}
-	if (a->resume.acknowledged == 0 || number == 1)
+	if (a->resume.file.acknowledged == 0 || number == 1)
 		snprintf(done, sizeof done, "%s", nothing);
 	else if (number == 2)
 		snprintf(done, sizeof done, "only %s 1 was appended", what);
@@ -496,6 +518,35 @@ explain(const struct append *a, size_t at, size_t count, struct rk_error *err)
 			 "only %ss 1 to %" PRIu64 " were appended", what,
 			 number - 1);
 	snprintf(err->hint, sizeof err->hint, "%s%s%.400s", done, gap, hint);
+}
+
+/* The resume file names a cluster. If another one answers, it may have been
+ * restored from a backup, and have only some of the lines. */
+static void
+explain_other_cluster(struct append *a, struct rk_error *err)
+{
+	struct cmd any = a->cmd;
+	struct rk_client *other;
+	const char *id;
+	uint64_t last = 0;
+	bool is_known;
+
+	any.client.cluster = NULL;
+	other = cmd_client(&any);
+	is_known = resume_ask(&a->resume, other, &last);
+	id = rk_client_cluster(other);
+	if (id[0] != '\0' && strcmp(id, a->resume.file.cluster) != 0)
+		resume_advise(
+			&a->resume,
+			is_known ? "nothing was appended. Check the endpoints. "
+				   "If the cluster was restored from a backup, "
+				   "it lacks the later lines"
+				 : "nothing was appended. Check the endpoints. "
+				   "If the cluster was restored from a backup, "
+				   "put the number of lines that it has for "
+				   "each 0 below",
+			is_known ? last : 0, err);
+	rk_client_close(other);
 }
 
 /* An input that fits into one request is not split, so that its entries stay
@@ -578,15 +629,22 @@ append(struct append *a, size_t count, struct rk_error *err)
 					 batch.entries, &done,
 					 !rc ? err : &unsaved);
 		cmd_signals_end_output();
-		if (!rc && printed == RK_OK)
-			return resume_save(&a->resume, err);
-		if (resume_save(&a->resume, &unsaved))
-			cmd_warn(&a->cmd, "%s", unsaved.text);
 	}
+	if (!rc && printed == RK_OK)
+		return resume_save(&a->resume, err);
+	if (resume_save(&a->resume, &unsaved))
+		cmd_warn(&a->cmd, "%s", unsaved.text);
 	if (!rc)
 		return printed;
 	explain_fence(&a->keyed, there, err);
 	explain(a, skip + (size_t)done.count, count, err);
+	if (done.expired && a->resume.file.path != NULL)
+		resume_advise(&a->resume,
+			      "the log no longer shows whether a run that was "
+			      "interrupted has appended later lines",
+			      a->resume.file.acknowledged, err);
+	if (rc == RK_DENIED && a->cmd.client.cluster == a->resume.file.cluster)
+		explain_other_cluster(a, err);
 	if (a->cmd.done[0] != '\0' && a->input.args == NULL &&
 	    a->signals.count == 0)
 		cmd_add_patience(&a->cmd, err);
@@ -649,11 +707,11 @@ report(struct append *a, enum rk_code rc, const struct rk_error *err)
 	struct rk_error cut;
 
 	c->unconfirmed = read > a->resume.seen ? read - a->resume.seen : 0;
-	c->would_repeat = a->resume.is_own && a->resume.acknowledged > 0;
+	c->would_repeat = a->resume.is_own && a->resume.file.acknowledged > 0;
 	cmd_error(&cut, RK_FAILED, NULL,
 		  "%s: %" PRIu64 " entries are in the log",
 		  is_interrupted ? "interrupted" : "standard output is closed",
-		  a->resume.acknowledged);
+		  a->resume.file.acknowledged);
 	/* Like any filter, it ends quietly when its reader has gone. */
 	if (!rc && !is_interrupted && !c->verbose)
 		return;
@@ -665,9 +723,9 @@ report(struct append *a, enum rk_code rc, const struct rk_error *err)
 		cmd_warn(c, "%s", cut.text);
 	/* An error names one line. */
 	if (c->unconfirmed > (rc ? 1 : 0) && !c->json)
-		cmd_warn(c, "%" PRIu64 " %s read, but not confirmed",
-			 c->unconfirmed,
-			 c->unconfirmed == 1 ? "line was" : "lines were");
+		cmd_warn(c, "%" PRIu64 " %s read, but not %s", c->unconfirmed,
+			 c->unconfirmed == 1 ? "line was" : "lines were",
+			 rc && rc != RK_UNKNOWN ? "appended" : "confirmed");
 }
 
 /* One message is enough for all entries. */
@@ -691,7 +749,7 @@ check_removal(const struct append *a, bool has_session, char **args)
 	bool is_cancel = k->removal == OPTION_CANCEL;
 
 	if (a->one != 0 || a->is_whole || has_session ||
-	    a->resume.path != NULL || k->keyed.separator != NULL ||
+	    a->resume.file.path != NULL || k->keyed.separator != NULL ||
 	    k->keyed.ttl_ms != 0 || k->is_delayed)
 		cmd_usage(c,
 			  "%s cannot be used with -1, -K, --ttl, --at, --in, "
@@ -776,8 +834,8 @@ configure(struct append *a, const char *session)
 
 	cmd_configure(&a->cmd);
 	resume_open(&a->cmd, session, &a->resume);
-	if (!is_given && a->resume.cluster[0] != '\0')
-		a->cmd.client.cluster = a->resume.cluster;
+	if (!is_given && a->resume.file.cluster[0] != '\0')
+		a->cmd.client.cluster = a->resume.file.cluster;
 	if (!is_given && fence_cluster(&a->keyed) != NULL)
 		a->cmd.client.cluster = fence_cluster(&a->keyed);
 }
@@ -807,7 +865,7 @@ parse(struct append *a, int argc, char **argv)
 			session = optarg;
 			break;
 		case OPTION_RESUME:
-			a->resume.path = optarg;
+			a->resume.file.path = optarg;
 			break;
 		case OPTION_PRINT:
 			a->print = (enum print_mode)cmd_choice(
@@ -823,7 +881,7 @@ parse(struct append *a, int argc, char **argv)
 		cmd_usage(&a->cmd,
 			  "--one cannot be used with -J, -0 or arguments (put "
 			  "-- before data that begins with -)");
-	if (a->is_whole && a->resume.path != NULL)
+	if (a->is_whole && a->resume.file.path != NULL)
 		cmd_usage(&a->cmd, "--all-or-nothing cannot be used with "
 				   "--resume; use --session");
 	if (a->is_whole)
@@ -831,6 +889,9 @@ parse(struct append *a, int argc, char **argv)
 	if (a->keyed.removal != 0)
 		check_removal(a, session != NULL, argv + optind);
 	refuse_hyphen(&a->cmd, argv);
+	if (a->keyed.removal == 0 &&
+	    (a->resume.file.path != NULL || isatty(STDERR_FILENO)))
+		note_file_name(&a->cmd, argv);
 	check_keyed(&a->cmd, &a->keyed, argv + optind);
 	a->keyed.later.is_whole = a->is_whole || a->keyed.is_single;
 	configure(a, session);
@@ -860,7 +921,7 @@ main(int argc, char **argv)
 	a.input.is_json = a.cmd.json && argv[optind] == NULL;
 	if (a.input.is_json)
 		rk_client_ignore_reserved_keys(a.client, warn_ignored_key, &a);
-	resume_watch(&a.resume, &a.input);
+	resume_watch(&a.resume, &a.input, a.keyed.has_if);
 	cmd_signals_catch(&a.signals, &a.cmd, a.client);
 	cmd_signals_catch_more(&a.signals);
 	signal(SIGPIPE, SIG_IGN);

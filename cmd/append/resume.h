@@ -1,56 +1,66 @@
-/* resume.h - the session of raft-append: which entries are in the log, and
- * the file in which --resume keeps that. */
+/* resume.h - the session of raft-append: which entries are in the log.
+ *
+ * Entry N of the input has the number N in a session, and the cluster applies
+ * each number once. So a run may send again whatever is not acknowledged.
+ *
+ * The rule for a last line without a newline, from a file or a pipe: it is
+ * appended as it is. If it is longer in a later run, it was a fragment, and has
+ * used up its number. That run appends the whole line again, and all later
+ * ones, in a new session: the successor.
+ *
+ * What the file of --resume keeps for this, and what each state prevents:
+ *
+ *   fragment  The index of the last acknowledged entry, if it had no newline.
+ *             Otherwise the longer line would be refused as a different input.
+ *   pending   The hash of the input up to such a line, saved before the line is
+ *             sent. Otherwise, after a lost reply, nobody could tell what has
+ *             taken the number, and the longer line would be refused for ever.
+ *   sent      The last whole entry with an unknown outcome. No fragment of
+ *             these is sent: if they arrived, a successor would repeat them.
+ *   before    The entries before the successor's number 1. A session that has
+ *             expired gets a successor, too, or it would refuse all entries.
+ *   replaced  The index of the fragment that began the successor, as a part of
+ *             its name. Otherwise two fragments of one line would share it.
+ *
+ * tests/search/model/resume.c tries every short history of runs. */
 
 #ifndef APPEND_RESUME_H
 #define APPEND_RESUME_H
 
 #include "append/input.h"
+#include "append/resume_file.h"
 #include "raftkit_keys.h"
 
 struct resume {
 	const struct cmd *cmd;
-	const char *path; /* The file of --resume; NULL: none. */
-	char session[65];
-	bool is_own; /* The session's name was made by this run. */
-	/* Entries of the input before the session's number 1. */
-	uint64_t before;
-	/* The last acknowledged entry came from a pipe without its separator,
-	 * and has this index; 0: no such entry. */
-	rk_index fragment;
-	/* The hash with such an entry that is being sent, in short; or 0. */
-	uint64_t pending;
-	/* One of these two, for the last entry that was completed; or 0. */
-	uint64_t replaced;
-	uint64_t sent; /* The last whole entry with an unknown outcome; or 0. */
-	char successor[17]; /* With a file and `before`: the session in use. */
-	char cluster[65];   /* Empty: not known yet. */
-	uint64_t acknowledged; /* Entries 1 to this are committed. */
-	uint64_t hash; /* Hash of the `acknowledged` entries; 0: not known. */
+	const struct input *input;
+	struct resume_file file; /* Without --resume, it is only in memory. */
+	bool is_own;             /* The session's name was made by this run. */
+	char successor[17];      /* The name of the successor that is in use. */
 	/* Entries that this run has read and that are in the log. */
 	uint64_t seen;
 	uint64_t seen_hash; /* The hash of the entries `seen`. */
-	const struct input *input;
-	/* This run has added the session's last entry. */
+	/* This run has added the session's last entry, so the next number is
+	 * free. */
 	bool is_at_end;
-	bool is_cut; /* The last entry of the input is not complete yet. */
+	bool is_cut; /* The last entry of the input is left for a later run. */
 };
 
-/* Begin a session, or continue the one in the file at r->path. `session` may be
- * NULL. Exits if the file has another session. */
+/* Begin a session, or continue the one in the file at r->file.path, once no
+ * other run uses that. `session` may be NULL. Exits if the file has another
+ * session. */
 void resume_open(const struct cmd *c, const char *session, struct resume *r);
 
-/* Read the file at r->path. RK_ABSENT if there is none, RK_CORRUPT if --resume
- * did not write it. */
-RK_CHECKED enum rk_code resume_read(struct resume *r, struct rk_error *err);
-
 /* Watch the input. If it pauses before all entries that are in the log have
- * been read again, print a warning: it may be a different input. */
-void resume_watch(struct resume *r, struct input *input);
+ * been read again, print a warning: it may be a different input. A last line
+ * without a newline gets a request of its own, unless the entries have a
+ * condition, which the first request might make false. */
+void resume_watch(struct resume *r, struct input *input, bool has_condition);
 
 /* Set `*skip` to the number of the next `*count` entries that are in the log
- * already. With --resume, `*count` is reduced by an entry that has no separator
- * yet: it may be half written, and a later run takes the whole one. RK_REJECTED
- * if other entries were appended under these numbers. */
+ * already. With --resume, `*count` is reduced by an entry that is still being
+ * written to a file: a later run takes the whole one. RK_REJECTED if other
+ * entries were appended under these numbers. */
 RK_CHECKED enum rk_code resume_skip(struct resume *r,
 				    const struct rk_data *entries,
 				    size_t *count, size_t *skip,
@@ -62,7 +72,8 @@ RK_CHECKED enum rk_code resume_end(struct resume *r, struct rk_error *err);
 
 /* Append the next entries: set the batch's session and sequence numbers, then
  * call rk_client_append_keyed(), or rk_client_append_whole() if the input is
- * read as a whole, or rk_client_append_later() unless `later` is NULL. */
+ * read as a whole, or rk_client_append_later() unless `later` is NULL. Call
+ * resume_save() afterwards, whatever the result. */
 RK_CHECKED enum rk_code
 resume_append(struct resume *r, struct rk_client *client,
 	      struct rk_batch *batch, const struct rk_keyed *keyed,
@@ -77,10 +88,17 @@ void resume_summary(const struct resume *r, char *to, size_t size);
 void resume_explain(const struct resume *r, bool are_arguments,
 		    struct rk_error *err);
 
-/* Replace the file of --resume, if there is one: a new file is written, synced
- * and renamed. RK_UNKNOWN if that fails, because the entries are in the log
- * nevertheless. */
-RK_CHECKED enum rk_code resume_save(const struct resume *r,
-				    struct rk_error *err);
+/* The last entry of the input that the client's cluster has of this session;
+ * false if that is not known. */
+bool resume_ask(struct resume *r, struct rk_client *client, uint64_t *last);
+
+/* Set the hint to `lead`, and the command that has the next run begin after the
+ * entry `last`, in a new session. */
+void resume_advise(const struct resume *r, const char *lead, uint64_t last,
+		   struct rk_error *err);
+
+/* Save the file of --resume, if there is one. RK_UNKNOWN if that fails, because
+ * the entries are in the log nevertheless. */
+RK_CHECKED enum rk_code resume_save(struct resume *r, struct rk_error *err);
 
 #endif /* APPEND_RESUME_H */

@@ -9,6 +9,9 @@
 
 #define CONVERT "; dos2unix converts such files"
 
+/* So many bytes of an entry's line include its type. */
+#define HEAD_BYTES 96
+
 /* Text in Latin letters has a NUL in every other byte. */
 static bool
 is_utf16(struct rk_data line)
@@ -36,6 +39,26 @@ judge_data(const struct input *in, struct rk_data line, bool is_first)
 		return "the CR at its end is kept as data" CONVERT;
 	if (in->key_separator == NULL && input_mark_bytes(line) != 0)
 		return "its byte order mark is kept as data" CONVERT;
+	return NULL;
+}
+
+static bool
+has_text(struct rk_data line, const char *text)
+{
+	return memmem(line.data, line.len, text, strlen(text)) != NULL;
+}
+
+/* What is odd about a line of JSON; NULL: nothing. The lines of an export begin
+ * with the index, and have the type before the data. */
+static const char *
+judge_json(struct rk_data line)
+{
+	line.len = line.len < HEAD_BYTES ? line.len : HEAD_BYTES;
+	if (has_text(line, "{\"index\":") &&
+	    (has_text(line, ",\"type\":\"noop\",") ||
+	     has_text(line, ",\"type\":\"configuration\",")))
+		return "this record of a cluster is appended as data; select "
+		       "the data first, as raft-snapshot(1) shows";
 	return NULL;
 }
 
@@ -82,6 +105,9 @@ text_check(struct text_notes *notes, const struct cmd *c,
 		notes->has_data = note(
 			c, in, entries, i,
 			judge_data(in, entries[i], in->passed == 0 && i == 0));
+	for (i = 0; in->is_json && !notes->has_data && i < count; i++)
+		notes->has_data =
+			note(c, in, entries, i, judge_json(entries[i]));
 	for (i = 0; in->key_separator != NULL && !notes->has_key && i < count;
 	     i++)
 		notes->has_key =

@@ -314,6 +314,11 @@ last" ]
 	done
 	wait_for eval 'raft-dump --raw | grep -x d2'
 	[ "$(raft-dump --raw | grep -v x | xargs)" = 'g1 g2 k1 k2 g3 g4 g5 d2' ]
+	# The message has the way on.
+	run -7 raft-append --resume=forgotten f1 f2
+	eval "printf $(sed -n 's/.*from line 2 on: printf //p' <<<"$output")"
+	raft-append --resume=forgotten f1 f2
+	[ "$(raft-dump --raw | grep f)" = f2 ]
 }
 
 @test "session: --resume completes an unconfirmed fragment that came after an expiry" {

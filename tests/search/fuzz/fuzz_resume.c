@@ -4,38 +4,41 @@
 #include <assert.h>
 #include <string.h>
 
-#include "append/resume.h"
+#include "append/resume_file.h"
 #include "base/limits.h"
 #include "entry/line.h"
 #include "fuzz.h"
 
 static void
-check(const struct resume *r)
+check(struct resume_file *f)
 {
-	struct resume again = {.path = r->path};
+	struct resume_file again = {.path = f->path};
 	struct rk_error err;
 	enum rk_code rc;
 
-	assert(line_session_is_valid(r->session, strlen(r->session)));
-	assert(r->acknowledged <= LIMIT_NUMBER);
-	rc = resume_save(r, &err);
+	assert(line_session_is_valid(f->session, strlen(f->session)));
+	assert(f->acknowledged <= LIMIT_NUMBER);
+	f->saved[0] = '\0'; /* Or it would not be written. */
+	rc = resume_file_save(f, &err);
 	assert(rc == RK_OK);
-	rc = resume_read(&again, &err);
+	resume_file_close(f);
+	rc = resume_file_open(NULL, &again, &err);
 	assert(rc == RK_OK);
-	assert(strcmp(again.session, r->session) == 0);
-	assert(strcmp(again.cluster, r->cluster) == 0);
-	assert(again.acknowledged == r->acknowledged);
-	assert(again.hash == r->hash);
+	resume_file_close(&again);
+	assert(strcmp(again.session, f->session) == 0);
+	assert(strcmp(again.cluster, f->cluster) == 0);
+	assert(again.acknowledged == f->acknowledged);
+	assert(again.hash == f->hash);
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const char *path = fuzz_file("resume", (struct slice){data, size});
-	struct resume r = {.path = path};
+	struct resume_file f = {.path = path};
 	struct rk_error err;
 
-	if (resume_read(&r, &err) == RK_OK)
-		check(&r);
+	if (resume_file_open(NULL, &f, &err) == RK_OK)
+		check(&f);
 	return 0;
 }

@@ -5,8 +5,8 @@
 # tallies: comments with what it ran, as JSON. They take turns, as many at a
 # time as there are cores. Each turn appends its tallies to the ledger, with
 # the commit, the date and the seed; what fails is printed whole, and the
-# failures are in the ledger too. The tests of the packages and of ARM, which CI
-# leaves out, run once.
+# failures are in the ledger too. The longer histories of the models, and the tests
+# of the packages and of ARM, which CI leaves out, run once.
 set -eu
 
 usage='usage: soak.sh MINUTES [SUITE...]'
@@ -16,7 +16,7 @@ shift
 once=
 if [ $# -eq 0 ]; then
 	set -- sim crash net work fuzz damage spec bugs sanitize
-	once='install arm'
+	once='model install arm'
 fi
 slice=${SLICE:-60}
 ledger=${LEDGER:-build/soak/ledger.jsonl}

@@ -1,0 +1,63 @@
+/* resume_file.h - the file of raft-append --resume, and its lock.
+ *
+ * It is a small text file. resume.h says what the lines after `input` prevent;
+ * each of them is left out if its number is 0.
+ *
+ *   raft-append resume 1
+ *   session ID
+ *   cluster ID          or - while it is not known
+ *   acknowledged N
+ *   input N HASH        of the first N entries; it detects a different input,
+ *                       whose entries would be skipped
+ *   before N
+ *   fragment INDEX
+ *   pending N
+ *   replaced N
+ *   sent N
+ *
+ * One run at a time uses a file: a slower one would overwrite what a faster one
+ * has saved. The lock is flock(2) on the file itself. To replace the file, a
+ * run locks FILE.new and renames it, so the name is never without its lock. */
+
+#ifndef APPEND_RESUME_FILE_H
+#define APPEND_RESUME_FILE_H
+
+#include "shared/cmd.h"
+
+#define RESUME_FILE_BYTES 512
+
+/* The hash of no entries. */
+#define RESUME_EMPTY_HASH UINT64_C(0xcbf29ce484222325)
+
+struct resume_file {
+	const char *path; /* NULL: the run has no file. */
+	char session[65];
+	char cluster[65];      /* Empty: not known yet. */
+	uint64_t acknowledged; /* Entries 1 to this are committed. */
+	uint64_t hash;         /* Of these entries; 0: not known. */
+	uint64_t before;
+	rk_index fragment;
+	uint64_t pending;
+	uint64_t replaced;
+	uint64_t sent;
+
+	const struct cmd *cmd;
+	int fd; /* It holds the lock. */
+	bool has_waited;
+	char saved[RESUME_FILE_BYTES]; /* What the file says now. */
+};
+
+/* Lock and read the file at f->path; if there is none, create it from `f`.
+ * While another run has the lock, say so and wait. RK_CORRUPT if --resume did
+ * not write the file. */
+RK_CHECKED enum rk_code resume_file_open(const struct cmd *c,
+					 struct resume_file *f,
+					 struct rk_error *err);
+
+/* Replace the file durably, unless `f` is unchanged. */
+RK_CHECKED enum rk_code resume_file_save(struct resume_file *f,
+					 struct rk_error *err);
+
+void resume_file_close(struct resume_file *f);
+
+#endif /* APPEND_RESUME_FILE_H */
