@@ -81,9 +81,11 @@ check_keys(const struct node *n, struct key_request *q, struct rk_error *err)
 	while (q->unchecked > 0) {
 		const uint64_t i = b->count - q->unchecked--;
 		const struct slice key = b->keys.each[i];
+		const bool deletes = append_body_type(b, i) == RK_ENTRY_DELETE;
 
-		if (key.len != 0 && (key_check(key.data, key.len, err) ||
-				     write_options_allow(&q->terms, key, err)))
+		if (key.len != 0 &&
+		    (key_check(key.data, key.len, err) ||
+		     write_options_allow(&q->terms, key, deletes, err)))
 			return error_wrap(err, "entry %" PRIu64, i + 1);
 		if ((i + 1) % STEP_KEYS == 0 && portion_is_over(portion))
 			break;

@@ -48,6 +48,7 @@ struct piece {
 	size_t from;
 	size_t count;
 	bool has_wrong_keys; /* Keys that are ignored, and no other. */
+	bool deletes_singly; /* The leader may be one before 0.5.0. */
 	char deleted[LIMIT_KEY_BYTES + 1]; /* Its one line deletes this key. */
 };
 
@@ -108,36 +109,50 @@ own_key(const struct rk_data *entry, struct rk_error *why)
 	return kind;
 }
 
-/* Whether an entry in JSON deletes a key; if so, copy that to `key`. */
+/* Whether the entry `i` of the piece deletes a key; if so, copy that to `key`.
+ */
 static bool
-read_deletion(const struct rk_data *entry, char key[LIMIT_KEY_BYTES + 1])
+read_deletion(struct piece p, size_t i, char key[LIMIT_KEY_BYTES + 1])
 {
 	static const char word[] = "\"delete\"";
+	const struct rk_data *entry = &p.batch->entries[p.from + i];
 	const struct slice text = {entry->data, entry->len};
 	json_auto_t *root = NULL;
 	struct rk_error ignored;
+	struct slice own;
 
-	if (memmem(text.data, text.len, word, sizeof word - 1) == NULL ||
-	    own_key(entry, &ignored) != KEY_VALID ||
+	if (!p.batch->is_json || p.keyed == NULL || p.later != NULL ||
+	    memmem(text.data, text.len, word, sizeof word - 1) == NULL ||
 	    json_read_few(text, text.len, LIMIT_LINE_VALUES, &root, &ignored) ||
-	    !json_lines_is_deletion(root))
+	    !json_lines_is_deletion(root) ||
+	    json_get_data(root, "key", &own, &ignored) ||
+	    keys_check_own(own, false, &ignored))
 		return false;
-	snprintf(key, LIMIT_KEY_BYTES + 1, "%s",
-		 json_string_value(json_object_get(root, "key")));
+	snprintf(key, LIMIT_KEY_BYTES + 1, "%.*s", (int)own.len, own.data);
 	return true;
 }
 
-/* A deletion is a piece of its own. */
+static bool
+has_deletion(struct piece p)
+{
+	char key[LIMIT_KEY_BYTES + 1];
+	size_t i = 0;
+
+	while (i < p.count && !read_deletion(p, i, key))
+		i++;
+	return i < p.count;
+}
+
+/* For older leaders, a deletion is a piece of its own. */
 static struct piece
 split_at_deletion(struct piece p)
 {
 	char key[LIMIT_KEY_BYTES + 1];
 	size_t i = 0;
 
-	if (!p.batch->is_json || p.keyed == NULL || p.later != NULL)
+	if (!p.deletes_singly)
 		return p;
-	while (i < p.count &&
-	       !read_deletion(&p.batch->entries[p.from + i], key))
+	while (i < p.count && !read_deletion(p, i, key))
 		i++;
 	if (i == 0)
 		memcpy(p.deleted, key, sizeof key);
@@ -253,10 +268,18 @@ static void
 body_encode(struct bytes *out, struct piece p, enum form form)
 {
 	const struct rk_data *e = p.batch->entries + p.from;
-	const struct rk_data *end = e + p.count;
-	size_t i;
+	char key[LIMIT_KEY_BYTES + 1];
+	size_t at, i;
 
-	for (; e < end; e++) {
+	for (at = 0; at < p.count; at++, e++) {
+		/* Without data, every older leader refuses a deletion. With
+		 * empty data, those before 0.4.0 would store that value. */
+		if (read_deletion(p, at, key)) {
+			bytes_append_text(out, "{\"type\":\"delete\",\"key\":");
+			json_write_steal(out, json_text(key));
+			bytes_append_text(out, "}\n");
+			continue;
+		}
 		if (form == FORM_JSON && !p.batch->is_json) {
 			bytes_append_text(out, "{\"data_base64\":\"");
 			bytes_append_base64(out, e->data, e->len);
@@ -310,21 +333,25 @@ check_size(struct piece p, struct rk_error *err)
 {
 	const struct rk_data *e = p.batch->entries + p.from;
 	size_t count = p.count > 0 ? p.count : 1;
-	size_t room = LIMIT_CLIENT_BODY_BYTES;
+	uint64_t bytes = 0;
 
 	if (count > LIMIT_REQUEST_ENTRIES)
 		return error_set(err, RK_REJECTED,
 				 "%zu entries in one request; at most %d",
 				 count, LIMIT_REQUEST_ENTRIES);
-	for (; count > 0; count--, e++) {
-		if (e->len > room)
-			return error_set(err, RK_REJECTED,
-					 "an entry of %zu bytes does not fit "
-					 "into a request of at most %u",
-					 e->len, LIMIT_CLIENT_BODY_BYTES);
-		room -= e->len;
-	}
-	return RK_OK;
+	/* A length may be anything, so the sum must not wrap around. */
+	for (; count > 0; count--, e++)
+		bytes = e->len < UINT64_MAX - bytes ? bytes + e->len
+						    : UINT64_MAX;
+	if (bytes <= LIMIT_CLIENT_BODY_BYTES)
+		return RK_OK;
+	return error_set(err, RK_REJECTED,
+			 p.count > 1
+				 ? "entries of %llu bytes in all do not fit "
+				   "into a request of at most %u"
+				 : "an entry of %llu bytes does not fit "
+				   "into a request of at most %u",
+			 (unsigned long long)bytes, LIMIT_CLIENT_BODY_BYTES);
 }
 
 /* The next piece of the batch, of at most `max_count` entries. */
@@ -572,7 +599,7 @@ append_pieces(struct client *c, struct piece all, struct rk_appended *done,
 	size_t max_count = LIMIT_REQUEST_ENTRIES;
 	bool is_whole = all.count > 0;
 	struct rk_error last; /* Smaller pieces may all succeed. */
-	enum rk_code rc;
+	enum rk_code rc = RK_OK;
 	struct piece p;
 
 	while (done->count < all.batch->count) {
@@ -588,16 +615,20 @@ append_pieces(struct client *c, struct piece all, struct rk_appended *done,
 			/* A batch may have thousands. */
 			if (p.deleted[0] != '\0')
 				deadline = client_deadline_begin(c);
-		} else if (!is_whole && is_refused_for_content(c, rc) &&
-			   p.count > 1) {
-			/* Bisect to find the invalid entry. */
-			max_count = p.count / 2;
-		} else {
-			*err = last;
-			return rc;
+			continue;
 		}
+		if (is_whole || !is_refused_for_content(c, rc))
+			break;
+		if (!all.deletes_singly && has_deletion(p))
+			all.deletes_singly = true;
+		else if (p.count > 1)
+			max_count = p.count / 2; /* Find the invalid entry. */
+		else
+			break;
 	}
-	return RK_OK;
+	if (rc)
+		*err = last;
+	return rc;
 }
 
 /* Send the batch as the one piece `all`; if its count is 0, in any pieces. */

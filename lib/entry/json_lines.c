@@ -13,7 +13,6 @@
 static enum rk_code
 add_data(struct json_lines *j, const json_t *root, struct rk_error *err)
 {
-	const size_t before = j->data.len;
 	const char *base64;
 	struct slice data;
 
@@ -26,10 +25,6 @@ add_data(struct json_lines *j, const json_t *root, struct rk_error *err)
 	} else if (!bytes_decode_base64(&j->data, base64, strlen(base64))) {
 		return error_set(err, RK_USAGE, "data_base64: not base64");
 	}
-	j->entries =
-		mem_grow(j->entries, &j->cap, j->count + 1, sizeof *j->entries);
-	j->entries[j->count++] =
-		(struct json_entry){.len = j->data.len - before};
 	return RK_OK;
 }
 
@@ -44,26 +39,25 @@ json_lines_is_deletion(const json_t *line)
 	       json_object_get(line, "data_base64") == NULL;
 }
 
-/* Give the last entry its key, if it has one. */
 static enum rk_code
-add_key(struct json_lines *j, const json_t *root, struct rk_error *err)
+add_entry(struct json_lines *j, const json_t *root, struct rk_error *err)
 {
-	struct slice key;
+	const bool has_key =
+		j->has_keys && json_object_get(root, "key") != NULL;
+	const bool deletes = has_key && json_lines_is_deletion(root);
+	const size_t before = j->data.len;
+	struct slice key = {.len = 0};
 
-	if (!j->has_keys || json_object_get(root, "key") == NULL)
-		return RK_OK;
-	if (json_get_data(root, "key", &key, err) ||
-	    key_check(key.data, key.len, err))
+	if (!deletes && add_data(j, root, err))
 		return err->code;
-	if (json_lines_is_deletion(root)) {
-		error_set(err, RK_USAGE,
-			  "a deletion needs a request of its own");
-		return error_hint(
-			err, "use raft-append 0.4.0 or later, without "
-			     "--all-or-nothing, --if=INDEX, --at and --in");
-	}
-	j->entries[j->count - 1].key_len = key.len;
+	if (has_key && (json_get_data(root, "key", &key, err) ||
+			key_check(key.data, key.len, err)))
+		return err->code;
 	bytes_append(&j->keys, key.data, key.len);
+	j->entries =
+		mem_grow(j->entries, &j->cap, j->count + 1, sizeof *j->entries);
+	j->entries[j->count++] =
+		(struct json_entry){j->data.len - before, key.len, deletes};
 	return RK_OK;
 }
 
@@ -75,7 +69,7 @@ decode_line(struct json_lines *j, struct slice text)
 
 	if (json_read_few(text, LIMIT_LINE_BYTES, LIMIT_LINE_VALUES, &root,
 			  &j->error) ||
-	    add_data(j, root, &j->error) || add_key(j, root, &j->error))
+	    add_entry(j, root, &j->error))
 		return false;
 	return j->count <= LIMIT_REQUEST_ENTRIES &&
 	       j->entries[j->count - 1].len <= j->max_entry_bytes;

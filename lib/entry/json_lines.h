@@ -12,6 +12,7 @@
 struct json_entry {
 	size_t len;
 	size_t key_len; /* 0: it has no key. */
+	bool deletes;   /* It deletes its key. */
 };
 
 /* Initialize the first three fields, and the others with zeros. */

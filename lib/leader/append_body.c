@@ -12,6 +12,7 @@ append_body_close(struct append_body *b)
 	mem_free(b->entries);
 	bytes_close(&b->decoded);
 	mem_free(b->keys.each);
+	mem_free(b->keys.deletes);
 	bytes_close(&b->keys.all);
 	bytes_close(&b->keys.decoded);
 	bytes_close(&b->each_by);
@@ -31,6 +32,13 @@ append_body_key(const struct append_body *b, uint64_t i)
 	return b->keys.each != NULL
 		       ? b->keys.each[i]
 		       : (struct slice){b->keys.all.data, b->keys.all.len};
+}
+
+enum rk_entry_type
+append_body_type(const struct append_body *b, uint64_t i)
+{
+	return b->keys.deletes != NULL && b->keys.deletes[i] ? RK_ENTRY_DELETE
+							     : b->keys.type;
 }
 
 void

@@ -16,6 +16,8 @@ struct body_keys {
 	struct bytes decoded; /* Keys from JSON lines. */
 	uint64_t ttl_ms;
 	enum rk_entry_type type;
+	/* Whether each entry is a deletion instead; NULL: none is. */
+	bool *deletes;
 	rk_index was; /* The entry is a copy of this one. */
 	/* The time of the entry `was`; 0: the current time. */
 	uint64_t time_ms;
@@ -49,6 +51,8 @@ void append_body_add_author(struct append_body *b, struct slice by);
 
 /* The key of an entry; empty: it has none. */
 struct slice append_body_key(const struct append_body *b, uint64_t i);
+
+enum rk_entry_type append_body_type(const struct append_body *b, uint64_t i);
 void append_body_close(struct append_body *b);
 
 #endif /* LEADER_APPEND_BODY_H */

@@ -70,7 +70,8 @@ key_room_for_keys(const struct keys *keys, const struct append_body *b,
 		return false;
 	for (i = 0; i < b->count; i++) {
 		key = append_body_key(b, i);
-		if (key.len != 0 && !keys_find(keys, key, &entry))
+		if (key.len != 0 && append_body_type(b, i) != RK_ENTRY_DELETE &&
+		    !keys_find(keys, key, &entry))
 			return false;
 	}
 	return true;
@@ -97,7 +98,7 @@ key_room_for_leases(struct keys *keys, const struct append_body *b,
 		return KEY_ROOM_ENOUGH;
 	for (i = 0; i < b->count; i++) {
 		key = append_body_key(b, i);
-		if (key.len == 0)
+		if (key.len == 0 || append_body_type(b, i) == RK_ENTRY_DELETE)
 			continue;
 		l = keys_lease(keys, key);
 		added += l == NULL;

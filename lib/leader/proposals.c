@@ -190,7 +190,7 @@ proposal_admit(struct node *n, struct proposal *w)
 	w->came_ms = n->now_ms;
 	count_request(n->proposals, w);
 	claims_take(&n->proposals->claims, &w->body, &w->claim);
-	if (w->body.keys.type == RK_ENTRY_DELETE)
+	if (append_body_type(&w->body, 0) == RK_ENTRY_DELETE)
 		losers_note_deletion(n, append_body_key(&w->body, 0));
 	push_pending(n->proposals, w);
 }
@@ -261,8 +261,7 @@ static void
 encode_keyed(struct node *n, const struct append_body *b, struct rk_entry entry,
 	     uint64_t from, uint64_t count, uint32_t *sizes)
 {
-	struct line_keyed keyed = {.ttl_ms = b->keys.ttl_ms,
-				   .was = b->keys.was};
+	struct line_keyed keyed = {.was = b->keys.was};
 	const char *by = b->each_by.len != 0 ? (char *)b->each_by.data : b->by;
 	struct proposals *a = n->proposals;
 	char text[LIMIT_KEY_BYTES + 1], session[LIMIT_SESSION_ID + 1];
@@ -270,7 +269,6 @@ encode_keyed(struct node *n, const struct append_body *b, struct rk_entry entry,
 	size_t before;
 	uint64_t i;
 
-	entry.type = b->keys.type;
 	if (b->keys.time_ms != 0)
 		entry.time_ms = b->keys.time_ms;
 	for (i = 0; b->each_by.len != 0 && i < from; i++)
@@ -279,6 +277,9 @@ encode_keyed(struct node *n, const struct append_body *b, struct rk_entry entry,
 		before = a->lines.len;
 		entry.data = b->entries[i].data;
 		entry.len = b->entries[i].len;
+		entry.type = append_body_type(b, i);
+		keyed.ttl_ms =
+			entry.type != RK_ENTRY_DELETE ? b->keys.ttl_ms : 0;
 		keyed.key = append_body_key(b, i);
 		if (b->keys.is_delayed)
 			keyed.key =

@@ -217,7 +217,8 @@ originals_match(struct originals *o, struct node *n, rk_index index,
 			     &ignored))
 		return true;
 	if (!has_key(&line, b, i) ||
-	    (line.type == RK_ENTRY_DELETE) != (b->keys.type == RK_ENTRY_DELETE))
+	    (line.type == RK_ENTRY_DELETE) !=
+		    (append_body_type(b, i) == RK_ENTRY_DELETE))
 		return false;
 	if (line.type == RK_ENTRY_GONE)
 		return true; /* Its data were erased. */

@@ -99,3 +99,22 @@ share_queue() { # MEMBER OTHER
 		done
 	done
 }
+
+@test "version 6: our deletions reach a released leader one at a time, each within the limit" {
+	needs_strace
+	PATH=$OLD:$PATH cluster_start 1
+	seq -f 'k%g=v' 60 | raft-append -K= --print=none
+	{ seq -f '{"type":"delete","key":"k%g","data":""}' 60 && echo '{"key":"a","data":"1"}'; } >in
+	strace -qq -o /dev/null -e inject=sendto:delay_enter=100ms raft-append -J -t 5s <in >out
+	[ "$(wc -l <out)" -eq 61 ]
+	[ "$(raft-dump --latest --format=%k)" = a ]
+}
+
+@test "version 6: our leader performs the deletions of released programs" {
+	cluster_start 1
+	raft-append -K= a=1 b=2
+	raft-append --delete -k a
+	raft-dump -J -y data,delete >copy
+	"$OLD/raft-append" -J <copy
+	[ "$(raft-dump --latest --format=%k)" = b ]
+}
