@@ -210,9 +210,9 @@ refuse_size(const struct head *h, struct head_fault *fault)
 {
 	if (h->target.len > LIMIT_HTTP_HEAD_BYTES / 2)
 		return refuse(fault, PROBLEM_TARGET_TOO_LONG,
-			      "the request line is too long");
+			      "the request line is too long; at most 8 KiB");
 	return refuse(fault, PROBLEM_HEAD_TOO_LARGE,
-		      "the headers are too long");
+		      "the headers are too long; at most 8 KiB");
 }
 
 enum head_result
@@ -228,7 +228,8 @@ head_read(struct slice in, struct head *h, struct head_fault *fault)
 		return HEAD_FOREIGN;
 	if (!take_line(&rest, rest.len, &first))
 		return is_full ? refuse(fault, PROBLEM_TARGET_TOO_LONG,
-					"the request line is too long")
+					"the request line is too long; at most "
+					"8 KiB")
 			       : HEAD_SHORT;
 	if (read_request_line(first.text, h, fault) == HEAD_BAD)
 		return HEAD_BAD;
@@ -244,7 +245,7 @@ head_read(struct slice in, struct head *h, struct head_fault *fault)
 			break;
 		if (h->field_count == HEAD_FIELDS)
 			return refuse(fault, PROBLEM_HEAD_TOO_LARGE,
-				      "too many headers");
+				      "too many headers; at most 48");
 		why = read_field(line.text, &h->fields[h->field_count]);
 		if (why != NULL)
 			return refuse(fault, PROBLEM_BAD_REQUEST, why);
@@ -392,7 +393,7 @@ read_chunk_size(struct body *b, struct slice line, struct head_fault *fault)
 		b->left = b->left * 16 + (uint64_t)hex_value(line.data[i]);
 		if (b->left > b->allowed)
 			return refuse(fault, PROBLEM_TOO_LARGE,
-				      "the body is larger than allowed here");
+				      HEAD_BODY_TOO_LARGE);
 	}
 	rest = trimmed(after(line, i));
 	if (i == 0 || (rest.len > 0 && rest.data[0] != ';') ||

@@ -26,6 +26,15 @@
  * sent. */
 #define HEAD_BYTES (LIMIT_HTTP_HEAD_BYTES + 512U)
 
+#define HEAD_BODY_TOO_LARGE                                                    \
+	"the body is larger than allowed here; at most 16 MiB for entries, "   \
+	"1 MiB for a query, and otherwise 64 KiB"
+
+_Static_assert(LIMIT_HTTP_HEAD_BYTES == 8U << 10 && HEAD_FIELDS == 48 &&
+		       LIMIT_CLIENT_BODY_BYTES == 16U << 20 &&
+		       LIMIT_QUESTION_BYTES == 1U << 20,
+	       "the refusals name these limits");
+
 enum head_result {
 	HEAD_SHORT, /* The rest has not come yet. */
 	HEAD_WHOLE,

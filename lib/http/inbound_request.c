@@ -343,9 +343,8 @@ accept_head(struct link *l, const struct head *h)
 	max = r->route.body_limit;
 	r->drops_body = max == 0;
 	if (!body_limit(&r->framing, r->drops_body ? DROPPED_BYTES : max))
-		return (struct head_fault){
-			PROBLEM_TOO_LARGE,
-			"the body is larger than allowed here"};
+		return (struct head_fault){PROBLEM_TOO_LARGE,
+					   HEAD_BODY_TOO_LARGE};
 	return access_check(r);
 }
 
