@@ -329,6 +329,32 @@ read_files(struct dump *d, const char *path, struct rk_error *err)
 	return rc;
 }
 
+/* After a restore, an index that a consumer has saved may lie beyond the log.
+ * One member may only be behind, so a majority must confirm that. */
+static enum rk_code
+check_start(const struct dump *d, struct rk_client *client,
+	    struct rk_error *err)
+{
+	const rk_index from = (rk_index)d->what.from;
+	struct rk_error ignored;
+	rk_index last;
+
+	if (d->what.from <= 1 || d->what.to != 0 || d->what.level == RK_STALE)
+		return RK_OK;
+	if (rk_client_last(client, RK_STALE, &last, err))
+		return err->code;
+	if (from > last + 1 &&
+	    rk_client_last(client, d->what.level, &last, &ignored) == RK_OK &&
+	    from > last + 1)
+		cmd_warn(&d->cmd,
+			 "-i begins at %" PRIu64
+			 ", but the log ends at %" PRIu64
+			 ": the entries between them will be skipped; was the "
+			 "cluster restored from a backup?",
+			 from, last);
+	return RK_OK;
+}
+
 static enum rk_code
 read_source(struct dump *d, const char *source, struct rk_error *err)
 {
@@ -346,7 +372,11 @@ read_source(struct dump *d, const char *source, struct rk_error *err)
 		cmd_progress_end(); /* Waiting for entries is not work. */
 		cmd_watch_reader(client);
 	}
-	rc = read_entries(d, client, NULL, err);
+	rc = d->what.follow ? check_start(d, client, err) : RK_OK;
+	if (!rc)
+		rc = read_entries(d, client, NULL, err);
+	if (!rc && !d->what.follow && d->count == 0)
+		(void)check_start(d, client, &(struct rk_error){.code = RK_OK});
 	if (rc && d->what.follow && rk_client_cluster(client)[0] != '\0')
 		cmd_add_patience(&d->cmd, err);
 	rows_flush(&d->rows);

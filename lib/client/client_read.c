@@ -452,9 +452,35 @@ read_all(struct reader *r, struct rk_error *err)
 	}
 }
 
+/* The first index from `least` on that would be selected, if it were not after
+ * `until_ms`; 0: not known. The member jumps to that time. */
+static rk_index
+find_until(const struct reader *r, rk_index least, rk_index end)
+{
+	struct client_deadline deadline = client_deadline_begin(r->c);
+	struct rk_read what = *r->what;
+	struct reader first = {.c = r->c,
+			       .what = &what,
+			       .keys = r->keys,
+			       .next = least,
+			       .to = end,
+			       .skip = UINT64_MAX,
+			       .most = 1,
+			       .wait_ms = 1};
+	struct rk_error ignored;
+
+	what.follow = false;
+	what.since_ms = what.until_ms + 1;
+	what.until_ms = 0;
+	(void)!read_once(&first, &deadline, &ignored);
+	bytes_close(&first.line);
+	return first.last;
+}
+
 /* Set r->next and r->skip so that the last `what->last` selected entries up to
  * `end` are read; `first` is the first one kept. To find them, count selected
- * entries backwards from `end`, in growing steps. */
+ * entries backwards from `end`, in growing steps. These begin small again at
+ * `until_ms`; later entries still count, as the leaders' clocks may differ. */
 static enum rk_code
 find_last(struct reader *r, rk_index first, rk_index end, struct rk_error *err)
 {
@@ -468,13 +494,21 @@ find_last(struct reader *r, rk_index first, rk_index end, struct rk_error *err)
 	uint64_t step = what.last + LOOK_BACK_MORE;
 	rk_index least = r->next > 0 ? r->next : first;
 	rk_index from = end + 1;
+	const rk_index until = what.until_ms != 0 && least < end
+				       ? find_until(r, least, end)
+				       : 0;
 	enum rk_code rc = RK_OK;
 	uint64_t count = 0;
 
 	what.follow = false;
 	for (; !rc && count < what.last && from > least; step *= 4) {
+		const rk_index stop =
+			from > until && until > least ? until : least;
+
+		if (from == until)
+			step = what.last + LOOK_BACK_MORE;
 		part.to = from - 1;
-		from = from - least > step ? from - step : least;
+		from = from - stop > step ? from - step : stop;
 		part.next = from > least ? from : r->next;
 		part.last = 0;
 		rc = read_all(&part, err);
@@ -514,6 +548,20 @@ rk_client_first(struct rk_client *client, const struct rk_read *what,
 	    ask_bounds(c, what, what->follow ? RK_STALE : what->level, err))
 		return err->code;
 	*first = c->reply.first > 0 ? c->reply.first : 1;
+	return RK_OK;
+}
+
+enum rk_code
+rk_client_last(struct rk_client *client, enum rk_level level, rk_index *last,
+	       struct rk_error *err)
+{
+	CLIENT_HELD struct client *c = client_begin(client, err);
+
+	if (c == NULL ||
+	    ask_bounds(c, &(struct rk_read){.level = RK_LINEARIZABLE}, level,
+		       err))
+		return err->code;
+	*last = c->reply.commit;
 	return RK_OK;
 }
 
@@ -702,7 +750,7 @@ read_table(struct reader *r, struct rk_error *err)
 	return rc;
 }
 
-/* Whether a follower of one key has seen its newest entry. If so, it continues
+/* Whether a follower of one key is past its newest entry. If so, it continues
  * after the entries that were forgotten. */
 static bool
 skip_forgotten(struct reader *r)
@@ -714,7 +762,6 @@ skip_forgotten(struct reader *r)
 	rk_index first;
 
 	if (key == NULL || strchr(key, '*') != NULL ||
-	    r->next <= (rk_index)(r->what->from > 0 ? r->what->from : 0) ||
 	    rk_client_first(client_handle(r->c), &now, &first, &ignored) ||
 	    first <= r->next ||
 	    rk_client_key_get(client_handle(r->c), key, RK_LINEARIZABLE, 0, 0,

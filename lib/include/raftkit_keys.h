@@ -42,6 +42,10 @@ RK_API bool rk_entry_original(const struct rk_entry *copy,
 RK_CALL rk_client_first(struct rk_client *c, const struct rk_read *what,
 			rk_index *first, struct rk_error *err);
 
+/* Get the last committed index. With RK_STALE, it is that of any member. */
+RK_CALL rk_client_last(struct rk_client *c, enum rk_level level, rk_index *last,
+		       struct rk_error *err);
+
 /* Options for writing entries. A zeroed structure means none. */
 struct rk_keyed {
 	/* The key for all entries; or the separator that follows the key at the

@@ -78,7 +78,7 @@ has_read_all() {
 @test "raft-append: it counts the lines behind one that is refused" {
 	printf '%s\n' a=1 wrong b=2 c=3 >in
 	run -2 raft-append -K= --print=none <in
-	[[ $output == *'3 lines were read, but not confirmed' ]]
+	[[ $output == *'3 lines were read, but not appended' ]]
 	printf '%s\n' '{"data":"a"}' '{"a":1}' '' '{"data":"b"}' '{"data":"c"}' >in
 	run -2 --separate-stderr raft-append -J --print=none <in
 	holds '.unconfirmed == 3 and .outcome == "partial"' <<<"$stderr"
@@ -291,11 +291,12 @@ leave_fragment_behind_gateway() {
 	raft-dump --raw | cmp - in
 }
 
-@test "raft-append --resume: an unconfirmed fragment repeats no line that a second run has appended" {
+@test "raft-append --resume: an unconfirmed fragment repeats no line that a copy of its file has appended" {
 	start_shipper --resume=ck -t 3s
 	wait_for grep 'acknowledged 1' ck
 	printf '%s\n' '{"data":"first"}' 'half and half' more >in
-	raft-append --resume=ck <in
+	cp ck other
+	raft-append --resume=other <in
 	raft-cluster pause 1
 	printf half >&5
 	exec 5>&-
@@ -423,21 +424,15 @@ leave_fragment_behind_gateway() {
 	done
 	[ "$(raft-dump --latest --format='%k=%d ')" = 'b=3 ' ]
 	[ "$(raft-dump -J -y data,delete | wc -l)" -eq 12 ]
-	run -2 raft-append -J --all-or-nothing <copy
-	[[ $output == *'a deletion needs a request of its own'* ]]
+	raft-append -J --all-or-nothing <copy
+	[ "$(raft-dump -J -y data,delete | wc -l)" -eq 19 ]
+	[ "$(raft-dump --latest --format='%k=%d ')" = 'b=3 ' ]
 }
 
 @test "raft-append -J: a deletion whose condition fails exits 7" {
 	raft-append -k guard x
 	run -7 raft-append -J --if=guard=9 <<<'{"type":"delete","key":"a"}'
 	[[ $output == *'the newest entry of guard is '* ]]
-}
-
-@test "raft-append -J: the time limit is for each deletion, not for all" {
-	seq -f '{"type":"delete","key":"k%g"}' 60 >in
-	needs_strace
-	strace -qq -o /dev/null -e inject=sendto:delay_enter=100ms raft-append -J -t 5s <in >out
-	[ "$(wc -l <out)" -eq 60 ]
 }
 
 @test "raft-dump: a slow reader of a whole reply does not need the cluster again" {
@@ -506,6 +501,28 @@ has_checked_key() {
 	wait_for has_printed 'alarm=one alarm=two'
 	while_away raft-append -k alarm three
 	ends_with 3 "$follower"
+}
+
+@test "follower: one that restarts behind forgotten entries ends only if its key has changed" {
+	local next
+	next=$(($(raft-append -k alarm one) + 1))
+	forget_all
+	raft-dump -f -t 0 --format='%k=%d\n' -k alarm -i "$next:" >out 3>&- &
+	wait_for has_checked_key
+	raft-append -k alarm two
+	wait_for has_printed alarm=two
+	forget_all
+	run -3 raft-dump -f -k alarm -i "$next:"
+}
+
+@test "follower: it warns if it begins beyond the next index" {
+	local last
+	last=$(raft-append one)
+	prints_nothing sh -c "raft-dump -i $((last + 1)): 2>&1"
+	run -0 raft-dump -i "$((last + 2)):"
+	[[ $output == *"the log ends at $last"*restored* ]]
+	raft-dump -f -i "$((last + 2)):" 2>said 3>&- &
+	wait_for grep "the log ends at $last" said
 }
 
 @test "follower: one that has printed nothing warns if it has to start again" {

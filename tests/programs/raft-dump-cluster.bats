@@ -201,3 +201,17 @@ says_the_same() { # DIR
 	[[ $output == *'k\xc2\x9b2J\xe2\x80\xae'* ]]
 	[[ $output != *$'\302\233'* ]]
 }
+
+@test "raft-dump: -n with --until downloads little, however many entries came later" {
+	local time
+	cluster_start 1
+	seq 50000 | raft-append --print=none
+	time=$(raft-dump -n 1 --format=%T)
+	sleep 0.01
+	seq 50000 | raft-append --print=none
+	needs_strace
+	strace -o "$BATS_TEST_TMPDIR/calls" -e trace=recvfrom \
+		raft-dump -n 10 --until="$time" --raw | cmp - <(seq 49991 50000)
+	awk '$NF > 0 { bytes += $NF } END { print bytes; exit !(bytes > 0 && bytes < 100000) }' \
+		"$BATS_TEST_TMPDIR/calls"
+}
