@@ -2,6 +2,7 @@
 # raft-backup - save a snapshot of the log, then remove the oldest ones
 set -eu
 
+program=raft-backup
 usage="usage: raft-backup [-q] [-k COUNT] [-m DIR] DIR
 Save a snapshot of the log in DIR, and keep this cluster's newest snapshots.
 
@@ -15,39 +16,7 @@ examples:
   raft-backup /mnt/backup
   raft-backup --keep-count=3 /mnt/backup"
 
-# The journal takes a priority, and names the program that the unit runs.
-say() { # PRIORITY MESSAGE
-	lead='raft-backup: '
-	if [ "${JOURNAL_STREAM-}" ] &&
-		[ "$JOURNAL_STREAM" = "$(stat -L -c %d:%i /proc/self/fd/2)" ]; then
-		[ "${SYSTEMD_EXEC_PID-}" != $$ ] || lead=''
-		lead="<$1>$lead"
-	fi
-	printf '%s%s\n' "$lead" "$2" >&2
-}
-
-error() { # MESSAGE
-	say 3 "$1"
-}
-
-warn() { # MESSAGE
-	say 4 "$1"
-}
-
-usage_error() { # MESSAGE
-	error "$1"
-	printf '%s\n' "Try 'raft-backup --help'." >&2
-	exit 2
-}
-
-# Print the completions of the last word.
-complete_words() { # WORD...
-	shift $(($# - 1))
-	case $1 in
-	-*) printf '%s\n' --keep-count= --keep= --metrics= --quiet --help --version ;;
-	*) echo DIR ;;
-	esac
-}
+. cmd/shared/script.sh
 
 parse_options() { # ARG...
 	while getopts :k:m:qhV-: option; do
@@ -57,15 +26,8 @@ parse_options() { # ARG...
 		m:*) metrics=$OPTARG ;;
 		-:metrics=*) metrics=${OPTARG#*=} ;;
 		q:* | -:quiet) quiet=-q ;;
-		h:* | -:help | -:help=all)
-			printf '%s\n' "$usage"
-			exit
-			;;
-		V:* | -:version)
-			version=$(raft-snapshot --version)
-			printf 'raft-backup %s\n' "${version#* }"
-			exit
-			;;
+		h:* | -:help | -:help=all) print_help ;;
+		V:* | -:version) print_version ;;
 		-:keep | -:keep-count | -:metrics)
 			usage_error "option --$OPTARG needs a value after ="
 			;;
@@ -173,29 +135,7 @@ write_metric() (
 	mv -T "$name.new" "$name.prom"
 )
 
-# Process 1 gets only the signals that it traps, and only `wait` lets a trap run at once.
-# When it exits, the kernel ends the other processes.
-if [ $$ -eq 1 ]; then
-	trap 'exit 129' HUP
-	trap 'exit 130' INT
-	trap 'exit 143' TERM
-	sh "$0" "$@" &
-	wait $!
-	exit
-fi
-
-# The other programs are in the same directory as this script.
-bin=$(dirname "$(readlink -f "$0")")
-case :$PATH: in
-*":$bin:"*) ;;
-*) PATH=$bin:$PATH ;;
-esac
-
-if [ "${1-}" = --complete ] && [ $# -gt 1 ]; then
-	complete_words "$@"
-	exit
-fi
-
+begin '--keep-count= --keep= --metrics= --quiet --help --version' DIR "$@"
 keep=14 metrics=${BACKUP_METRICS-} quiet=''
 parse_options "$@"
 shift $((OPTIND - 1))
@@ -207,17 +147,13 @@ case $1 in
 -*) dir=./$1 ;; # So that no program takes it for an option.
 *) dir=$1 ;;
 esac
-if [ ! -d "$dir" ]; then
-	# Its disk may not be mounted, so do not create it.
-	error "$dir: no such directory"
-	exit 3
-fi
+# Its disk may not be mounted, so do not create it.
+[ -d "$dir" ] || fail 3 "$dir: no such directory"
 
 save
 printf '%s\n' "$file"
 remove_leftovers
 remove_oldest
 if [ "$metrics" ] && ! write_metric; then
-	error "$file is saved, but its metric could not be written"
-	exit 1
+	fail 1 "$file is saved, but its metric could not be written"
 fi

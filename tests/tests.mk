@@ -16,8 +16,8 @@ BATS := $(wildcard tests/programs/*.bats tests/programs/library/*.bats)
 # tag `full', and runs only with FULL=1.
 MAIN_BATS = $(patsubst %,tests/programs/%.bats,raft-append raft-append-keys raft-append-text \
 	raft-backup raft-bench raft-cluster raft-dump raft-dump-follow raft-each raft-forget \
-	raft-lock raft-member raft-node raft-node-program raft-once raft-setup raft-snapshot \
-	raft-status invitations commands http keys later cluster-failover cluster-snapshot library \
+	raft-lock raft-member raft-node raft-node-program raft-once raft-setup raft-ship \
+	raft-snapshot raft-status raft-append-resume invitations commands http keys later cluster-failover cluster-snapshot library \
 	$(addprefix library/,arguments calls errors lock member python queue worker))
 MAIN_UNIT_BIN = $(filter-out %/test_outbound_lost,$(UNIT_BIN))
 # The commits of the releases, oldest first.
@@ -101,7 +101,7 @@ RUN_TESTS = python3 -B $(CURDIR)/tests/tools/run_tests.py
 NEW_SEED = $(shell awk 'BEGIN { srand(); printf "%d", 1 + rand() * 999999 }')
 check-now: override SAMPLE := $(if $(FULL),,$(or $(SAMPLE),$(NEW_SEED)))
 check-now: TESTS = $(if $(FULL),$(BATS) $(RELEASED) $(UNIT_BIN) $(HTTP_BIN),\
-	$(MAIN_BATS) $(MAIN_RELEASED) $(MAIN_UNIT_BIN)) $(SCENARIOS)
+	$(MAIN_BATS) $(MAIN_RELEASED) $(MAIN_UNIT_BIN)) $(MODEL_BIN) $(SCENARIOS)
 check-now: export WITHOUT_FULL = $(if $(FULL),,1)
 check-now: EPILOGUE = $(if $(FULL),,--epilogue \
 	'These are the main tests. To run all: make check FULL=1 (best as root; see tests/README.md)')

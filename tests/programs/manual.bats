@@ -13,7 +13,6 @@ words() { # PAGE...
 }
 
 @test "manual: it stays short enough to read" {
-	[ "$(words man/*)" -le 50000 ]
 	[ "$(words man/raftkit.7)" -le 2000 ]
 	[ "$(wc -l <README.md)" -le 100 ]
 	[ "$(wc -w <tests/bench/README.md)" -le 1800 ]

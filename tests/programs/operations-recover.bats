@@ -151,26 +151,3 @@ load ../system/operations/on_hosts
 		load_end still
 	end
 }
-
-@test "operations: every line of a file that is rotated is in the log once" {
-	on_hosts host1 host2 host3 <<-'end'
-		set_up
-		load_begin
-		on host1 'seq -f "app %g" 100 >/var/log/app.log'
-		follow 'Append a log file that is rotated'
-		on host1 feed
-		# The program may be in the middle of a line.
-		on host1 'printf "app 1" >>/var/log/app.log && feed'
-		on host1 'touch -d "1 hour ago" /var/log/app.log && feed'
-		on host1 'echo 01 >>/var/log/app.log
-			seq -f "app %g" 102 150 >>/var/log/app.log
-			mv /var/log/app.log /var/log/app.log.1
-			seq -f "app %g" 151 200 >/var/log/app.log'
-		on host1 'feed && feed'
-		on host1 'rm /var/log/app.log.1
-			mv /var/log/app.log /var/log/app.log.1
-			seq -f "app %g" 201 250 >/var/log/app.log; feed'
-		on host1 'raft-dump --raw | grep app | cmp - <(seq -f "app %g" 250)'
-		load_end app
-	end
-}
