@@ -11,6 +11,7 @@
 #   cluster          the id of the cluster that has the lines
 #   missed           messages about lines that cannot be shipped, until they are printed
 set -eu
+export LC_ALL=C # stat(1) prints the decimal point of the locale.
 
 program=raft-ship
 usage="usage: raft-ship [-k KEY] [OPTION]... --state=DIR FILE
@@ -47,6 +48,7 @@ list_files() {
 	[ ! -f "$file" ] || newest=$(stat -Lc "$format" "$file" 2>/dev/null) || exit $ROTATED
 	set --
 	for name in "$file"[-._][0-9]*; do
+		# shellcheck disable=SC3013 # dash and BusyBox have -ef.
 		case ${name#"$file"} in
 		*[!-._0-9]*) ;;
 		*) [ ! -f "$name" ] || [ "$name" -ef "$file" ] || set -- "$@" "$name" ;;
@@ -110,6 +112,13 @@ forget() { # WHAT_HAPPENED
 	rm "$state/$id.note"
 }
 
+# Whether the last run has shipped all that it tried to, and that was long ago.
+is_at_rest() {
+	[ "$start" -ge 0 ] || return
+	[ "$end" -eq "$size" ] || [ "$id $end" = "$was_current $whole" ] || return
+	[ $(($(date +%s) - $(stat -c %Y "$state/$id.note"))) -gt $QUIET_S ]
+}
+
 # Bring the note of the file up to $new_size and $new_mtime.
 survey() {
 	if [ -e "$state/$id.note" ]; then
@@ -126,8 +135,7 @@ survey() {
 			miss "$name is not shipped: it is a copy, as from copytruncate or gunzip"
 			start=-1
 		fi
-	elif [ "$end" -eq "$size" ] && [ "$start" -ge 0 ] &&
-		[ $((${new_mtime%.*} - ${mtime%.*})) -gt $QUIET_S ]; then
+	elif is_at_rest; then
 		start=$end
 	fi
 	size=$new_size mtime=$new_mtime
@@ -185,7 +193,7 @@ one_pass() { # OPTION...
 		id=${note##*/} id=${id%.note}
 		if [ -e "$note" ] && ! grep -q "^$id:" "$state/files"; then
 			read_note
-			forget "a file of $file was compressed or deleted too early; use delaycompress"
+			forget "a file of $file was compressed, deleted or moved too early; use delaycompress"
 		fi
 	done
 	while IFS=: read -r id new_size new_mtime name; do
@@ -264,9 +272,10 @@ for _ in 1 2 3 4 5 6 7 8 9 10; do
 done
 case $status in
 0) ;;
+7) fail 7 "$file is not shipped; see Long outages in raft-ship(1)" ;;
 8) fail 8 "$file is not shipped; after a restore from a backup, see raft-ship(1)" ;;
 "$ROTATED") fail 1 "$file is not shipped: its files keep changing their names" ;;
-*) fail $status "not all of $file is shipped; the next run continues" ;;
+*) fail "$status" "not all of $file is shipped; the next run continues" ;;
 esac
 [ -e "$state/missed" ] || exit 0
 uniq "$state/missed" | while read -r message; do error "$message"; done

@@ -8,7 +8,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -120,18 +119,21 @@ format(const struct resume_file *f, char text[RESUME_FILE_BYTES])
 
 /* Lock `fd`, and return whether it still has the name `path`: the run that had
  * the lock may have renamed, replaced or removed the file. A file system that
- * has no locks is used without. */
+ * has no locks is used without. flock() would wait for our own parent in
+ * `flock FILE raft-append --resume=FILE`. */
 static bool
 lock(struct resume_file *f, int fd, const char *path)
 {
+	const struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	struct stat own, there;
 
-	if (flock(fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK) {
+	if (fcntl(fd, F_OFD_SETLK, &whole) < 0 &&
+	    (errno == EAGAIN || errno == EACCES)) {
 		if (!f->has_waited)
 			cmd_note(f->cmd, "waiting for another run that uses %s",
 				 f->path);
 		f->has_waited = true;
-		while (flock(fd, LOCK_EX) < 0 && errno == EINTR)
+		while (fcntl(fd, F_OFD_SETLKW, &whole) < 0 && errno == EINTR)
 			continue;
 	}
 	return fstat(fd, &own) == 0 && stat(path, &there) == 0 &&
@@ -285,7 +287,7 @@ load(struct resume_file *f, struct rk_error *err)
 static enum rk_code
 try_open(struct resume_file *f, struct rk_error *err)
 {
-	/* NFS locks only a file that is open for writing. */
+	/* Only a file that is open for writing can be locked. */
 	f->fd = open(f->path, O_RDWR | O_CLOEXEC);
 	if (f->fd < 0)
 		f->fd = open(f->path, O_RDONLY | O_CLOEXEC);

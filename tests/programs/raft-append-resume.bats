@@ -35,6 +35,12 @@ setup() {
 	[ "$(wc -l <second)" -eq 1 ]
 }
 
+@test "raft-append --resume: it does not wait for flock(1) on its file" {
+	echo 1 | raft-append --resume=ck
+	seq 2 | flock ck timeout 20 raft-append --resume=ck
+	[ "$(raft-dump --raw | xargs)" = '1 2' ]
+}
+
 @test "raft-append --resume: a line that a quiet file has cut is appended whole" {
 	printf 'one\nt' >log
 	touch -d '1 minute ago' log

@@ -148,15 +148,31 @@ forbid_reading() {
 }
 
 @test "raft-ship: after an hour without lines it begins a new session" {
-	echo 1 >app.log
-	touch -d '2 hours ago' app.log
+	printf '1\n2' >app.log
 	ship
-	echo 2 >>app.log
+	touch -d '2 hours ago' state/*/*.note
+	echo >>app.log
 	ship
 	echo 3 >>app.log
 	ship
 	raft-dump -J | holds -s '.[0].session != .[1].session and .[1].session == .[2].session'
 	has_shipped '1 2 3'
+}
+
+@test "raft-ship: a locale with a decimal comma changes nothing" {
+	mkdir locales
+	printf '%s\n' LC_NUMERIC 'decimal_point ","' 'thousands_sep ""' 'grouping -1' \
+		'END LC_NUMERIC' >comma
+	printf '%s\n' '<code_set_name> ASCII' CHARMAP '<U002C> \x2c' 'END CHARMAP' >charmap
+	localedef -c -i ./comma -f ./charmap locales/comma 2>/dev/null || true
+	echo 1 >app.log
+	unset LC_ALL
+	[[ $(LOCPATH=$PWD/locales LC_NUMERIC=comma stat -c %.9Y app.log) == *,* ]] ||
+		skip 'localedef cannot make a locale'
+	LOCPATH=$PWD/locales LC_NUMERIC=comma ship
+	echo 2 >>app.log
+	ship
+	has_shipped '1 2'
 }
 
 @test "raft-ship: a file may come later, have an odd name, and share the state" {
