@@ -109,7 +109,7 @@ check_leader(const struct core *c)
 		stream_check(s, &view);
 		assert(s->target != c->settings.id);
 		assert(s->state != STREAM_SHUTDOWN);
-		assert(s->round <= lead->round);
+		assert(s->reads.round <= lead->round);
 		if (i > 0)
 			assert(lead->streams[i - 1].target < s->target);
 		assert(id_set_contains(&members, s->target) ==
@@ -221,8 +221,8 @@ trail(const struct core *c, rk_index to)
 static bool
 is_catching_up(const struct core *c, const struct stream *s)
 {
-	return s->behind_snapshot &&
-	       c->now_ms - s->progress_ms <
+	return s->pace.behind_snapshot &&
+	       c->now_ms - s->pace.progress_ms <
 		       CATCH_UP_TIMEOUTS * c->settings.election_timeout_max_ms;
 }
 

@@ -17,19 +17,19 @@ show_stream(const struct core *c, const struct stream *s,
 		.next = s->next,
 		.inflight_requests = s->window.count,
 		.inflight_bytes = s->window.bytes,
-		.bytes_per_second = pace_rate(&s->pace, c->now_ms),
+		.bytes_per_second = pace_rate(&s->pace.link, c->now_ms),
 		.since_ms = s->since_ms,
 		.contact_ms = s->contact_ms,
 		.voter = configuration_is_voter(state_configuration(c),
 						s->target),
-		.is_spared = s->is_spared,
-		.is_failing = s->failures != 0,
-		.is_slow = s->slow_at != 0,
-		.errors = s->errors,
-		.retries = s->retries,
-		.rejections = s->rejections,
-		.backwards = s->backwards,
-		.owed = s->owed,
+		.is_spared = s->witness.is_spared,
+		.is_failing = s->backoff.failures != 0,
+		.is_slow = s->pace.slow_at != 0,
+		.errors = s->counters.errors,
+		.retries = s->counters.retries,
+		.rejections = s->counters.rejections,
+		.backwards = s->counters.backwards,
+		.owed = s->rollback.owed,
 	};
 }
 
@@ -133,7 +133,7 @@ core_has_member_before(const struct core *c, rk_index index)
 	size_t i;
 
 	for (i = 0; c->role == ROLE_LEADER && i < c->lead.stream_count; i++) {
-		if (!c->lead.streams[i].is_spared &&
+		if (!c->lead.streams[i].witness.is_spared &&
 		    c->lead.streams[i].match + 1 < index)
 			return true;
 	}

@@ -105,8 +105,9 @@ confirmed_round(const struct core *c)
 	size_t i;
 
 	for (i = 0; i < c->lead.stream_count; i++)
-		values[count++] = (struct quorum_value){
-			c->lead.streams[i].target, c->lead.streams[i].round};
+		values[count++] =
+			(struct quorum_value){c->lead.streams[i].target,
+					      c->lead.streams[i].reads.round};
 	values[count++] = (struct quorum_value){c->settings.id, c->lead.round};
 	return quorum_reached(state_configuration(c), values, count);
 }

@@ -215,10 +215,11 @@ replication_on_append_reply(struct core *c, const struct message *m)
 static bool
 has_lost_entries(struct stream *s, const struct message *m)
 {
-	if (s->check_request == 0 || m->request < s->check_request)
+	if (s->rollback.check_request == 0 ||
+	    m->request < s->rollback.check_request)
 		return false;
-	s->check_request = 0;
-	return m->as.heartbeat_reply.last < s->check_match;
+	s->rollback.check_request = 0;
+	return m->as.heartbeat_reply.last < s->rollback.check_match;
 }
 
 void
@@ -229,18 +230,18 @@ replication_on_heartbeat_reply(struct core *c, const struct message *m)
 
 	if (s == NULL || reply->round > c->lead.round)
 		return;
-	s->received = reply->last;
+	s->pace.received = reply->last;
 	step(c, s, (struct stream_event){.type = STREAM_EV_HEARD});
 	/* An answer to the newest round also settles those that were lost. */
-	if (reply->round >= s->asked)
-		s->unanswered = 0;
-	else if (reply->round > s->round && s->unanswered > 0)
-		s->unanswered--;
-	if (reply->round > s->round)
-		s->round = reply->round;
-	s->owes = reply->owes;
+	if (reply->round >= s->reads.asked)
+		s->reads.unanswered = 0;
+	else if (reply->round > s->reads.round && s->reads.unanswered > 0)
+		s->reads.unanswered--;
+	if (reply->round > s->reads.round)
+		s->reads.round = reply->round;
+	s->rollback.owes = reply->owes;
 	if (has_lost_entries(s, m)) {
-		s->backwards++;
+		s->counters.backwards++;
 		reset_stream(c, s);
 	}
 }
@@ -334,10 +335,11 @@ heartbeat(struct core *c, struct stream *s, bool now)
 	send = state_request(c, MESSAGE_HEARTBEAT, s->target);
 	send->message.stream = s->id;
 	send->message.as.heartbeat.commit =
-		s->owed > 0 ? s->owed : stream_heartbeat_commit(s, &view);
-	if (s->check_request == 0) {
-		s->check_request = send->message.request;
-		s->check_match = s->match;
+		s->rollback.owed > 0 ? s->rollback.owed
+				     : stream_heartbeat_commit(s, &view);
+	if (s->rollback.check_request == 0) {
+		s->rollback.check_request = send->message.request;
+		s->rollback.check_match = s->match;
 	}
 	send->message.as.heartbeat.round = c->lead.round;
 	send->message.held.index = presumed_match(s);
@@ -368,7 +370,8 @@ count_sufficient(const struct core *c)
 		if (quorum_reached(state_configuration(c), values, count + 1) ==
 		    lead->round)
 			break;
-		values[count + 1] = (struct quorum_value){s->target, s->round};
+		values[count + 1] =
+			(struct quorum_value){s->target, s->reads.round};
 	}
 	return count;
 }
@@ -386,10 +389,10 @@ answers_heartbeats(const struct core *c, const struct stream *s)
 static void
 ask(struct core *c, struct stream *s)
 {
-	if (s->unanswered == ROUNDS_UNANSWERED)
+	if (s->reads.unanswered == ROUNDS_UNANSWERED)
 		return;
-	s->unanswered++;
-	s->asked = c->lead.round;
+	s->reads.unanswered++;
+	s->reads.asked = c->lead.round;
 	heartbeat(c, s, true);
 }
 
@@ -406,11 +409,12 @@ replication_begin_round(struct core *c)
 	lead->round_ms = c->now_ms;
 	for (i = 0; i < lead->stream_count; i++) {
 		struct stream *s = &lead->streams[i];
-		const bool is_needed = i < sufficient && s->round == previous;
+		const bool is_needed =
+			i < sufficient && s->reads.round == previous;
 
-		if ((is_quick || s->is_narrow) && !is_needed &&
+		if ((is_quick || s->pace.is_narrow) && !is_needed &&
 		    answers_heartbeats(c, s)) {
-			s->left_out = lead->round;
+			s->reads.left_out = lead->round;
 			lead->widen_ms = c->now_ms + ROUND_QUICK_MS;
 			continue;
 		}
@@ -429,7 +433,7 @@ widen_round(struct core *c)
 		return;
 	lead->widen_ms = 0;
 	for (i = 0; i < lead->stream_count; i++) {
-		if (lead->streams[i].left_out == lead->round)
+		if (lead->streams[i].reads.left_out == lead->round)
 			ask(c, &lead->streams[i]);
 	}
 }
@@ -458,7 +462,7 @@ drop_removed(struct core *c)
 		struct leaving leaving = lead->leaving[i];
 
 		if (leaving.index != 0 && leaving.index <= c->commit &&
-		    (lead->streams[i].commit_sent >= leaving.index ||
+		    (lead->streams[i].heartbeat.commit_sent >= leaving.index ||
 		     leaving.until_ms <= c->now_ms))
 			drop(c, i);
 		else
@@ -490,14 +494,15 @@ send_snapshot(struct core *c, const struct stream *s)
 		.stream = s->id,
 		.request = ++c->last_request,
 		.meta = c->ledger.snapshot,
-		.is_bare = s->skip_to != 0,
+		.is_bare = s->witness.skip_to != 0,
 	};
 
 	if (send.is_bare) {
-		send.meta.last.index = s->skip_to;
-		send.meta.last.term = ledger_term(&c->ledger, s->skip_to);
+		send.meta.last.index = s->witness.skip_to;
+		send.meta.last.term =
+			ledger_term(&c->ledger, s->witness.skip_to);
 		send.meta.configuration =
-			*ledger_configuration(&c->ledger, s->skip_to);
+			*ledger_configuration(&c->ledger, s->witness.skip_to);
 	}
 	effects_snapshot_send(&c->out, &send);
 }

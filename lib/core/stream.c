@@ -130,14 +130,14 @@ has_room(const struct stream *s, const struct core_settings *settings,
 	if (s->state == STREAM_LAGGING &&
 	    (s->as.lagging.probing || s->as.lagging.throttled))
 		return false;
-	if (s->is_witness &&
+	if (s->witness.is_target &&
 	    s->window.bytes + bytes >
 		    CORE_WITNESS_PAYLOADS * settings->max_payload_bytes)
 		return false;
 	return s->window.count < settings->max_inflight_requests &&
 	       s->window.bytes + bytes <= settings->max_inflight_bytes &&
 	       s->window.bytes - s->window.requests[0].bytes + bytes <=
-		       pace_window_bytes(&s->pace);
+		       pace_window_bytes(&s->pace.link);
 }
 
 /* The end of the next payload. Before `match` is proven, the target will
@@ -151,7 +151,7 @@ payload_end(const struct stream *s, const struct stream_view *v,
 	rk_index to = v->ledger->last + 1;
 
 	*bytes = 0;
-	if (s->next == to || s->is_spared)
+	if (s->next == to || s->witness.is_spared)
 		return s->next;
 	if (to - s->next > max_entries)
 		to = s->next + max_entries;
@@ -159,7 +159,7 @@ payload_end(const struct stream *s, const struct stream_view *v,
 	if (s->state == STREAM_LAGGING && s->as.lagging.throttled)
 		max_bytes /= 4;
 	return ledger_fit(v->ledger, s->next, to,
-			  pace_request_bytes(&s->pace, max_bytes), bytes);
+			  pace_request_bytes(&s->pace.link, max_bytes), bytes);
 }
 
 /* How long an append may make no progress. */
@@ -171,9 +171,9 @@ timeout_ms(const struct stream *s, const struct core_settings *settings,
 
 	/* A tunnel may take a large entry at once, and hide its progress. */
 	if (bytes > PACE_LEAST_BYTES)
-		ms <<= s->timeouts;
+		ms <<= s->backoff.timeouts;
 	/* A slow disk may have to finish another write first. */
-	return s->slow_at != 0 ? ms + 2 * settings->disk_timeout_ms : ms;
+	return s->pace.slow_at != 0 ? ms + 2 * settings->disk_timeout_ms : ms;
 }
 
 /* Whether a slow target replied to `r` in less than half of the normal timeout.
@@ -227,10 +227,10 @@ stream_append(struct stream *s, const struct stream_view *v, uint64_t request)
 	if (!probe)
 		s->next = to;
 	/* The target commits no further than the last entry of this request. */
-	s->commit_sent = v->commit < to ? v->commit : to - 1;
-	s->commit_sent_ms = v->now_ms;
-	s->commit_ms = 0;
-	s->retries += s->failures > 0;
+	s->heartbeat.commit_sent = v->commit < to ? v->commit : to - 1;
+	s->heartbeat.commit_sent_ms = v->now_ms;
+	s->heartbeat.commit_ms = 0;
+	s->counters.retries += s->backoff.failures > 0;
 	return action;
 }
 
@@ -243,17 +243,18 @@ stream_heartbeat_commit(const struct stream *s, const struct stream_view *v)
 bool
 stream_heartbeat(struct stream *s, const struct stream_view *v, bool now)
 {
-	bool commit_due = s->commit_ms != 0 && s->commit_ms <= v->now_ms;
+	bool commit_due = s->heartbeat.commit_ms != 0 &&
+			  s->heartbeat.commit_ms <= v->now_ms;
 
 	if (s->state == STREAM_SHUTDOWN ||
-	    (s->heartbeat_ms > v->now_ms && !commit_due && !now))
+	    (s->heartbeat.due_ms > v->now_ms && !commit_due && !now))
 		return false;
 	/* Heartbeats that were missed are not sent later. */
-	s->heartbeat_ms = v->now_ms + v->settings->heartbeat_interval_ms;
-	s->commit_ms = 0;
-	if (stream_heartbeat_commit(s, v) > s->commit_sent)
-		s->commit_sent = stream_heartbeat_commit(s, v);
-	s->commit_sent_ms = v->now_ms;
+	s->heartbeat.due_ms = v->now_ms + v->settings->heartbeat_interval_ms;
+	s->heartbeat.commit_ms = 0;
+	if (stream_heartbeat_commit(s, v) > s->heartbeat.commit_sent)
+		s->heartbeat.commit_sent = stream_heartbeat_commit(s, v);
+	s->heartbeat.commit_sent_ms = v->now_ms;
 	return true;
 }
 
@@ -266,15 +267,15 @@ stream_is_caught_up(const struct stream *s, const struct stream_view *v)
 uint64_t
 stream_deadline_ms(const struct stream *s)
 {
-	uint64_t deadline_ms = s->heartbeat_ms;
+	uint64_t deadline_ms = s->heartbeat.due_ms;
 	uint64_t ms;
 
 	if (s->state == STREAM_SHUTDOWN)
 		return UINT64_MAX;
-	if (s->commit_ms != 0 && s->commit_ms < deadline_ms)
-		deadline_ms = s->commit_ms;
-	if (s->retry_ms != 0 && s->retry_ms < deadline_ms)
-		deadline_ms = s->retry_ms;
+	if (s->heartbeat.commit_ms != 0 && s->heartbeat.commit_ms < deadline_ms)
+		deadline_ms = s->heartbeat.commit_ms;
+	if (s->backoff.retry_ms != 0 && s->backoff.retry_ms < deadline_ms)
+		deadline_ms = s->backoff.retry_ms;
 	ms = window_deadline_ms(&s->window);
 	if (ms < deadline_ms)
 		deadline_ms = ms;
@@ -373,28 +374,31 @@ fail(struct stream *s, const struct stream_view *v)
 	uint64_t max_ms = v->settings->election_timeout_min_ms;
 	uint64_t pause_ms =
 		v->settings->heartbeat_interval_ms
-		<< (s->failures < FAILURES_MAX ? s->failures : FAILURES_MAX);
+		<< (s->backoff.failures < FAILURES_MAX ? s->backoff.failures
+						       : FAILURES_MAX);
 	/* The node's own timer may be a little earlier. */
 	const bool is_late = window_deadline_ms(&s->window) <=
 			     v->now_ms + v->settings->request_timeout_ms / 8;
 
 	if (pause_ms > max_ms)
 		pause_ms = max_ms;
-	pause_ms = prng_range(&s->jitter, pause_ms / 2, pause_ms + 1);
-	s->failures++;
-	s->errors++;
-	s->retry_ms = v->now_ms + pause_ms;
-	s->silent = v->now_ms - s->contact_ms >
-		    2 * v->settings->heartbeat_interval_ms;
+	pause_ms = prng_range(&s->backoff.jitter, pause_ms / 2, pause_ms + 1);
+	s->backoff.failures++;
+	s->counters.errors++;
+	s->backoff.retry_ms = v->now_ms + pause_ms;
+	s->backoff.silent = v->now_ms - s->contact_ms >
+			    2 * v->settings->heartbeat_interval_ms;
 	/* The target had received the entries in time, so its disk is slow.
 	 * With the usual deadline the same entries, and new ones, would be sent
 	 * again and again. */
-	if (is_late && !s->silent && s->received >= s->window.requests[0].last)
-		s->slow_at = v->ledger->last;
-	else if (is_late && !s->silent && s->timeouts < DOUBLINGS_MAX)
-		s->timeouts++;
-	s->pace = (struct pace){.extra_bytes = 0};
-	s->is_narrow = false;
+	if (is_late && !s->backoff.silent &&
+	    s->pace.received >= s->window.requests[0].last)
+		s->pace.slow_at = v->ledger->last;
+	else if (is_late && !s->backoff.silent &&
+		 s->backoff.timeouts < DOUBLINGS_MAX)
+		s->backoff.timeouts++;
+	s->pace.link = (struct pace){.extra_bytes = 0};
+	s->pace.is_narrow = false;
 	return restart(s);
 }
 
@@ -404,16 +408,16 @@ raise_match(struct stream *s, const struct stream_view *v, rk_index match)
 	bool advanced = match > s->match || !s->proven;
 
 	if (advanced)
-		s->progress_ms = v->now_ms;
+		s->pace.progress_ms = v->now_ms;
 	if (match > s->match)
 		s->match = match;
 	s->proven = true;
-	if (s->match >= s->owed)
-		s->owed = 0;
+	if (s->match >= s->rollback.owed)
+		s->rollback.owed = 0;
 	if (s->next <= s->match)
 		s->next = s->match + 1;
-	s->failures = s->timeouts = 0;
-	s->retry_ms = 0;
+	s->backoff.failures = s->backoff.timeouts = 0;
+	s->backoff.retry_ms = 0;
 	return advanced ? STREAM_UPDATE_MATCH_INDEX : 0;
 }
 
@@ -428,14 +432,14 @@ throttle(struct stream *s, const struct stream_view *v, rk_index gained)
 		THROTTLE_FACTOR * (v->now_ms - s->as.lagging.sent_ms);
 	rk_index grown = v->ledger->last - s->as.lagging.last;
 
-	s->as.lagging.throttled = !s->is_narrow &&
+	s->as.lagging.throttled = !s->pace.is_narrow &&
 				  v->commit > s->as.lagging.commit &&
 				  v->commit > s->match &&
 				  2 * (THROTTLE_FACTOR + 1) * grown <= gained;
 	if (s->as.lagging.throttled && s->window.count == 0)
-		s->retry_ms = v->now_ms + (pause_ms < THROTTLE_MAX_MS
-						   ? pause_ms
-						   : THROTTLE_MAX_MS);
+		s->backoff.retry_ms = v->now_ms + (pause_ms < THROTTLE_MAX_MS
+							   ? pause_ms
+							   : THROTTLE_MAX_MS);
 }
 
 /* The target has the entries up to `last`. A heartbeat tells that before the
@@ -448,7 +452,7 @@ note_arrivals(struct stream *s, const struct stream_view *v, rk_index last)
 	for (; r < s->window.requests + s->window.count && r->last <= last;
 	     r++) {
 		if (!r->has_arrived)
-			pace_note(&s->pace, v->settings,
+			pace_note(&s->pace.link, v->settings,
 				  (struct pace_arrival){r->bytes,
 							r->inflight_bytes,
 							r->sent_ms},
@@ -471,7 +475,7 @@ progressed(struct stream *s, const struct stream_view *v,
 	if (s->window.count == 0 || r->number != ev->request ||
 	    ev->moved_ms > v->now_ms)
 		return;
-	s->is_narrow = ev->is_narrow;
+	s->pace.is_narrow = ev->is_narrow;
 	/* Pipelined requests wait unread while the target writes the oldest.
 	 * That time must not shrink them, as each costs a sync. */
 	waits_for_disk = r->has_arrived && v->now_ms >= ev->moved_ms + IDLE_MS;
@@ -495,12 +499,12 @@ acked(struct stream *s, const struct stream_view *v,
 	if (r == NULL || ev->match > r->last)
 		return 0; /* A stale or unsolicited reply. */
 	last = r->last;
-	s->is_watched = ev->is_watched;
+	s->heartbeat.is_watched = ev->is_watched;
 	/* Only entries that are new to the target show that its disk is fast
 	 * again. */
-	if (r->prev >= s->slow_at && ev->match > r->prev &&
+	if (r->prev >= s->pace.slow_at && ev->match > r->prev &&
 	    stream_is_quick(r, v))
-		s->slow_at = 0;
+		s->pace.slow_at = 0;
 	reports = raise_match(s, v, ev->match);
 	if (ev->match < last)
 		return reports | restart(s); /* It accepted only a part. */
@@ -523,13 +527,13 @@ rejected(struct stream *s, const struct stream_view *v,
 
 	if (r == NULL)
 		return 0;
-	s->rejections++;
+	s->counters.rejections++;
 	if (r->prev <= s->match) {
 		/* The target rejects an entry at or before `match`. That proves
 		 * a rollback only if the entry was proven when the request was
 		 * sent; otherwise the reply may just be stale. */
 		if (r->was_proven) {
-			s->backwards++;
+			s->counters.backwards++;
 			reports = STREAM_ROLLED_BACK;
 		}
 		return fail(s, v) | reports;
@@ -542,8 +546,8 @@ rejected(struct stream *s, const struct stream_view *v,
 	assert(next <= r->prev);
 	reports = restart(s);
 	s->next = next > s->match ? next : s->match + 1;
-	s->failures = 0;
-	s->retry_ms = 0;
+	s->backoff.failures = 0;
+	s->backoff.retry_ms = 0;
 	return reports;
 }
 
@@ -554,7 +558,7 @@ lost(struct stream *s, const struct stream_view *v,
 	if (ev->request == 0 ? s->window.count == 0
 			     : window_find(&s->window, ev->request) == NULL) {
 		/* A heartbeat, or a request from before a restart. */
-		s->errors++;
+		s->counters.errors++;
 		return 0;
 	}
 	return fail(s, v);
@@ -578,7 +582,7 @@ installed(struct stream *s, const struct stream_view *v,
 	    ev->match > v->ledger->last)
 		return 0;
 	reports = raise_match(s, v, ev->match);
-	s->behind_snapshot = true;
+	s->pace.behind_snapshot = true;
 	return reports | restart(s);
 }
 
@@ -590,14 +594,15 @@ update_commit(struct stream *s, const struct stream_view *v)
 {
 	rk_index commit = stream_heartbeat_commit(s, v);
 
-	if (commit <= s->commit_sent || s->commit_ms != 0)
+	if (commit <= s->heartbeat.commit_sent || s->heartbeat.commit_ms != 0)
 		return;
-	if (s->is_watched)
-		s->commit_ms = s->commit_sent_ms + COMMIT_DELAY_MS;
-	else if (commit - s->commit_sent < BUSY_ENTRIES)
-		s->commit_ms = v->now_ms + COMMIT_DELAY_MS;
+	if (s->heartbeat.is_watched)
+		s->heartbeat.commit_ms =
+			s->heartbeat.commit_sent_ms + COMMIT_DELAY_MS;
+	else if (commit - s->heartbeat.commit_sent < BUSY_ENTRIES)
+		s->heartbeat.commit_ms = v->now_ms + COMMIT_DELAY_MS;
 	else
-		s->commit_ms = v->now_ms + BUSY_DELAY_MS;
+		s->heartbeat.commit_ms = v->now_ms + BUSY_DELAY_MS;
 }
 
 static void
@@ -605,9 +610,9 @@ heard(struct stream *s, const struct stream_view *v)
 {
 	s->contact_ms = v->now_ms;
 	/* The target is back, so end the backoff. */
-	if (s->silent)
-		s->retry_ms = 0;
-	s->silent = false;
+	if (s->backoff.silent)
+		s->backoff.retry_ms = 0;
+	s->backoff.silent = false;
 }
 
 static unsigned int
@@ -629,7 +634,7 @@ sending_step(struct stream *s, const struct stream_view *v,
 	case STREAM_EV_HEARD:
 		/* An unproven log may end in entries of another leader. */
 		if (s->proven)
-			note_arrivals(s, v, s->received);
+			note_arrivals(s, v, s->pace.received);
 		break;
 	case STREAM_EV_REPLICATE: /* stream_next() sees the new entries. */
 	case STREAM_EV_UPDATE_COMMIT_INDEX:
@@ -654,7 +659,7 @@ snapshotting_step(struct stream *s, const struct stream_view *v,
 			return 0;
 		return fail(s, v);
 	case STREAM_EV_LOST: /* The node retries chunks itself. */
-		s->errors++;
+		s->counters.errors++;
 		return 0;
 	case STREAM_EV_UPDATE_COMMIT_INDEX:
 	case STREAM_EV_ACKED:
@@ -675,19 +680,20 @@ static unsigned int
 update_state(struct stream *s, const struct stream_view *v)
 {
 	uint64_t behind = v->ledger->last - s->match;
-	bool near = s->is_spared ||
+	bool near = s->witness.is_spared ||
 		    behind <= v->settings->replication_lag_threshold;
 
 	/* Compare the number of entries first, because counting bytes takes
 	 * time. */
-	if (s->behind_snapshot && behind <= v->settings->trailing_entries &&
+	if (s->pace.behind_snapshot &&
+	    behind <= v->settings->trailing_entries &&
 	    ledger_trail(v->ledger, v->ledger->last,
 			 v->settings->trailing_entries,
 			 v->settings->trailing_bytes) <= s->match)
-		s->behind_snapshot = false;
+		s->pace.behind_snapshot = false;
 	if (s->state == STREAM_LAGGING && s->proven && !s->as.lagging.probing &&
 	    near) {
-		s->retry_ms = 0;
+		s->backoff.retry_ms = 0;
 		return become(s, STREAM_LINE_RATE);
 	}
 	if (s->state == STREAM_LINE_RATE && !near)
@@ -707,10 +713,11 @@ stream_init(struct stream *s, rk_id target, uint64_t id,
 		.state = STREAM_LAGGING,
 		.next = v->ledger->last + 1,
 		.since_ms = v->now_ms,
-		.heartbeat_ms = v->now_ms + v->settings->heartbeat_interval_ms,
+		.heartbeat.due_ms =
+			v->now_ms + v->settings->heartbeat_interval_ms,
 		.as.lagging.probing = true,
 	};
-	prng_init(&s->jitter, v->settings->seed ^ id);
+	prng_init(&s->backoff.jitter, v->settings->seed ^ id);
 }
 
 void
@@ -719,20 +726,14 @@ stream_reset(struct stream *s, uint64_t id, const struct stream_view *v)
 	struct stream old = *s;
 
 	stream_init(s, old.target, id, v);
-	s->owed = old.match < v->commit ? old.match : v->commit;
-	if (s->owed < old.owed)
-		s->owed = old.owed;
-	s->failures = old.failures;
-	s->retry_ms = old.retry_ms;
-	s->round = old.round;
-	s->left_out = old.left_out;
-	s->asked = old.asked;
-	s->unanswered = old.unanswered;
+	s->rollback.owed = old.match < v->commit ? old.match : v->commit;
+	if (s->rollback.owed < old.rollback.owed)
+		s->rollback.owed = old.rollback.owed;
+	s->backoff.failures = old.backoff.failures;
+	s->backoff.retry_ms = old.backoff.retry_ms;
+	s->reads = old.reads;
 	s->contact_ms = old.contact_ms;
-	s->errors = old.errors;
-	s->retries = old.retries;
-	s->rejections = old.rejections;
-	s->backwards = old.backwards;
+	s->counters = old.counters;
 }
 
 unsigned int
@@ -773,17 +774,18 @@ stream_next(struct stream *s, const struct stream_view *v, uint64_t request,
 	struct stream_action action = {.type = STREAM_SENDS_NOTHING};
 
 	if (s->state == STREAM_SHUTDOWN || s->state == STREAM_SNAPSHOTTING ||
-	    s->retry_ms > v->now_ms)
+	    s->backoff.retry_ms > v->now_ms)
 		return action;
-	s->retry_ms = 0;
-	if (s->next > v->ledger->compacted.index && s->skip_to == 0) {
+	s->backoff.retry_ms = 0;
+	if (s->next > v->ledger->compacted.index && s->witness.skip_to == 0) {
 		action = stream_append(s, v, request);
 	} else if (s->window.count == 0 && may_send_snapshot(s, v)) {
 		*reports |= become(s, STREAM_SNAPSHOTTING);
 		s->as.snapshotting.request = request;
 		s->as.snapshotting.index =
-			s->skip_to != 0 ? s->skip_to
-					: v->ledger->snapshot.last.index;
+			s->witness.skip_to != 0
+				? s->witness.skip_to
+				: v->ledger->snapshot.last.index;
 		action.type = STREAM_SENDS_SNAPSHOT;
 	}
 	stream_check(s, v);

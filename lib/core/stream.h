@@ -94,58 +94,99 @@ struct stream_view {
 	bool witness_leads; /* It has no snapshot to send. */
 };
 
-struct stream {
-	rk_id target;
-	uint64_t id; /* Unique among all streams of this process. */
-	enum stream_state state;
-	rk_index match;
-	rk_index next;
-	bool proven; /* The target has acknowledged `match`; else it is 0. */
-	bool behind_snapshot; /* It is catching up after a snapshot. */
-	bool is_witness;      /* Set by spare_pump(). */
-	/* For a witness, set by spare_pump(): send it no entries; and if not 0,
-	 * send it a snapshot without a payload up to this entry. */
-	bool is_spared;
-	rk_index skip_to;
-	uint64_t progress_ms; /* When `match` last advanced; 0: never. */
-	struct window window; /* Empty while snapshotting. */
-	struct pace pace;
-	bool is_narrow; /* As in the last event_peer_progress. */
-	/* After a failure nothing is sent before `retry_ms`. */
-	uint64_t failures; /* Number of failures in a row. */
-	uint64_t timeouts; /* Those of them with entries that did not arrive. */
-	uint64_t retry_ms;
-	bool silent; /* The target had been silent for some time. */
+/* How much to send at a time. No field here is evidence for a commit. */
+struct stream_pace {
+	struct pace link;  /* Starts from nothing after each failure. */
+	bool is_narrow;    /* As in the last event_peer_progress. */
+	rk_index received; /* The target's last entry, perhaps not on disk. */
 	/* If not 0, the target's disk is slow: it received entries in time, but
 	 * acknowledged them too late. The value is the leader's last index at
 	 * that time. */
 	rk_index slow_at;
-	/* Heartbeats have timers of their own. */
-	uint64_t heartbeat_ms; /* When the next one is due. */
-	uint64_t commit_ms;    /* When to send `commit` at the latest; or 0. */
-	rk_index commit_sent;  /* The newest commit index sent. */
-	uint64_t commit_sent_ms; /* When `commit_sent` was sent. */
-	bool is_watched;         /* See message_append_reply. */
-	uint64_t round;          /* The newest read round it acknowledged. */
-	uint64_t left_out;       /* The newest round that did not need it. */
-	uint64_t asked;          /* The newest round that it was asked for. */
-	unsigned int unanswered; /* Rounds that it has not answered. */
-	rk_index received;       /* Its last entry, perhaps not on disk yet. */
-	uint64_t since_ms;       /* When the stream began. */
-	uint64_t contact_ms;     /* When it last replied; 0: never. */
-	uint64_t errors;         /* Total number of failed requests. */
-	uint64_t retries;        /* Total number of retries. */
-	uint64_t rejections;     /* Total number of rejected appends. */
-	uint64_t backwards;      /* How often it lost acknowledged entries. */
-	/* The last committed entry that the target acknowledged to the previous
-	 * stream and then lost. 0: none, or it has recovered them all. */
-	rk_index owed;
-	bool owes; /* As in its last reply to a heartbeat. */
-	/* A heartbeat in flight, and `match` when it was sent, to detect a
-	 * rollback. 0: none. */
+	/* The leader keeps its log for a target that catches up after a
+	 * snapshot, as long as `match` advances. */
+	bool behind_snapshot;
+	uint64_t progress_ms; /* When `match` last advanced; 0: never. */
+};
+
+/* After a failure, no append or snapshot is sent before `retry_ms`. An
+ * acknowledgement ends the backoff. */
+struct stream_backoff {
+	uint64_t failures; /* In a row. */
+	uint64_t timeouts; /* Those of them with entries that did not arrive. */
+	uint64_t retry_ms;
+	bool silent; /* The target had been silent: any reply ends the pause. */
+	struct prng jitter;
+};
+
+/* Heartbeats go out in every state but the last, and ignore the backoff. */
+struct stream_heartbeat {
+	uint64_t due_ms;
+	uint64_t commit_ms;   /* When to send `commit` at the latest; or 0. */
+	rk_index commit_sent; /* The newest commit index sent, and when. */
+	uint64_t commit_sent_ms;
+	bool is_watched; /* See message_append_reply. */
+};
+
+/* The rounds of ReadIndex. None of these is above the leader's round, and only
+ * a reply raises `round`. */
+struct stream_reads {
+	uint64_t round;          /* The newest that the target acknowledged. */
+	uint64_t asked;          /* The newest that it was asked for. */
+	uint64_t left_out;       /* The newest that did not need it. */
+	unsigned int unanswered; /* How many it has not answered. */
+};
+
+/* Set by spare_pump(); all zero unless the target is a witness. */
+struct stream_witness {
+	bool is_target;
+	bool is_spared;   /* Send it no entries. */
+	rk_index skip_to; /* If not 0: send a bare snapshot up to this entry. */
+};
+
+/* Raft assumes that a disk keeps what it has acknowledged. If one does not, the
+ * stream is replaced by a new one, since `match` never decreases. */
+struct stream_rollback {
+	/* A heartbeat in flight, and `match` when it was sent; 0: none. */
 	uint64_t check_request;
 	rk_index check_match;
-	struct prng jitter;
+	/* The last committed entry that the target acknowledged to the previous
+	 * stream and then lost. 0, or above `match`. */
+	rk_index owed;
+	bool owes; /* As in its last reply to a heartbeat. */
+};
+
+/* For the status. They only grow, and no decision reads them. */
+struct stream_counters {
+	uint64_t errors; /* Failed requests. */
+	uint64_t retries;
+	uint64_t rejections;
+	uint64_t backwards; /* Rollbacks. */
+};
+
+struct stream {
+	rk_id target;
+	uint64_t id; /* Unique among all streams of this process. */
+
+	/* The protocol: match < next <= the leader's last index + 1. */
+	enum stream_state state;
+	rk_index match;
+	rk_index next;
+	bool proven; /* The target has acknowledged `match`; else it is 0. */
+	struct window window; /* Empty while snapshotting. */
+	/* A leader that has no recent contact with a majority steps down. */
+	uint64_t since_ms;   /* When the stream began. */
+	uint64_t contact_ms; /* When the target last replied; 0: never. */
+
+	struct stream_pace pace;
+	struct stream_backoff backoff;
+	struct stream_heartbeat heartbeat;
+	struct stream_reads reads;
+	struct stream_witness witness;
+	struct stream_rollback rollback;
+	struct stream_counters counters;
+
+	/* Of the current state; zeroed by each transition. */
 	union {
 		struct {
 			bool probing; /* Send one request at a time. */

@@ -43,7 +43,7 @@ struct data_members {
 static bool
 is_up(const struct core *c, const struct stream *s)
 {
-	return s->proven && s->failures == 0 &&
+	return s->proven && s->backoff.failures == 0 &&
 	       s->state != STREAM_SNAPSHOTTING &&
 	       c->now_ms - s->contact_ms < c->settings.election_timeout_min_ms;
 }
@@ -132,7 +132,8 @@ have_caught_up(const struct core *c, const struct data_members *d)
 static bool
 needs_entries(const struct core *c, const struct stream *w)
 {
-	return w->match < c->lead.term_start || w->owed != 0 || w->owes ||
+	return w->match < c->lead.term_start || w->rollback.owed != 0 ||
+	       w->rollback.owes ||
 	       w->match < ledger_configuration(&c->ledger, c->ledger.last)
 				  ->index ||
 	       c->lead.transfer_to == w->target;
@@ -162,7 +163,7 @@ should_skip(const struct core *c, const struct stream *w, rk_index to)
 		return false;
 	if (w->next <= c->ledger.compacted.index)
 		return true;
-	if (!w->is_spared)
+	if (!w->witness.is_spared)
 		return ledger_fit(&c->ledger, w->next, to + 1, max_bytes,
 				  &bytes) <= to;
 	/* A leader that has just started does not know what it may skip. Keep
@@ -170,7 +171,7 @@ should_skip(const struct core *c, const struct stream *w, rk_index to)
 	if (w->match < c->ledger.snapshot.last.index)
 		return to >= c->ledger.snapshot.last.index;
 	return to > c->lead.sparing.skippable &&
-	       c->now_ms - w->progress_ms >= FORWARD_MS;
+	       c->now_ms - w->pace.progress_ms >= FORWARD_MS;
 }
 
 void
@@ -183,9 +184,9 @@ spare_pump(struct core *c)
 	size_t i;
 
 	for (i = 0; i < c->lead.stream_count; i++) {
-		c->lead.streams[i].is_witness = &c->lead.streams[i] == w;
-		c->lead.streams[i].is_spared = false;
-		c->lead.streams[i].skip_to = 0;
+		c->lead.streams[i].witness.is_target = &c->lead.streams[i] == w;
+		c->lead.streams[i].witness.is_spared = false;
+		c->lead.streams[i].witness.skip_to = 0;
 	}
 	if (w == NULL) {
 		*p = (struct sparing){.is_on = false};
@@ -197,11 +198,11 @@ spare_pump(struct core *c)
 		note_trouble(c);
 	else if (!p->is_on && p->until_ms <= c->now_ms)
 		p->is_on = have_caught_up(c, &d);
-	w->is_spared = p->is_on && !needs_entries(c, w);
+	w->witness.is_spared = p->is_on && !needs_entries(c, w);
 	/* The witness acknowledges what it skips. That must commit nothing. */
 	to = d.known < c->commit ? d.known : c->commit;
 	if (w->next <= to && should_skip(c, w, to))
-		w->skip_to = to;
+		w->witness.skip_to = to;
 	p->skippable = to;
 }
 

@@ -27,7 +27,7 @@ fault_l4_line_rate_begins_again_when_one_is_lost(void **state)
 	assert_int_equal(flow_next(f).type, STREAM_SENDS_NOTHING);
 	flow_ack(f, f->request, 110);
 	assert_int_equal(f->stream.state, STREAM_LINE_RATE);
-	assert_int_equal(f->stream.retries, 1);
+	assert_int_equal(f->stream.counters.retries, 1);
 }
 
 static void
@@ -59,16 +59,16 @@ fault_l2_pauses_grow_to_a_timeout_and_end_with_success(void **state)
 
 		assert_int_equal(flow_next(f).type, STREAM_SENDS_APPEND);
 		flow_lose(f, f->request);
-		pause_ms = f->stream.retry_ms - f->view.now_ms;
+		pause_ms = f->stream.backoff.retry_ms - f->view.now_ms;
 		if (pause_ms > longest_ms)
 			longest_ms = pause_ms;
 		f->view.now_ms += pause_ms;
 	}
 	assert_in_range(longest_ms, f->settings.election_timeout_min_ms / 2,
 			f->settings.election_timeout_min_ms);
-	assert_int_equal(f->stream.errors, 40);
+	assert_int_equal(f->stream.counters.errors, 40);
 	flow_prove(f);
-	assert_int_equal(f->stream.failures, 0);
+	assert_int_equal(f->stream.backoff.failures, 0);
 }
 
 static void
@@ -113,7 +113,7 @@ an_overdue_request_counts_as_lost(void **state)
 	flow_next(f);
 	f->view.now_ms += f->settings.request_timeout_ms;
 	flow_step(f, (struct stream_event){.type = STREAM_EV_TIME});
-	assert_int_equal(f->stream.errors, 1);
+	assert_int_equal(f->stream.counters.errors, 1);
 	flow_ack(f, f->request, 100); /* Late. */
 	assert_int_equal(f->stream.match, 0);
 	assert_false(f->stream.proven);
@@ -138,11 +138,11 @@ d9_slow_target_has_time_until_it_is_quick_again(void **state)
 	flow_prove(f);
 	assert_int_equal(time_for_one(f), usual_ms);
 	last = f->ledger.last;
-	f->stream.received = last;
+	f->stream.pace.received = last;
 	f->view.now_ms += usual_ms;
 	f->stream.contact_ms = f->view.now_ms; /* By its heartbeats. */
 	flow_step(f, (struct stream_event){.type = STREAM_EV_TIME});
-	assert_int_equal(f->stream.errors, 1);
+	assert_int_equal(f->stream.counters.errors, 1);
 	f->view.now_ms += f->settings.heartbeat_interval_ms;
 	/* It may have been on its disk by then. */
 	assert_true(flow_next(f).deadline_ms >= f->view.now_ms + 5 * usual_ms);
@@ -185,9 +185,9 @@ fault_s20_match_never_falls_and_its_denial_is_counted(void **state)
 	flow_reject(f, f->request, 1, 0); /* A target that lost its disk. */
 	assert_int_equal(f->stream.match, 100);
 	assert_int_equal(f->stream.next, 101);
-	assert_int_equal(f->stream.backwards, 1);
+	assert_int_equal(f->stream.counters.backwards, 1);
 	assert_true(f->reports & STREAM_ROLLED_BACK);
-	assert_true(f->stream.retry_ms > f->view.now_ms);
+	assert_true(f->stream.backoff.retry_ms > f->view.now_ms);
 }
 
 static void
@@ -205,7 +205,7 @@ a_refusal_that_the_proof_has_overtaken_is_no_denial(void **state)
 	flow_ack(f, first, 103);
 	flow_reject(f, first + 1, 101, 0);
 	assert_int_equal(f->stream.match, 103);
-	assert_int_equal(f->stream.backwards, 0);
+	assert_int_equal(f->stream.counters.backwards, 0);
 	assert_false(f->reports & STREAM_ROLLED_BACK);
 }
 
@@ -304,7 +304,7 @@ fault_l1_stream_that_repeats_is_not_deaf(void **state)
 	action = flow_next(f);
 	assert_int_equal(action.from, 101);
 	assert_int_equal(action.to, 111); /* Not merely what was lost. */
-	assert_int_equal(f->stream.commit_sent, 105);
+	assert_int_equal(f->stream.heartbeat.commit_sent, 105);
 	flow_lose(f, f->request);
 	end_for_good(f);
 }
@@ -328,10 +328,10 @@ fault_l16_every_rejection_is_followed_by_a_request(void **state)
 			    prng_range(&prng, 0, 4));
 		if (flow_next(f).type != STREAM_SENDS_NOTHING)
 			continue;
-		assert_in_range(f->stream.retry_ms, f->view.now_ms + 1,
+		assert_in_range(f->stream.backoff.retry_ms, f->view.now_ms + 1,
 				f->view.now_ms +
 					f->settings.election_timeout_min_ms);
-		f->view.now_ms = f->stream.retry_ms;
+		f->view.now_ms = f->stream.backoff.retry_ms;
 		assert_int_equal(flow_next(f).type, STREAM_SENDS_APPEND);
 	}
 }

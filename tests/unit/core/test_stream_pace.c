@@ -59,7 +59,7 @@ progress_of_the_oldest_request_extends_all_deadlines(void **state)
 		assert_int_equal(f->stream.window.count, 2);
 	}
 	pass(f, 1);
-	assert_int_equal(f->stream.errors, 1);
+	assert_int_equal(f->stream.counters.errors, 1);
 }
 
 static void
@@ -74,9 +74,9 @@ other_progress_extends_nothing(void **state)
 	pass(f, f->settings.request_timeout_ms - 1);
 	move(f, f->request, f->view.now_ms);
 	move(f, f->request - 1, f->view.now_ms + 1);
-	assert_false(f->stream.is_narrow);
+	assert_false(f->stream.pace.is_narrow);
 	pass(f, 1);
-	assert_int_equal(f->stream.errors, 1);
+	assert_int_equal(f->stream.counters.errors, 1);
 }
 
 static void
@@ -89,15 +89,15 @@ window_grows_once_with_what_arrives_until_a_failure(void **state)
 	grow(f, 10, QUARTER);
 	fill_window(f);
 	assert_int_equal(f->stream.window.count, 5);
-	f->stream.received = 101;
+	f->stream.pace.received = 101;
 	hear(f);
-	assert_int_equal(pace_window_bytes(&f->stream.pace), 8 * QUARTER);
+	assert_int_equal(pace_window_bytes(&f->stream.pace.link), 8 * QUARTER);
 	/* Its disk is slow, not the link. */
 	pass(f, f->settings.request_timeout_ms - 1);
 	flow_ack(f, f->request - 4, 101);
-	assert_int_equal(pace_window_bytes(&f->stream.pace), 8 * QUARTER);
+	assert_int_equal(pace_window_bytes(&f->stream.pace.link), 8 * QUARTER);
 	flow_lose(f, 0);
-	assert_int_equal(pace_window_bytes(&f->stream.pace), 4 * QUARTER);
+	assert_int_equal(pace_window_bytes(&f->stream.pace.link), 4 * QUARTER);
 }
 
 static void
@@ -109,7 +109,7 @@ requests_that_wait_behind_a_slow_disk_count_as_arrived(void **state)
 	flow_prove(f);
 	grow(f, 2, QUARTER);
 	fill_window(f);
-	f->stream.received = 101;
+	f->stream.pace.received = 101;
 	hear(f);
 	pass(f, 100);
 	move(f, f->request - 1, f->view.now_ms);
@@ -177,7 +177,7 @@ pauses(struct flow *f, bool is_narrow)
 		move(f, f->request, f->view.now_ms);
 	f->view.commit++;
 	flow_ack(f, f->request, action.to - 1);
-	return f->stream.retry_ms > f->view.now_ms;
+	return f->stream.backoff.retry_ms > f->view.now_ms;
 }
 
 static void
