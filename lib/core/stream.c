@@ -1,5 +1,17 @@
 /* stream.c - replication to one target.
  *
+ * The leader's rules for one follower are those of Raft (thesis, figure 3.1):
+ *
+ *   stream_init    Guess that the target has the whole log.
+ *   stream_append  If the log has entries from `next` on, send them.
+ *   acked          If the target accepts them, raise `match` and `next`.
+ *   rejected       If it rejects them, lower `next`, and try again.
+ *   stream_next    If those entries are compacted, send a snapshot.
+ *
+ * Only a reply from the target may raise `match`, which the leader counts for
+ * commitment. If sending alone raised it, an entry could be committed that a
+ * majority does not have. All else here decides only when and how much to send.
+ *
  *              proven, near             Terminate, newer term
  *   LAGGING ---------------> LINE_RATE ----------------------> SHUTDOWN
  *    |   ^ <---------------     |                                ^
@@ -17,11 +29,7 @@
  *   LINE_RATE    -> SNAPSHOTTING  stream_next  the same
  *   SNAPSHOTTING -> LAGGING       installed    the target says so
  *   SNAPSHOTTING -> LAGGING       fail         the transfer failed
- *   any          -> SHUTDOWN      stream_step  Terminate or a newer term
- *
- * Only a reply from the target may raise `match`, which the leader counts for
- * commitment. If sending alone raised it, an entry could be committed that a
- * majority does not have. */
+ *   any          -> SHUTDOWN      stream_step  Terminate or a newer term */
 
 #include "core/stream.h"
 
@@ -140,8 +148,9 @@ has_room(const struct stream *s, const struct core_settings *settings,
 		       pace_window_bytes(&s->pace.link);
 }
 
-/* The end of the next payload. Before `match` is proven, the target will
- * probably reject the append, so it has only one entry. */
+/* The end of the next payload: all entries from `next` on that fit. But before
+ * `match` is proven, the target will probably reject the append, so it has only
+ * one entry. */
 static rk_index
 payload_end(const struct stream *s, const struct stream_view *v,
 	    uint64_t *bytes)
@@ -223,7 +232,8 @@ stream_append(struct stream *s, const struct stream_view *v, uint64_t request)
 		s->as.lagging.commit = v->commit;
 		s->as.lagging.last = v->ledger->last;
 	}
-	/* If a probe fails, it is repeated from the same entry. */
+	/* The next append follows without waiting for the reply (thesis,
+	 * section 10.2.2). A probe is the exception: it may be repeated. */
 	if (!probe)
 		s->next = to;
 	/* The target commits no further than the last entry of this request. */
@@ -402,6 +412,7 @@ fail(struct stream *s, const struct stream_view *v)
 	return restart(s);
 }
 
+/* The target's log equals the leader's up to `match`. */
 static unsigned int
 raise_match(struct stream *s, const struct stream_view *v, rk_index match)
 {
@@ -487,6 +498,8 @@ progressed(struct stream *s, const struct stream_view *v,
 	}
 }
 
+/* The target has accepted an append: raise `match` and `next`. A reply counts
+ * only for a request in the window, and only for that request's entries. */
 static unsigned int
 acked(struct stream *s, const struct stream_view *v,
       const struct stream_event *ev)
@@ -517,6 +530,8 @@ acked(struct stream *s, const struct stream_view *v,
 	return reports;
 }
 
+/* The target lacks the entry before an append: lower `next` by the target's
+ * hint, and probe again. `next` never falls to `match`. */
 static unsigned int
 rejected(struct stream *s, const struct stream_view *v,
 	 const struct stream_event *ev)
@@ -529,9 +544,9 @@ rejected(struct stream *s, const struct stream_view *v,
 		return 0;
 	s->counters.rejections++;
 	if (r->prev <= s->match) {
-		/* The target rejects an entry at or before `match`. That proves
-		 * a rollback only if the entry was proven when the request was
-		 * sent; otherwise the reply may just be stale. */
+		/* In Raft, such a rejection can only be stale. But if the entry
+		 * was proven when the request was sent, the target's disk has
+		 * been rolled back. */
 		if (r->was_proven) {
 			s->counters.backwards++;
 			reports = STREAM_ROLLED_BACK;
@@ -551,6 +566,7 @@ rejected(struct stream *s, const struct stream_view *v,
 	return reports;
 }
 
+/* A request that gets no reply is sent again, for ever. */
 static unsigned int
 lost(struct stream *s, const struct stream_view *v,
      const struct stream_event *ev)
@@ -572,6 +588,7 @@ time_passed(struct stream *s, const struct stream_view *v)
 	return fail(s, v);
 }
 
+/* A snapshot proves its last entry, as an append would. */
 static unsigned int
 installed(struct stream *s, const struct stream_view *v,
 	  const struct stream_event *ev)
@@ -760,7 +777,8 @@ stream_step(struct stream *s, const struct stream_view *v,
 	return reports;
 }
 
-/* A member that is down is left to the heartbeats until it replies. */
+/* A target that needs compacted entries gets a snapshot. But one that is down
+ * is left to the heartbeats until it replies. */
 static bool
 may_send_snapshot(const struct stream *s, const struct stream_view *v)
 {
