@@ -1,6 +1,6 @@
 /* test_peers_held.c - peers' requests that wait for the core's reply. */
 
-#include "members/peers.h"
+#include "members/peers_held.h"
 #include "unit.h"
 
 /* Of member `from`, to be answered by `until_ms`. */
