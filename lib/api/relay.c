@@ -380,6 +380,7 @@ start(struct relay *y, const char *url)
 			.url = url,
 			.path = inbound_url(r),
 			.lane = LANE_RELAY,
+			.is_watched_by_caller = true, /* should_give_up() */
 			.head = inbound_body(r),
 			.headers = headers,
 			.max_reply_bytes = LIMIT_JSON_BYTES,

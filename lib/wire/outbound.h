@@ -75,6 +75,9 @@ enum outbound_order {
 	/* It takes the same connection if the link is the limit. */
 	OUTBOUND_SHOULD_FOLLOW,
 	OUTBOUND_MUST_FOLLOW, /* It always takes the same connection. */
+	/* It takes the same one if a handshake would lengthen a shared queue.
+	 */
+	OUTBOUND_SAVE_CONNECTIONS,
 };
 
 struct outbound_request {
@@ -103,6 +106,9 @@ struct outbound_request {
 	uint64_t deadline_ms;       /* Time from now; 0: none. */
 	/* Also time out if no byte moves for this long; 0: never. */
 	uint64_t stall_ms;
+	/* The caller notices a lost connection, so send no TCP keepalives. Some
+	 * networks of containers do not answer them. */
+	bool is_watched_by_caller;
 	size_t max_reply_bytes;
 	void *user;
 	void (*done)(void *user, struct outbound_call *call,

@@ -74,7 +74,7 @@ has_lost_connection(struct outbound_call *c, uint64_t now_ms)
 	if (now_ms < c->watch_ms)
 		return false;
 	c->watch_ms = watch_after(now_ms);
-	if (!t->is_connected || t->fd < 0)
+	if (!t->is_connected || t->fd < 0 || c->is_watched_by_caller)
 		return false;
 	if (!c->is_asking)
 		flow_keep_asking(t->fd);
@@ -261,6 +261,10 @@ on_write(char *from, size_t size, size_t count, void *user)
 	struct outbound_call *c = user;
 	const int status = (int)status_of(c);
 
+	/* libcurl 8.9 to 8.14 spins after a pause by curl_easy_pause(),
+	 * and 8.18 keeps such a pause for the next request. */
+	if (c->is_paused)
+		return CURL_WRITEFUNC_PAUSE;
 	c->flow.moved_ms = clock_now_ms(); /* An old kernel does not say. */
 	return outbound_call_take(c, status, piece) ? piece.len : 0;
 }
@@ -604,6 +608,7 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 	c->header = request->header;
 	c->max_reply_bytes = request->max_reply_bytes;
 	c->once = request->once;
+	c->is_watched_by_caller = request->is_watched_by_caller;
 	if (out->is_client)
 		direct_start(c, request);
 	else if (request->is_peer)
@@ -617,7 +622,8 @@ void
 outbound_pause(struct outbound_call *call, bool is_paused)
 {
 	call->is_paused = is_paused;
-	apply_pauses(call);
+	if (!is_paused)
+		apply_pauses(call);
 }
 
 bool

@@ -95,3 +95,23 @@ end
 	raft-cluster pause "$(leader_id)"
 	[ "$(curl -sf -m "${PATIENCE:-120}" "$url/v1/keys/color?level=stale")" = blue ]
 }
+
+ticks_of() { # PID
+	awk '{ print $14 + $15 }' "/proc/$1/stat"
+}
+
+@test "witness: it is idle while a reader pauses, and then relays the rest" {
+	local pid
+	WITNESSED=1 cluster_start 3 "$STEADY"
+	seq -f %01000g 20000 | tee lines | raft-append --print=none
+	pid=$(<"$RAFT_CLUSTER_DIR/3.pid")
+	for _ in 1 2; do
+		raft-dump -e "only=$(url_of 3)" --raw | {
+			sleep 1
+			before=$(ticks_of "$pid")
+			sleep 1
+			[ $(($(ticks_of "$pid") - before)) -lt 30 ]
+			cmp - lines
+		}
+	done
+}

@@ -6,6 +6,7 @@
 
 #include <arpa/inet.h>
 #include <linux/filter.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -250,6 +251,48 @@ link_that_never_had_a_call_stays_open_beside_a_transfer(void **state)
 	assert_int_equal(await_request(), fd);
 }
 
+static bool
+has_keepalives(int server_fd)
+{
+	struct sockaddr_in peer, own;
+	socklen_t len = sizeof peer;
+	int fd = 0, idle_s = 0;
+
+	assert_int_equal(getpeername(server_fd, (struct sockaddr *)&peer, &len),
+			 0);
+	while (getsockname(fd, (struct sockaddr *)&own, &len) != 0 ||
+	       own.sin_family != AF_INET || own.sin_port != peer.sin_port) {
+		assert_true(++fd < 1000);
+		len = sizeof own;
+	}
+	len = sizeof idle_s;
+	assert_int_equal(
+		getsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, &len), 0);
+	return idle_s < 5;
+}
+
+static void
+transfer_that_its_caller_watches_sends_no_early_keepalives(void **state)
+{
+	int watched, other;
+
+	(void)state;
+	begin(KIND_TRANSFER);
+	outbound_start(t.out,
+		       &(struct outbound_request){.method = "GET",
+						  .url = t.url,
+						  .path = "/",
+						  .is_watched_by_caller = true,
+						  .user = &t.results[0],
+						  .done = on_done});
+	watched = await_request();
+	start(1, LONG_MS, NULL);
+	other = await_request();
+	while (!has_keepalives(other) && !t.results[1].has_ended)
+		outbound_wait(t.out, 10);
+	assert_false(has_keepalives(watched));
+}
+
 /* The first two calls have a server that hangs: before its reply, and before it
  * reads. The others are cut off: after their request, and before it. */
 static void
@@ -309,6 +352,7 @@ main(void)
 		TO_MEMBER(busy_server_keeps_its_idle_links),
 		TEST(transfer_takes_no_connection_that_was_idle_for_long),
 		TEST(link_that_never_had_a_call_stays_open_beside_a_transfer),
+		TEST(transfer_that_its_caller_watches_sends_no_early_keepalives),
 		TEST(transfer_ends_soon_only_if_its_host_acknowledges_nothing),
 	};
 
