@@ -23,6 +23,7 @@ struct succession {
 	unsigned strikes;
 	uint64_t struck_ms;
 	rk_term struck_term;
+	bool was_stalled;    /* The cause of the last strike. */
 	uint64_t trouble_ms; /* Since when it has cause to; 0: it has none. */
 };
 
@@ -229,10 +230,24 @@ give_way(struct node *n, struct event *ev)
 	struct succession *u = n->succession;
 
 	u->strikes += u->strikes < STRIKES_MAX;
+	u->was_stalled = succession_stalled_ms(n) != 0;
 	u->struck_ms = n->now_ms;
 	u->struck_term = core_term(n->core);
 	u->trouble_ms = 0;
 	node_step(n, ev, NULL);
+}
+
+/* Giving way has helped if probes of the next leader pass. But whether entries
+ * arrive is known only to that leader. */
+static void
+forgive(struct node *n)
+{
+	const rk_id leader = core_leader(n->core);
+	struct succession *u = n->succession;
+
+	if (!u->was_stalled && leader != 0 && leader != n->self.id &&
+	    id_set_contains(&reach_of(n, n->self.id)->reaches, leader))
+		u->strikes = 0;
 }
 
 static void
@@ -281,6 +296,8 @@ succession_tick(struct node *n)
 
 	if (!node_is_leader(n) || n->ending.is_stopping) {
 		u->moved_ms = u->trouble_ms = 0;
+		if (u->strikes != 0)
+			forgive(n);
 		return;
 	}
 	if (n->now_ms < u->due_ms)
