@@ -13,6 +13,9 @@
 #define LEAST_SEGMENTS 2
 #define FIRST_BYTES    3000
 
+/* What TLS adds to a write, at most. */
+#define RECORD_BYTES 32
+
 /* More than a socket accepts by default. */
 #define MOST_BYTES (UINT64_C(16) << 20)
 
@@ -43,10 +46,31 @@
 #define DETOUR_STEP_MS 20
 #define DETOUR_MOST_MS 300
 
+/* A longer delay is allowed for up to this length, and for this time. Then the
+ * window shrinks, which shows whether the queue is still not ours. */
+#define CROWD_MOST_MS 1000
+#define CROWD_FOR_MS  20000
+
 static uint64_t
 clamp(uint64_t value, uint64_t least, uint64_t most)
 {
 	return value < least ? least : value > most ? most : value;
+}
+
+/* Several connections fill a link with one segment each. Two each would make a
+ * queue of 360 ms among four at 256 kbit/s. */
+static uint64_t
+least_bytes(const struct flow *f, const struct flow_sample *s)
+{
+	return f->company == FLOW_SHARED && s->segment_bytes > 2 * RECORD_BYTES
+		       ? s->segment_bytes - RECORD_BYTES
+		       : LEAST_SEGMENTS * s->segment_bytes;
+}
+
+static bool
+is_near_least(const struct flow *f, const struct flow_sample *s)
+{
+	return f->window < 2 * LEAST_SEGMENTS * s->segment_bytes;
 }
 
 /* If even a window near the least has no time to spare, the route has changed,
@@ -56,10 +80,26 @@ static void
 note_detour(struct flow *f, const struct flow_sample *s, bool is_late,
 	    uint64_t most_ms)
 {
-	if (is_late && f->window < 2 * LEAST_SEGMENTS * s->segment_bytes)
+	if (is_late && is_near_least(f, s) && f->company != FLOW_SHARED)
 		f->detour_ms =
 			clamp(f->detour_ms + DETOUR_STEP_MS, 0, DETOUR_MOST_MS);
 	f->detour_ms = clamp(f->detour_ms, 0, most_ms);
+}
+
+/* Downloads of others may keep a far longer queue. A small window would not
+ * shorten it, but only give up our share of the link. */
+static void
+note_crowd(struct flow *f, const struct flow_sample *s)
+{
+	const uint64_t least_ms = f->timed.least_ms;
+
+	if (f->company != FLOW_ALONE || s->now_ms >= f->crowd_until_ms)
+		f->crowd_ms = 0;
+	if (f->company == FLOW_ALONE && f->crowd_ms == 0 &&
+	    is_near_least(f, s) && least_ms > DETOUR_MOST_MS + FLOW_QUEUE_MS) {
+		f->crowd_ms = clamp(least_ms, 0, CROWD_MOST_MS) + FLOW_QUEUE_MS;
+		f->crowd_until_ms = s->now_ms + CROWD_FOR_MS;
+	}
 }
 
 static void
@@ -83,9 +123,10 @@ note_rate(struct flow *f, const struct flow_sample *s, uint64_t most_ms)
 static void
 scale(struct flow *f, const struct flow_sample *s)
 {
+	const uint64_t foreign_ms =
+		f->crowd_ms != 0 ? f->crowd_ms : f->detour_ms;
 	const uint64_t goal_ms =
-		clamp(s->least_trip_ms, f->detour_ms, UINT64_MAX) +
-		FLOW_QUEUE_MS;
+		clamp(s->least_trip_ms, foreign_ms, UINT64_MAX) + FLOW_QUEUE_MS;
 	const uint64_t bytes = f->timed.bytes, least_ms = f->timed.least_ms;
 	const uint64_t most_ms = s->acked_ms > f->timed.began_ms + least_ms
 					 ? s->acked_ms - f->timed.began_ms
@@ -97,6 +138,7 @@ scale(struct flow *f, const struct flow_sample *s)
 		      may_be_burst ? bytes + bytes / 4 : 2 * bytes);
 
 	note_detour(f, s, least_ms > goal_ms - goal_ms / 4, most_ms);
+	note_crowd(f, s);
 	if (least_ms > goal_ms)
 		f->window = clamp(bytes * goal_ms / least_ms, 0, f->window);
 	else if (grown > f->window)
@@ -114,11 +156,12 @@ begin_timing(struct flow *f, const struct flow_sample *s)
 	const uint64_t written = s->acked + s->queued;
 
 	f->timed.bytes = is_fresh && f->used > s->queued ? f->used : s->queued;
-	if (f->timed.bytes < 2 * s->segment_bytes ||
-	    written <= s->segment_bytes)
+	if (f->timed.bytes < least_bytes(f, s) || written <= s->segment_bytes)
 		return;
 	/* Without the last segment, whose acknowledgement may be delayed. */
-	f->timed.end = written - s->segment_bytes;
+	f->timed.end = f->timed.bytes < 2 * s->segment_bytes
+			       ? written
+			       : written - s->segment_bytes;
 	f->timed.began_ms = s->now_ms;
 	f->timed.least_ms = 0;
 }
@@ -147,8 +190,7 @@ flow_note(struct flow *f, const struct flow_sample *s)
 	} else if (f->timed.end != 0) {
 		scale(f, s);
 	}
-	f->window =
-		clamp(f->window, LEAST_SEGMENTS * s->segment_bytes, MOST_BYTES);
+	f->window = clamp(f->window, least_bytes(f, s), MOST_BYTES);
 	/* Each write ends with a partial packet, so avoid small ones. */
 	if (s->queued <= f->window - f->window / 4) {
 		f->used = s->queued;
@@ -216,6 +258,12 @@ flow_wrote(struct flow *f, size_t bytes)
 	if (f->used < FIRST_BYTES && f->used + bytes >= FIRST_BYTES)
 		f->opened_ms = clock_now_ms();
 	f->used += bytes;
+}
+
+bool
+flow_is_timed(const struct flow *f)
+{
+	return f->window > FIRST_BYTES || f->took_ms != 0;
 }
 
 void

@@ -37,6 +37,13 @@ struct flow_sample {
 	bool is_refused; /* The receiver's buffer is full. */
 };
 
+/* Whether a narrow connection has others of ours beside it. */
+enum flow_company {
+	FLOW_UNKNOWN,
+	FLOW_ALONE,  /* A long queue is that of other programs. */
+	FLOW_SHARED, /* It may be ours, even if all windows are small. */
+};
+
 /* A zeroed structure is valid for a new connection. */
 struct flow {
 	uint64_t moved_ms; /* When bytes last moved, either way; 0: never. */
@@ -46,7 +53,8 @@ struct flow {
 	uint64_t acked; /* As in the last sample. */
 	uint64_t received;
 	uint64_t window;
-	uint64_t took_ms; /* The last window that was timed. */
+	uint64_t took_ms;          /* The last window that was timed. */
+	enum flow_company company; /* Set by the owner. */
 	/* The rest is private. */
 	uint64_t used;      /* Of the window. */
 	uint64_t opened_ms; /* When the window last got room. */
@@ -58,11 +66,16 @@ struct flow {
 	} timed;
 	uint64_t waited_ms; /* The sum of short waits in a row. */
 	uint64_t detour_ms; /* Delay that is not ours: see note_detour(). */
+	uint64_t crowd_ms;  /* See note_crowd(); 0: none. */
+	uint64_t crowd_until_ms;
 };
 
 /* How many of `wanted` bytes may be written now. */
 size_t flow_room(struct flow *f, int fd, size_t wanted);
 void flow_wrote(struct flow *f, size_t bytes);
+
+/* Whether the window has been scaled to the link. */
+bool flow_is_timed(const struct flow *f);
 
 /* The other side has answered, so all that was written has arrived. */
 void flow_drained(struct flow *f);

@@ -93,11 +93,43 @@ link_watch(struct outbound_link *l)
 	return watch(l, true);
 }
 
+bool
+link_is_narrow(const struct outbound_link *l, uint64_t now_ms)
+{
+	return now_ms < l->flow.narrow_until_ms ||
+	       (l->is_held && !flow_is_timed(&l->flow));
+}
+
+enum flow_company
+link_company(const struct outbound_link *l)
+{
+	const struct outbound *out = l->transfer.lane->out;
+	const uint64_t now_ms = clock_now_ms();
+	const struct outbound_link *other;
+	size_t i;
+
+	if (out->is_client)
+		return FLOW_UNKNOWN;
+	for (i = 0; i < out->lane_count; i++) {
+		for (other = out->lanes[i]->links; other != NULL;
+		     other = other->next) {
+			if (link_is_narrow(other, now_ms) &&
+			    strcmp((const char *)other->transfer.url.data,
+				   (const char *)l->transfer.url.data) != 0)
+				return FLOW_SHARED;
+		}
+	}
+	return FLOW_ALONE;
+}
+
 size_t
 link_room(struct outbound_link *l, size_t wanted)
 {
-	const size_t room = flow_room(&l->flow, l->fd, wanted);
+	size_t room;
 
+	l->flow.company =
+		l->flow.narrow_until_ms != 0 ? link_company(l) : FLOW_UNKNOWN;
+	room = flow_room(&l->flow, l->fd, wanted);
 	l->is_held = room == 0;
 	return room;
 }

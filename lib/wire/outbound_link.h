@@ -60,6 +60,13 @@ bool link_watch(struct outbound_link *l);
  * again later. */
 size_t link_room(struct outbound_link *l, size_t wanted);
 
+/* While a link waits for its first window, it counts as narrow: by the time
+ * that is known, handshakes and uncompressed entries would fill the queue. */
+bool link_is_narrow(const struct outbound_link *l, uint64_t now_ms);
+
+/* Whether a link to another host is narrow. A client cannot know. */
+enum flow_company link_company(const struct outbound_link *l);
+
 /* Note whether more is left to send. This may close the link. */
 void link_set_sending(struct outbound_link *l, bool has_more);
 bool link_is_sending(const struct outbound_link *l);

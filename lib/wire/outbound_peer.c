@@ -24,7 +24,8 @@
  *
  * Connections that share a narrow link finish in any order. So there, messages
  * that must arrive in order are pipelined on one connection (RFC 9112, 9.3.2).
- * If one of these calls fails, all do.
+ * So are heartbeats, if several members may share that link. If one of these
+ * calls fails, all do.
  *
  * Otherwise a link serves one call at a time. If the call ends during the TLS
  * handshake, the link stays, and the next call waits for it. A handshake costs
@@ -92,6 +93,7 @@ struct peer_link {
 	size_t refused_bytes; /* TLS must get the same bytes again; or 0. */
 	/* It has no call, and tries all addresses of a silent host. */
 	bool tries_all;
+	bool is_extra; /* See open_another(). */
 };
 
 static struct peer_link *
@@ -333,6 +335,14 @@ pipeline_for(const struct outbound_call *c, uint64_t now_ms)
 
 	if (l == NULL || !link_is_current(l))
 		return NULL;
+	if (c->order == OUTBOUND_SAVE_CONNECTIONS)
+		return l->fd >= 0 && link_company(l) == FLOW_SHARED &&
+				       outbound_is_narrow(
+					       l->transfer.lane->out,
+					       (const char *)
+						       l->transfer.url.data)
+			       ? l
+			       : NULL;
 	if (c->order == OUTBOUND_MUST_FOLLOW || l->fd < 0 || l->is_held ||
 	    (before->sent >= BULK_BYTES && l->flow.took_ms >= DISTANT_MS))
 		return l;
@@ -353,7 +363,7 @@ outbound_is_narrow(const struct outbound *out, const char *url)
 
 	for (i = 0; i < out->lane_count; i++) {
 		for (l = out->lanes[i]->links; l != NULL; l = l->next) {
-			if (now_ms < l->flow.narrow_until_ms &&
+			if (link_is_narrow(l, now_ms) &&
 			    strcmp((const char *)l->transfer.url.data, url) ==
 				    0)
 				return true;
@@ -375,6 +385,28 @@ static bool
 is_idle(struct outbound_link *l)
 {
 	return l->call == NULL && l->fd >= 0 && peer(l)->late_until_ms == 0;
+}
+
+/* Heartbeats that are late would open ever more links, whose handshakes make
+ * them later. So beside a busy link they open one at a time, for all hosts.
+ * NULL: the call waits. */
+static struct outbound_link *
+open_another(const struct outbound_call *c, uint64_t now_ms)
+{
+	bool is_extra = false, has_extra = false;
+	struct outbound_link *l = c->transfer.lane->links;
+
+	for (; l != NULL && c->order == OUTBOUND_SAVE_CONNECTIONS;
+	     l = l->next) {
+		is_extra |= l->fd >= 0 && l->call != NULL && link_is_for(l, c);
+		has_extra |= l->fd < 0 && peer(l)->is_extra &&
+			     now_ms < peer(l)->begun_ms + CONNECT_AGAIN_MS;
+	}
+	if (is_extra && has_extra)
+		return NULL;
+	l = link_new(c, CONNECT_MS);
+	peer(l)->is_extra = is_extra;
+	return l;
 }
 
 static struct outbound_link *
@@ -407,7 +439,7 @@ find(struct outbound_call *c)
 	}
 	l = idle != NULL ? idle : pending;
 	if (l == NULL)
-		l = link_new(c, CONNECT_MS);
+		return open_another(c, now_ms);
 	return l->call == NULL ? l : NULL;
 }
 

@@ -19,7 +19,7 @@ struct model {
 	uint64_t now_ms;
 	uint64_t written;
 	uint64_t unaware; /* Written while the link did not count as narrow. */
-	uint64_t passed[3 * RUN_MS + 1]; /* What had left the queue, by time. */
+	uint64_t passed[4 * RUN_MS + 1]; /* What had left the queue, by time. */
 	uint64_t longest_ms;             /* Of the queue, in the last run. */
 };
 
@@ -122,6 +122,66 @@ link_is_filled_after_its_round_trip_has_grown(void **state)
 	assert_in_range(run(&m), 85, 100);
 }
 
+/* The model has the queue of the others as a part of the round trip. */
+static void
+only_narrow_connection_gets_a_share_behind_a_foreign_queue(void **state)
+{
+	struct model m = {.flow.company = FLOW_ALONE,
+			  .bytes_per_ms = 125,
+			  .trip_ms = 620,
+			  .detour_ms = 600};
+
+	(void)state;
+	run(&m);
+	assert_in_range(run(&m), 85, 100);
+}
+
+static void
+queue_that_may_be_our_own_keeps_the_window_small(void **state)
+{
+	struct model m = {
+		.bytes_per_ms = 125, .trip_ms = 620, .detour_ms = 600};
+
+	(void)state;
+	run(&m);
+	run(&m);
+	assert_int_equal(m.flow.window, 2 * SEGMENT);
+}
+
+static void
+shared_window_shrinks_to_one_segment_and_grows_again(void **state)
+{
+	struct model m = {.flow.company = FLOW_SHARED,
+			  .bytes_per_ms = 125,
+			  .trip_ms = 420,
+			  .detour_ms = 400};
+
+	(void)state;
+	run(&m);
+	assert_in_range(m.flow.window, SEGMENT / 2, SEGMENT);
+	m.trip_ms = 20;
+	m.detour_ms = 0;
+	assert_in_range(run(&m), 90, 100);
+}
+
+static void
+queue_is_short_again_after_a_foreign_one_has_gone(void **state)
+{
+	struct model m = {.flow.company = FLOW_ALONE,
+			  .bytes_per_ms = 125,
+			  .trip_ms = 620,
+			  .detour_ms = 600};
+
+	(void)state;
+	run(&m);
+	m.trip_ms = 20;
+	m.detour_ms = 0;
+	run(&m);
+	run(&m);
+	run(&m);
+	assert_in_range(m.longest_ms, 1, 2 * FLOW_QUEUE_MS);
+}
+
 static void
 link_that_widens_to_a_gigabit_is_filled_and_not_narrow(void **state)
 {
@@ -213,6 +273,14 @@ main(void)
 		cmocka_unit_test(link_is_filled_after_its_round_trip_has_grown),
 		cmocka_unit_test(
 			link_of_10_mbit_counts_as_narrow_within_100_kb),
+		cmocka_unit_test(
+			only_narrow_connection_gets_a_share_behind_a_foreign_queue),
+		cmocka_unit_test(
+			queue_that_may_be_our_own_keeps_the_window_small),
+		cmocka_unit_test(
+			queue_is_short_again_after_a_foreign_one_has_gone),
+		cmocka_unit_test(
+			shared_window_shrinks_to_one_segment_and_grows_again),
 		cmocka_unit_test(slow_reader_is_no_narrow_link),
 		cmocka_unit_test(
 			narrow_link_keeps_its_window_while_the_reader_pauses),
