@@ -184,8 +184,10 @@ reply_begin(struct inbound_request *r, int status, const char *type)
 	to = put(to, date_line(in));
 	if (r->headers.len != 0)
 		to = mempcpy(to, r->headers.data, r->headers.len);
-	to = put(to, "Cache-Control: no-store\r\n"
-		     "X-Content-Type-Options: nosniff\r\n");
+	/* These are for caches and browsers, which a member is not. */
+	if (type != NULL || status != 200 || !l->is_member)
+		to = put(to, "Cache-Control: no-store\r\n"
+			     "X-Content-Type-Options: nosniff\r\n");
 	out->len = (size_t)(to - out->data);
 	return out;
 }

@@ -100,9 +100,16 @@ exchange_begin(struct node *n, struct exchange *x,
 		self.committed = core_commit(n->core);
 	self.contacts = reach_contacts(n, m.type);
 	self.prev_time_ms = rollback_prev_time_ms(n, &m);
-	peer_encode(&head, &self, &m, lines);
+	*x = (struct exchange){.to = m.to, .type = m.type};
+	if (m.type == MESSAGE_HEARTBEAT) {
+		x->brief = brief_encode(&n->briefs, &head, &self, &m);
+		out.headers = NULL;
+		out.order = OUTBOUND_SAVE_CONNECTIONS;
+	} else {
+		peer_encode(&head, &self, &m, lines);
+	}
 	out.head = (struct slice){head.data, head.len};
-	*x = (struct exchange){m.to, m.type, head.len + lines.len};
+	x->bytes = head.len + lines.len;
 	frame = compressed(n, m.to, &out);
 	if (frame != NULL) {
 		headers[1] = "Content-Encoding: " COMPRESS_ENCODING;
@@ -138,6 +145,35 @@ exchange_note_moved(struct node *n, const struct exchange *x, uint64_t moved_ms)
 		n->narrow_moved_ms = moved_ms;
 }
 
+bool
+exchange_was_too_brief(struct node *n, const struct exchange *x,
+		       const struct outbound_reply *reply)
+{
+	struct peer_message m;
+
+	if (x->brief.reply_digest == 0 || reply->outcome != OUTBOUND_OK ||
+	    (reply->status == 200 &&
+	     (!brief_is_brief(reply->body) ||
+	      brief_decode_reply(&n->briefs, x->to, &x->brief, reply->body,
+				 &m))))
+		return false;
+	brief_forget(&n->briefs, x->to);
+	return true;
+}
+
+static enum rk_code
+decode_reply(struct node *n, const struct exchange *x, struct slice body,
+	     struct peer_message *m, struct rk_error *err)
+{
+	if (brief_decode_reply(&n->briefs, x->to, &x->brief, body, m))
+		return RK_OK;
+	if (peer_decode_reply(body, x->type, &n->self, m, err))
+		return err->code;
+	if (x->type == MESSAGE_HEARTBEAT && m->message.from == x->to)
+		brief_note_reply(&n->briefs, &x->brief, m);
+	return RK_OK;
+}
+
 enum rk_code
 exchange_end(struct node *n, const struct exchange *x,
 	     const struct outbound_reply *reply, struct peer_message *m,
@@ -163,7 +199,7 @@ exchange_end(struct node *n, const struct exchange *x,
 		problem_decode(reply->status, reply->body, err, NULL);
 		return err->code;
 	}
-	if (peer_decode_reply(reply->body, x->type, &n->self, m, err))
+	if (decode_reply(n, x, reply->body, m, err))
 		return err->code;
 	if (versions_accept(n, x->to, m->knows, err)) {
 		versions_note(n, x->to, m->knows);
@@ -202,6 +238,8 @@ exchange_receive(struct node *n, struct inbound_request *r,
 	struct bytes expanded = {0};
 	struct rk_error err;
 
+	if (brief_decode(&n->briefs, body, m))
+		return true;
 	if (is_compressed(r)) {
 		if (compress_expand(body, LIMIT_PEER_BODY_BYTES, &expanded,
 				    &err)) {

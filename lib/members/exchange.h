@@ -12,7 +12,8 @@
 struct exchange {
 	rk_id to;
 	enum message_type type;
-	size_t bytes; /* Bytes of the whole body. */
+	size_t bytes;            /* Bytes of the whole body. */
+	struct brief_sent brief; /* Of a heartbeat. */
 };
 
 struct exchange_request {
@@ -29,6 +30,11 @@ struct exchange_request {
  * keeps what exchange_end() needs. `done` is called as by outbound_start(). */
 struct outbound_call *exchange_begin(struct node *n, struct exchange *x,
 				     const struct exchange_request *request);
+
+/* Whether a heartbeat was too brief for its receiver, and must be sent again.
+ * Ask this before exchange_end(). */
+bool exchange_was_too_brief(struct node *n, const struct exchange *x,
+			    const struct outbound_reply *reply);
 
 /* `done` must call this, unless the call was cancelled. RK_OK: the member has
  * answered, and the caller closes `m`. Otherwise `err` has the reason. */

@@ -25,8 +25,9 @@ struct peer_call {
 	uint64_t stream;
 	uint64_t number;
 	uint64_t sent_ms;
+	struct effect_send heartbeat; /* If it is one. */
+	struct peer_call *next; /* Among the appends, or the heartbeats. */
 	/* The rest is only for appends. */
-	struct peer_call *next;
 	struct outbound_call *call;
 	rk_term term;
 	rk_index end;   /* The entry after its last one. */
@@ -35,12 +36,10 @@ struct peer_call {
 	bool has_moved;
 };
 
-/* The pointer to `c` in the list of appends; NULL is after the last. */
+/* The pointer to `c` in a list; NULL is after the last. */
 static struct peer_call **
-place_of(struct peers *p, const struct peer_call *c)
+place_of(struct peer_call **at, const struct peer_call *c)
 {
-	struct peer_call **at = &p->appends;
-
 	while (*at != c)
 		at = &(*at)->next;
 	return at;
@@ -64,7 +63,7 @@ add_append(struct peers *p, struct peer_call *call, const struct message *m)
 	call->continues = continues;
 	call->term = m->term;
 	call->end = m->as.append.prev.index + 1 + m->as.append.count;
-	*place_of(p, NULL) = call;
+	*place_of(&p->appends, NULL) = call;
 	return continues;
 }
 
@@ -245,14 +244,21 @@ on_reply(void *user, struct outbound_call *call,
 
 	(void)call;
 	if (c->sent.type == MESSAGE_APPEND) {
-		*place_of(n->peers, c) = c->next;
+		*place_of(&n->peers->appends, c) = c->next;
 		note_outcome(n->peers, c, reply->status == 200);
+	} else if (c->sent.type == MESSAGE_HEARTBEAT) {
+		*place_of(&n->peers->heartbeats, c) = c->next;
+		reach_note_reply(n, c->sent.to, reply);
 	}
 	if (reply->outcome == OUTBOUND_CANCELLED) {
 		mem_free(c);
 		return;
 	}
-	if (exchange_end(n, &c->sent, reply, &m, &err) == RK_OK) {
+	if (exchange_was_too_brief(n, &c->sent, reply)) {
+		if (node_is_leader(n) &&
+		    c->heartbeat.message.term == core_term(n->core))
+			peer_call(n, &c->heartbeat);
+	} else if (exchange_end(n, &c->sent, reply, &m, &err) == RK_OK) {
 		if (c->sent.type != MESSAGE_APPEND)
 			clocks_heard(n, c->sent.to, reply);
 		receive(n, c, &m);
@@ -305,6 +311,28 @@ append_body(struct node *n, const struct message_append *a,
 	return payload_ref(p->body);
 }
 
+/* Each heartbeat in flight needs a connection, and handshakes would lengthen
+ * the queue that delays them. So while they are late on a narrow link, only
+ * every other one is sent. To the core, the others are lost. */
+static bool
+is_crowded(const struct node *n, rk_id to)
+{
+	const uint64_t interval_ms = n->settings.core.heartbeat_interval_ms;
+	const struct peer_call *c, *oldest = NULL, *newest = NULL;
+
+	for (c = n->peers->heartbeats; c != NULL; c = c->next) {
+		if (c->sent.to == to) {
+			oldest = oldest != NULL ? oldest : c;
+			newest = c;
+		}
+	}
+	return oldest != newest && n->now_ms >= oldest->sent_ms + interval_ms &&
+	       n->now_ms <
+		       newest->sent_ms + 2 * interval_ms - interval_ms / 8 &&
+	       (n->now_ms >= oldest->sent_ms + 4 * interval_ms ||
+		outbound_is_narrow(n->out, members_url(n, to)));
+}
+
 void
 peer_call(struct node *n, const struct effect_send *send)
 {
@@ -324,6 +352,8 @@ peer_call(struct node *n, const struct effect_send *send)
 		peer_call_failed(n, m->to, m->stream, m->request);
 		return;
 	}
+	if (m->type == MESSAGE_HEARTBEAT && is_crowded(n, m->to))
+		return;
 	if (m->type == MESSAGE_APPEND && m->as.append.count != 0) {
 		request.payload = append_body(n, &m->as.append, &err);
 		if (request.payload == NULL) {
@@ -343,6 +373,10 @@ peer_call(struct node *n, const struct effect_send *send)
 				   .number = m->request,
 				   .sent_ms = n->now_ms};
 	request.user = call;
+	if (m->type == MESSAGE_HEARTBEAT) {
+		call->heartbeat = *send;
+		*place_of(&n->peers->heartbeats, NULL) = call;
+	}
 	if (m->type == MESSAGE_APPEND && add_append(n->peers, call, m))
 		request.order = OUTBOUND_SHOULD_FOLLOW;
 	call->call = exchange_begin(n, &call->sent, &request);

@@ -13,8 +13,9 @@ struct held_request {
 	rk_id from;
 	uint64_t stream;
 	uint64_t number;
-	rk_index committed; /* See rollback_recall(). */
-	uint64_t until_ms;  /* Answer at this time at the latest. */
+	rk_index committed;    /* See rollback_recall(). */
+	uint64_t reply_digest; /* See wire/codec_brief.h. */
+	uint64_t until_ms;     /* Answer at this time at the latest. */
 };
 
 struct held_list {

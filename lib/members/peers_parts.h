@@ -21,8 +21,9 @@ struct peers {
 	size_t gated_cap;
 	size_t watcher_count; /* Clients that follow the log here. */
 	/* peers_call.c */
-	struct peer_call *appends; /* Those in flight, oldest first. */
-	uint64_t checked_ms;       /* When their progress was checked. */
+	struct peer_call *appends;    /* Those in flight, oldest first. */
+	struct peer_call *heartbeats; /* The same. */
+	uint64_t checked_ms;          /* When the appends were checked. */
 	struct id_set failed_once, failed_twice; /* See note_outcome(). */
 	/* Failures during a step; the core is notified later. */
 	struct event_peer_unreachable *failed;

@@ -42,8 +42,11 @@ peers_reply(struct node *n, const struct message *reply)
 	self.contacts = reach_contacts(n, m.type);
 	self.committed = h.committed;
 	rollback_describe(n, &m);
-	peer_encode(&body, &self, &m, (struct slice){0});
-	inbound_reply(h.request, 200, "application/json", &body);
+	if (m.type == MESSAGE_HEARTBEAT_REPLY)
+		brief_encode_reply(&body, &self, &m, h.reply_digest);
+	else
+		peer_encode(&body, &self, &m, (struct slice){0});
+	inbound_reply(h.request, 200, NULL, &body);
 }
 
 void
@@ -79,6 +82,7 @@ hold(struct node *n, struct inbound_request *r, const struct peer_message *pm)
 					 .stream = m->stream,
 					 .number = m->request,
 					 .committed = rollback_recall(n, pm),
+					 .reply_digest = pm->reply_digest,
 					 .until_ms = n->now_ms + HELD_MS};
 
 	if (held_take_crowded(held, m->from, &oldest))
@@ -254,9 +258,12 @@ peers_handle(struct node *n, struct inbound_request *r)
 		peer_message_close(&m);
 		return;
 	}
-	/* If this connection closes, that member has probably exited. */
-	if (m.message.type == MESSAGE_HEARTBEAT)
+	if (m.message.type == MESSAGE_HEARTBEAT) {
+		/* If this connection closes, that member has probably exited.
+		 */
 		inbound_mark(r, m.message.from);
+		brief_note(&n->briefs, &m);
+	}
 	/* A witness must know what its leader can do: see api/relay.c. */
 	if (n->settings.witness != 0 && m.message.term == core_term(n->core) &&
 	    m.message.from == core_leader(n->core))

@@ -14,7 +14,8 @@
 
 /* Times, in halves of the longest election timeout. */
 enum {
-	/* From a good probe to the next. Each costs a TLS handshake. */
+	/* From a good probe to the next, among three voters. Each costs a TLS
+	 * handshake. */
 	PERIOD = 30,
 	/* A voter is missed after two failures in a row that span this time. A
 	 * host that accepts the connection may only be busy. */
@@ -40,6 +41,9 @@ enum {
  * take little of a narrow link or a busy host. */
 #define DOUBT_FACTOR 8
 
+/* The round trips of a probe: TCP, TLS, the request, and one to spare. */
+#define PROBE_TRIPS 4
+
 /* A gap of this many heartbeats raises a doubt about the leader. */
 #define GAP_HEARTBEATS 3
 
@@ -57,6 +61,7 @@ struct target {
 	struct outbound_call *call;
 	uint64_t sent_ms;    /* When the last probe began. */
 	uint64_t took_ms;    /* The usual duration of a good one. */
+	uint64_t trip_ms;    /* Of the last request that it has answered. */
 	uint64_t next_ms;    /* When the next one is due. */
 	uint64_t failing_ms; /* When the first one that failed began. */
 	unsigned failures;   /* In a row. */
@@ -73,6 +78,7 @@ struct reach {
 	struct peer_contacts list; /* The leader's. */
 	uint64_t list_ms;          /* When it came; 0: never. */
 	rk_term list_term;
+	uint64_t term_ms; /* When the first list of that term came. */
 	uint64_t due_ms;
 };
 
@@ -129,6 +135,31 @@ clear_failures(struct target *t)
 	id_set_remove(&t->node->reach->own.misses, t->id);
 }
 
+/* When the next probe of a sound voter is due. More voters are probed less
+ * often each, so that their number does not raise a member's traffic. Every
+ * ordered pair has its own part of the period: probes do not come all at once.
+ */
+static uint64_t
+routine_ms(const struct target *t)
+{
+	const struct node *n = t->node;
+	uint64_t voters = 1, own_rank = 0, rank = 0, period_ms, phase_ms,
+		 latest_ms;
+	const struct target *other = n->reach->targets;
+
+	for (; other < n->reach->targets + LIMIT_MEMBERS; other++) {
+		voters += other->id != 0;
+		own_rank += other->id != 0 && other->id < n->self.id;
+		rank += other->id != 0 && other->id < t->id;
+	}
+	period_ms = span_ms(n, PERIOD) * (voters > 3 ? voters - 2 : 1);
+	phase_ms = n->reach->term_ms +
+		   period_ms * (own_rank * (voters - 1) + rank) /
+			   (voters * (voters - 1));
+	latest_ms = n->now_ms + period_ms + period_ms / 2;
+	return latest_ms - (latest_ms - phase_ms) % period_ms;
+}
+
 static void
 succeed(struct target *t)
 {
@@ -149,7 +180,8 @@ succeed(struct target *t)
 	t->took_ms += t->took_ms + span_ms(n, 1) / 4;
 	if (t->took_ms > n->now_ms - t->sent_ms)
 		t->took_ms = n->now_ms - t->sent_ms;
-	t->next_ms = n->now_ms + span_ms(n, t->unproven != 0 ? 1 : PERIOD);
+	t->next_ms =
+		t->unproven != 0 ? n->now_ms + span_ms(n, 1) : routine_ms(t);
 }
 
 /* The leader may have to choose a successor, and needs new results for that. */
@@ -269,6 +301,19 @@ probe(struct target *t)
 				      .done = on_answer});
 }
 
+/* How long a good probe would take now. A queue that has just formed delays all
+ * probes that share the link to the leader, and more probes would lengthen it.
+ */
+static uint64_t
+expected_ms(const struct target *t)
+{
+	const struct target *leader = find_leader(t->node);
+	const uint64_t trip_ms = leader != NULL ? leader->trip_ms : t->trip_ms;
+
+	return t->took_ms > PROBE_TRIPS * trip_ms ? t->took_ms
+						  : PROBE_TRIPS * trip_ms;
+}
+
 /* What the network does to the probe in flight; NULL: no harm so far. A host's
  * kernel answers at once, however busy the member is. */
 static const char *
@@ -284,7 +329,8 @@ find_harm(const struct target *t)
 			       : NULL;
 	if (!outbound_was_sent(t->call) && wait_ms > CONNECT_WAIT_MAX_MS)
 		wait_ms = CONNECT_WAIT_MAX_MS;
-	if (t->node->now_ms < outbound_moved_ms(t->call) + t->took_ms + wait_ms)
+	if (t->node->now_ms <
+	    outbound_moved_ms(t->call) + expected_ms(t) + wait_ms)
 		return NULL;
 	return outbound_was_sent(t->call) ? "large packets do not arrive"
 					  : OUTBOUND_CONNECT_LATE;
@@ -330,8 +376,8 @@ advance(struct target *t)
 static void
 doubt(struct target *t)
 {
-	const uint64_t soon_ms =
-		t->sent_ms + span_ms(t->node, 2) + DOUBT_FACTOR * t->took_ms;
+	const uint64_t soon_ms = t->sent_ms + span_ms(t->node, 2) +
+				 DOUBT_FACTOR * expected_ms(t);
 
 	if (!is_failing(t) && t->call == NULL && soon_ms < t->next_ms)
 		t->next_ms = soon_ms;
@@ -342,6 +388,17 @@ reach_doubt_leader(struct node *n)
 {
 	if (find_leader(n) != NULL)
 		doubt(find_leader(n));
+}
+
+void
+reach_note_reply(struct node *n, rk_id from, const struct outbound_reply *reply)
+{
+	struct target *t = find(n, from);
+
+	if (t != NULL)
+		t->trip_ms = reply->outcome == OUTBOUND_OK
+				     ? reply->elapsed_us / 1000
+				     : 0;
 }
 
 /* ---- the lists ---- */
@@ -375,6 +432,17 @@ follow_voters(struct node *n)
 }
 
 static void
+date_list(struct node *n)
+{
+	struct reach *r = n->reach;
+
+	if (r->list_term != core_term(n->core))
+		r->term_ms = n->now_ms;
+	r->list_term = core_term(n->core);
+	r->list_ms = n->now_ms;
+}
+
+static void
 make_list(struct node *n)
 {
 	struct reach *r = n->reach;
@@ -400,8 +468,7 @@ make_list(struct node *n)
 	}
 	if (!is_doubted)
 		id_set_add(&r->list.reaches, n->self.id);
-	r->list_term = s.hard_state.term;
-	r->list_ms = n->now_ms;
+	date_list(n);
 }
 
 void
@@ -463,8 +530,7 @@ reach_hear(struct node *n, const struct peer_message *pm)
 					 n->settings.core.heartbeat_interval_ms)
 		reach_doubt_leader(n);
 	r->list = pm->contacts;
-	r->list_term = m->term;
-	r->list_ms = n->now_ms;
+	date_list(n);
 }
 
 const struct peer_contacts *

@@ -23,6 +23,10 @@ void reach_tick(struct node *n);
 /* A request to the leader has failed, or is late: probe the leader soon. */
 void reach_doubt_leader(struct node *n);
 
+/* A short request to that member has ended. Its time tells that of a probe. */
+void reach_note_reply(struct node *n, rk_id from,
+		      const struct outbound_reply *reply);
+
 /* What to say in a heartbeat or its reply; NULL: nothing. */
 const struct peer_contacts *reach_contacts(const struct node *n,
 					   enum message_type type);

@@ -9,7 +9,8 @@
  *
  * Rounds also show how old a member's state is. Heartbeats cannot show this, as
  * they may be delayed, and a member may lack entries although it hears the
- * leader. So there are also rounds without a read from time to time. */
+ * leader. So the leader also begins rounds without a read, each in place of a
+ * heartbeat. The others ask how old its state is, which needs no round. */
 
 #include <string.h>
 #include <strings.h>
@@ -24,8 +25,14 @@
 /* Pause before a round that failed is tried again. */
 #define RETRY_MS 20
 
-/* Time between two rounds without a read. */
-#define REFRESH_MS 500
+/* How often a member learns the age of its state. The leader does so just
+ * before every other heartbeat of the default interval. */
+#define REFRESH_MS        500
+#define LEADER_REFRESH_MS 195
+
+/* A follower also waits for this multiple of the time that its last question
+ * took. */
+#define PAUSE_TRIPS 3
 
 /* All entries that were acknowledged before `began_ms` (by clock_boot_ms())
  * have an index up to `index`. */
@@ -45,12 +52,13 @@ struct confirms {
 	rk_id leader;               /* The leader that was asked. */
 	rk_term term;               /* The term of `leader`. */
 	struct outbound_call *call; /* NULL: this member's core was asked. */
-	bool has_commit;            /* The reply to `call` has a Raft-Commit. */
-	rk_index commit;            /* The Raft-Commit, if `has_commit`. */
+	bool is_for_age; /* `call` is no round, and confirms no read. */
+	/* Its Raft-Commit and Raft-Stale-Ms; UINT64_MAX: not said. */
+	uint64_t commit, age_ms;
 	/* When the current round began, by clock_boot_ms(). */
 	uint64_t began_ms;
-	uint64_t refresh_ms;    /* When to begin a round without a read. */
-	uint64_t refresh_round; /* The last such round. */
+	uint64_t refresh_ms; /* When to learn the age again. */
+	bool is_unanswered;  /* Nothing has succeeded since the last time. */
 	uint64_t fresh_ms; /* From the last bound whose entries are applied. */
 	/* The next one whose entries will be applied, and the newest. */
 	struct bound bounds[2];
@@ -106,13 +114,18 @@ read_index_confirms(struct node *n, uint64_t *round)
 }
 
 static void
+add_bound(struct confirms *c, struct bound b)
+{
+	c->is_running = c->is_unanswered = false;
+	c->bounds[c->bounds[0].began_ms != 0] = b;
+}
+
+static void
 succeed(struct confirms *c, rk_index index)
 {
-	c->is_running = false;
 	c->confirmed = c->begun;
 	c->index = index;
-	c->bounds[c->bounds[0].began_ms != 0] =
-		(struct bound){c->began_ms, index};
+	add_bound(c, (struct bound){c->began_ms, index});
 }
 
 static void
@@ -127,7 +140,7 @@ read_index_released(struct node *n, const struct effect_read *released)
 {
 	struct confirms *c = n->confirms;
 
-	if (!c->is_running || released->token != c->begun)
+	if (!c->is_running || c->is_for_age || released->token != c->begun)
 		return; /* The answer to a round that was given up. */
 	if (released->granted)
 		succeed(c, released->index);
@@ -136,16 +149,24 @@ read_index_released(struct node *n, const struct effect_read *released)
 }
 
 static void
-on_header(void *user, struct slice line)
+read_number(struct slice line, const char *name, uint64_t *number)
 {
-	static const char name[] = "Raft-Commit: ";
-	struct confirms *c = ((struct node *)user)->confirms;
 	const char *text = (const char *)line.data;
 	const size_t len = strlen(name);
 
-	if (line.len > len + 2 && strncasecmp(text, name, len) == 0)
-		c->has_commit = bytes_parse_u64(text + len, line.len - len - 2,
-						LIMIT_NUMBER, &c->commit);
+	if (line.len > len + 2 && strncasecmp(text, name, len) == 0 &&
+	    !bytes_parse_u64(text + len, line.len - len - 2, LIMIT_NUMBER,
+			     number))
+		*number = UINT64_MAX;
+}
+
+static void
+on_header(void *user, struct slice line)
+{
+	struct confirms *c = ((struct node *)user)->confirms;
+
+	read_number(line, "Raft-Commit: ", &c->commit);
+	read_number(line, "Raft-Stale-Ms: ", &c->age_ms);
 }
 
 static void
@@ -154,14 +175,24 @@ on_reply(void *user, struct outbound_call *call,
 {
 	struct node *n = user;
 	struct confirms *c = n->confirms;
+	const uint64_t pause_ms = PAUSE_TRIPS * reply->elapsed_us / 1000;
 
 	(void)call;
 	c->call = NULL;
-	if (reply->outcome == OUTBOUND_OK && reply->status == 200 &&
-	    c->has_commit)
-		succeed(c, c->commit);
-	else
+	reach_note_reply(n, c->leader, reply);
+	if (c->is_for_age && reply->outcome == OUTBOUND_OK &&
+	    c->refresh_ms < n->now_ms + pause_ms)
+		c->refresh_ms = n->now_ms + pause_ms;
+	if (reply->outcome != OUTBOUND_OK || reply->status != 200 ||
+	    c->commit == UINT64_MAX)
 		fail(n);
+	else if (!c->is_for_age)
+		succeed(c, c->commit);
+	else if (c->age_ms <= 2 * REFRESH_MS && c->age_ms < c->began_ms)
+		add_bound(c,
+			  (struct bound){c->began_ms - c->age_ms, c->commit});
+	else
+		c->is_running = false;
 }
 
 static void
@@ -170,7 +201,8 @@ ask_leader(struct node *n, const char *url)
 	static const char *const headers[] = {"Raft-Forwarded: 1", NULL};
 	struct outbound_request request = {
 		.url = url,
-		.path = "/v1/log?limit=0",
+		.path = n->confirms->is_for_age ? "/v1/log?limit=0&level=stale"
+						: "/v1/log?limit=0",
 		.lane = LANE_CLIENT,
 		.is_peer = true,
 		.headers = headers,
@@ -181,12 +213,12 @@ ask_leader(struct node *n, const char *url)
 		.header = on_header,
 	};
 
-	n->confirms->has_commit = false;
+	n->confirms->commit = n->confirms->age_ms = UINT64_MAX;
 	n->confirms->call = node_ask(n, request);
 }
 
 static void
-begin(struct node *n)
+begin(struct node *n, bool is_for_age)
 {
 	struct confirms *c = n->confirms;
 	struct event ev = {.type = EVENT_READ};
@@ -198,7 +230,9 @@ begin(struct node *n)
 	c->began_ms = clock_boot_ms();
 	c->leader = core_leader(n->core);
 	c->term = core_term(n->core);
-	ev.as.read_token = ++c->begun;
+	c->is_for_age = is_for_age;
+	if (!is_for_age)
+		ev.as.read_token = ++c->begun;
 	if (!node_is_leader(n))
 		ask_leader(n, url);
 	else if (node_step(n, &ev, NULL))
@@ -231,7 +265,8 @@ note_applied(struct node *n)
 
 	while (c->bounds[0].began_ms != 0 &&
 	       c->bounds[0].index <= machine_applied(n->machine)) {
-		c->fresh_ms = c->bounds[0].began_ms;
+		if (c->bounds[0].began_ms > c->fresh_ms)
+			c->fresh_ms = c->bounds[0].began_ms;
 		c->bounds[0] = c->bounds[1];
 		c->bounds[1].began_ms = 0;
 	}
@@ -256,17 +291,33 @@ read_index_age_ms(struct node *n)
 	return c->fresh_ms != 0 ? clock_boot_ms() - c->fresh_ms : LIMIT_NUMBER;
 }
 
+static bool
+is_wanted(const struct node *n)
+{
+	const struct confirms *c = n->confirms;
+
+	return c->wanted > c->confirmed && n->now_ms < c->until_ms;
+}
+
+/* If the leader has not said its age, a round must do. */
 static void
 refresh(struct node *n)
 {
-	if (members_lead_alone(n) || n->now_ms < n->confirms->refresh_ms)
+	struct confirms *c = n->confirms;
+	const bool needs_round = node_is_leader(n) || c->is_unanswered;
+
+	if (members_lead_alone(n) || n->now_ms < c->refresh_ms)
 		return;
-	/* The round that began last time has not succeeded. */
-	if (n->confirms->confirmed < n->confirms->refresh_round)
+	if (c->is_unanswered)
 		reach_doubt_leader(n);
-	n->confirms->refresh_ms = n->now_ms + REFRESH_MS;
+	c->is_unanswered = true;
+	c->refresh_ms = n->now_ms +
+			(node_is_leader(n) ? LEADER_REFRESH_MS : REFRESH_MS);
 	note_applied(n);
-	n->confirms->refresh_round = read_index_want(n, n->now_ms + 1);
+	if (needs_round)
+		read_index_want(n, n->now_ms + 1);
+	else if (!c->is_running && !is_wanted(n))
+		begin(n, true);
 }
 
 void
@@ -280,9 +331,8 @@ read_index_tick(struct node *n)
 	if (c->is_running && (c->leader != core_leader(n->core) ||
 			      c->term != core_term(n->core)))
 		drop(n);
-	if (!c->is_running && c->wanted > c->confirmed &&
-	    n->now_ms < c->until_ms && n->now_ms >= c->retry_ms)
-		begin(n);
+	if (!c->is_running && is_wanted(n) && n->now_ms >= c->retry_ms)
+		begin(n, false);
 }
 
 uint64_t
@@ -290,8 +340,8 @@ read_index_deadline_ms(const struct node *n)
 {
 	const struct confirms *c = n->confirms;
 
-	if (c->is_running || c->wanted <= c->confirmed ||
-	    n->now_ms >= c->until_ms || members_leader_url(n) == NULL)
-		return 0; /* It waits for an event. */
-	return c->retry_ms > n->now_ms ? c->retry_ms : n->now_ms;
+	if (!c->is_running && is_wanted(n) && members_leader_url(n) != NULL)
+		return c->retry_ms > n->now_ms ? c->retry_ms : n->now_ms;
+	/* The others are woken by heartbeats. */
+	return node_is_leader(n) && !members_lead_alone(n) ? c->refresh_ms : 0;
 }

@@ -279,6 +279,8 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 		put_u64(out, "committed", self->committed);
 	if (self->prev_time_ms > 0)
 		put_u64(out, "prev_time_ms", self->prev_time_ms);
+	if (self->digest > 0)
+		put_u64(out, "digest", self->digest);
 	put_fields(out, types[m->type].fields, m, false);
 	if (m->type == MESSAGE_APPEND)
 		put_append(out, &m->as.append, lines);
@@ -676,12 +678,14 @@ decode_special(struct header *header, struct peer_message *m,
 	case MESSAGE_HEARTBEAT:
 		if (get_optional(header, "everywhere", &m->everywhere, err) ||
 		    get_keep(header, &m->keep, err) ||
-		    get_contacts(header, m, err))
+		    get_contacts(header, m, err) ||
+		    get_optional(header, "digest", &m->digest, err))
 			return err->code;
 		return get_optional(header, "to_forget", &m->to_forget, err);
 	case MESSAGE_HEARTBEAT_REPLY:
 		if (get_keep(header, &m->keep, err) ||
-		    get_contacts(header, m, err))
+		    get_contacts(header, m, err) ||
+		    get_optional(header, "digest", &m->digest, err))
 			return err->code;
 		m->tells_saved = header_has(header, "saved");
 		return get_optional(header, "saved", &m->saved, err);

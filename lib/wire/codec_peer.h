@@ -26,7 +26,8 @@
  * `committed` is the leader's commit index, if a heartbeat's `commit` is less
  * or its target is a witness; in a reply, a higher one than in the request.
  * `prev_time_ms` is the time of the entry before those of an append. For both,
- * see members/rollback.h.
+ * see members/rollback.h. A heartbeat and its reply may have a `digest`, and
+ * may then be repeated in a brief form: see wire/codec_brief.h.
  *
  * A new field goes into the table `types` of codec_peer.c. Writing, reading and
  * recorded events come from there. */
@@ -73,6 +74,7 @@ struct peer_identity {
 	const struct peer_contacts *contacts;
 	rk_index committed;
 	uint64_t prev_time_ms;
+	uint64_t digest;
 };
 
 /* The path for a type of request, such as `/v1/peer/append`. Static. */
@@ -110,6 +112,8 @@ struct peer_message {
 	struct peer_contacts contacts;
 	rk_index committed;    /* As in struct peer_identity; or 0. */
 	uint64_t prev_time_ms; /* The same. */
+	uint64_t digest;       /* The same. */
+	uint64_t reply_digest; /* Of a brief heartbeat; or 0. */
 	struct slice body; /* Canonical lines or a chunk, within the input. */
 	struct bytes expanded; /* The input, if it came compressed. */
 	struct term_run *runs;

@@ -218,10 +218,11 @@ misses(rk_id id)
 }
 
 static void
-sound_voters_are_probed_four_times_a_minute(void **state)
+sound_voters_are_probed_in_turn_four_times_a_minute(void **state)
 {
 	(void)state;
 	pass_ms(60000);
+	assert_true(calls[3].sent_ms > calls[2].sent_ms + 2000);
 	assert_int_equal(calls[2].count, 4);
 	assert_int_equal(calls[3].count, 4);
 	assert_true(reaches(2));
@@ -269,7 +270,7 @@ voter_that_has_gone_down_is_reached_only_until_its_next_probe(void **state)
 	id_set_remove(&heartbeat.contacts.reaches, 3);
 	pass_ms(10000);
 	assert_true(reaches(3));
-	pass_ms(5000);
+	pass_ms(7000);
 	assert_false(reaches(3));
 	assert_false(misses(3));
 }
@@ -358,7 +359,7 @@ leader_behind_a_narrow_link_is_reached_and_seldom_probed(void **state)
 		assert_false(misses(2));
 	}
 	assert_true(reaches(2));
-	assert_int_equal(calls[2].count, 3);
+	assert_int_equal(calls[2].count, 4); /* As without any doubt. */
 }
 
 static void
@@ -429,7 +430,7 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		TEST(sound_voters_are_probed_four_times_a_minute),
+		TEST(sound_voters_are_probed_in_turn_four_times_a_minute),
 		TEST(nothing_is_probed_under_an_older_leader),
 		TEST(voter_that_the_leader_does_not_hear_is_not_missed),
 		TEST(voter_that_has_gone_down_is_reached_only_until_its_next_probe),

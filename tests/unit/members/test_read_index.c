@@ -6,11 +6,16 @@
 
 #include "unit.h"
 
+#include <string.h>
+
 #include "members/read_index.h"
 #include "node/node.h"
 
 /* What the core was asked last; the wrappers have no other place for it. */
 static uint64_t asked;
+
+static bool is_follower;
+static struct outbound_request request; /* The last one to the leader. */
 
 /* What a machine would say, and the clock that counts while it sleeps. */
 static rk_index applied;
@@ -41,7 +46,25 @@ bool
 __wrap_node_is_leader(const struct node *n)
 {
 	(void)n;
-	return true;
+	return !is_follower;
+}
+
+struct outbound_call *__wrap_node_ask(struct node *n,
+				      struct outbound_request r);
+void __wrap_reach_doubt_leader(struct node *n);
+
+struct outbound_call *
+__wrap_node_ask(struct node *n, struct outbound_request r)
+{
+	(void)n;
+	request = r;
+	return NULL;
+}
+
+void
+__wrap_reach_doubt_leader(struct node *n)
+{
+	(void)n;
 }
 
 const char *
@@ -75,6 +98,7 @@ setup_with(size_t voters, void **state)
 	read_index_open(n);
 	n->now_ms = 1000;
 	asked = 0;
+	is_follower = false;
 	*state = n;
 	return 0;
 }
@@ -237,6 +261,59 @@ answer_from_before_a_sleep_is_as_old_as_its_question(void **state)
 	assert_int_equal(read_index_age_ms(n), 3600000);
 }
 
+static void
+leader_says(const char *commit, const char *age)
+{
+	request.header(request.user,
+		       (struct slice){(const uint8_t *)commit, strlen(commit)});
+	request.header(request.user,
+		       (struct slice){(const uint8_t *)age, strlen(age)});
+	request.done(request.user, NULL,
+		     &(struct outbound_reply){.outcome = OUTBOUND_OK,
+					      .status = 200});
+}
+
+static void
+age_of_the_leader_adds_to_a_followers_and_confirms_no_read(void **state)
+{
+	struct node *n = *state;
+	uint64_t round;
+	rk_index index;
+
+	is_follower = true;
+	applied = 7;
+	boot_ms = 50000;
+	read_index_tick(n);
+	assert_non_null(strstr(request.path, "level=stale"));
+	round = read_index_want(n, 5000);
+	boot_ms += 30;
+	leader_says("Raft-Commit: 7\r\n", "Raft-Stale-Ms: 100\r\n");
+	assert_int_equal(read_index_age_ms(n), 130);
+	assert_false(read_index_is_done(n, round, &index));
+	read_index_tick(n);
+	assert_null(strstr(request.path, "level=stale"));
+	leader_says("Raft-Commit: 8\r\n", "Raft-Stale-Ms: 0\r\n");
+	assert_true(read_index_is_done(n, round, &index));
+	assert_int_equal(index, 8);
+}
+
+static void
+follower_begins_a_round_if_its_leader_does_not_know_its_age(void **state)
+{
+	struct node *n = *state;
+
+	is_follower = true;
+	applied = 7;
+	boot_ms = 50000;
+	read_index_tick(n);
+	leader_says("Raft-Commit: 7\r\n",
+		    "Raft-Stale-Ms: 9007199254740991\r\n");
+	assert_int_equal(read_index_age_ms(n), LIMIT_NUMBER);
+	n->now_ms += 500;
+	read_index_tick(n);
+	assert_null(strstr(request.path, "level=stale"));
+}
+
 int
 main(void)
 {
@@ -250,6 +327,12 @@ main(void)
 			setup_three, teardown),
 		cmocka_unit_test_setup_teardown(
 			answer_from_before_a_sleep_is_as_old_as_its_question,
+			setup_three, teardown),
+		cmocka_unit_test_setup_teardown(
+			age_of_the_leader_adds_to_a_followers_and_confirms_no_read,
+			setup_three, teardown),
+		cmocka_unit_test_setup_teardown(
+			follower_begins_a_round_if_its_leader_does_not_know_its_age,
 			setup_three, teardown),
 	};
 

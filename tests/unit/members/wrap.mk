@@ -1,7 +1,7 @@
 # wrap.mk - the functions that these tests replace
 
 WRAP_test_read_index = -Wl,--wrap=node_step,--wrap=node_is_leader \
-	-Wl,--wrap=members_leader_url \
+	-Wl,--wrap=members_leader_url,--wrap=node_ask,--wrap=reach_doubt_leader \
 	-Wl,--wrap=clock_boot_ms,--wrap=machine_applied
 WRAP_test_bootstrap_campaign = -Wl,--wrap=node_step
 WRAP_test_standing_unsure = -Wl,--wrap=outbound_start
