@@ -67,21 +67,27 @@ etcd_reaches() { # ID NAME VALUE
 	[ "$(etcd_metric "$1" "$2")" -ge "$3" ]
 } 2>/dev/null
 
-etcd_level() { # As level.
-	local peers=1=https://10.9.0.1:2380,2=https://10.9.0.2:2380,3=https://10.9.0.3:2380
-	"$2_lines" "$3" >input
-	for id in 1 2 3; do
+# Sets $leader, and $id to a follower.
+etcd_start() {
+	local peers
+	peers=$(voters | sed 's,.*,&=https://10.9.0.&:2380,' | paste -sd ,)
+	for id in $(voters); do
 		# shellcheck disable=SC2046 # Options are words.
 		spawn "$id" etcd --name="$id" --data-dir="$id" --initial-cluster="$peers" \
 			--{listen,advertise}-client-urls="https://10.9.0.$id:2379" \
 			--{listen,initial-advertise}-peer-urls="https://10.9.0.$id:2380" \
 			$(etcd_tls_options "tls/member-$id") &>"$id.trace"
 	done
-	for id in 1 2 3; do
+	for id in $(voters); do
 		await etcd_reaches "$id" has_leader 1
 		if etcd_reaches "$id" is_leader 1; then leader=$id; fi
 	done
 	id=$((leader % 3 + 1))
+}
+
+etcd_level() { # As level.
+	"$2_lines" "$3" >input
+	etcd_start
 	narrow "$id" "$1"
 	start=$(now)
 	on 0 "$etcd_client" 16 125 - "$3" "https://10.9.0.$leader:2379" <input >json
@@ -107,6 +113,16 @@ share() { # log|snapshot KBIT/S ROUND-TRIP-MS
 		.value = 100 * $(history_bytes 1) * 1514 / 1448 / ($2 * 125) / .value"
 }
 
+# The traffic of a follower in 75 s, after which all probes have had their turn.
+idle() { # VOTERS members_start|etcd_start
+	id=2
+	"$2"
+	sleep 5
+	jq -nc --arg row "$row" --argjson value "$(traffic_of "$id" 75)" \
+		'{row: $row, unit: "bytes/s", value: $value}'
+}
+
+[ "$2" != idle ] || VOTERS=$3
 mkdir "$1"
 cd "$1"
 trap hosts_stop EXIT

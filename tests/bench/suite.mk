@@ -54,7 +54,7 @@ PEER_ROWS = 1 etcd-1 etcd-64 64 etcdhttp-64 keys64 libraft-64 \
 	etcdhttp-fread64 fread64 fstale64 etcdhttp-fstale64 \
 	follow8 follow8at1000 any64 64of5 64of7 64of16 tls64 \
 	idle10000 idle5000tls grow10M $(if $(filter 0,$(shell id -u)),$(LINK_ROWS))
-LINK_ROWS = $(foreach row,random2M lines2M random10M lines10M,$(row) etcd-$(row)) \
+LINK_ROWS = $(foreach row,random2M lines2M random10M lines10M quiet3 quiet7,$(row) etcd-$(row)) \
 	$(foreach row,log1M log10M log100M snapshot1M snapshot10M snapshot100M,\
 		$(row) $(row)-30ms $(row)-300ms)
 bench-peers: ROWS = $(PEER_ROWS)

@@ -1,8 +1,9 @@
 # hosts.bash - members with certificates, on hosts whose links can be narrow
 #
-# Hosts 1 to 4 are network namespaces with the addresses 10.9.0.HOST. Host 0 has their
-# switch, and is where most clients run. Files are in the current directory: member ID
-# has the directory ID, and ID.trace. By hand, as root, after `make links':
+# Hosts 1 to 4 are network namespaces with the addresses 10.9.0.HOST; with VOTERS=5, hosts
+# 1 to 6. Host 0 has their switch, and is where most clients run. Files are in the current
+# directory: member ID has the directory ID, and ID.trace. By hand, as root, after
+# `make links':
 #
 #	PATH=OTHER-TREE/build/plain/bin:$PATH	# the programs to try
 #	. tests/system/links/hosts.bash
@@ -30,12 +31,17 @@ spawn() { # HOST COMMAND [ARG...]
 	started+=("$!")
 }
 
+voters() {
+	seq "${VOTERS:-3}"
+}
+
 hosts_start() {
-	local host
+	local host last=$((${VOTERS:-3} + 1))
 	export RAFT_TLS=$PWD/tls RAFT_CONFIG=/dev/null RAFT_SOCKET_DIR=
-	export RAFT_ENDPOINTS=10.9.0.1:7400,10.9.0.2:7400,10.9.0.3:7400
+	RAFT_ENDPOINTS=$(voters | sed 's/.*/10.9.0.&:7400/' | paste -sd ,)
+	export RAFT_ENDPOINTS
 	raft-cert new -q tls
-	for host in 0 1 2 3 4; do
+	for ((host = 0; host <= last; host++)); do
 		unshare --net sleep 3600 3>&- &
 		hosts[host]=$!
 		started+=("$!")
@@ -43,7 +49,7 @@ hosts_start() {
 	done
 	on 0 ip link add name eth0 address 02:00:00:00:00:01 type bridge
 	set_address 0 10.9.0.254
-	for host in 1 2 3 4; do
+	for ((host = 1; host <= last; host++)); do
 		on 0 ip link add name "to$host" up master eth0 \
 			type veth peer name eth0 netns "${hosts[host]}"
 		set_address "$host" "10.9.0.$host"
@@ -91,6 +97,14 @@ narrow() { # HOST KBIT/S [QUEUE-MS [ROUND-TRIP-MS [LOSS-PERCENT]]]
 	on 0 ip link set "to$1" master "modem$1"
 }
 
+# Move other hosts behind the narrow link of HOST, to one fast network with it.
+site() { # HOST OTHER...
+	local other
+	for other in "${@:2}"; do
+		on 0 ip link set "to$other" master "modem$1"
+	done
+}
+
 # Drop all frames of a narrow link, and tell nobody.
 cut_link() { # HOST
 	on 0 ip link set "far$1" nomaster
@@ -113,15 +127,27 @@ bytes_at() { # DEVICE
 	awk -v name="$1:" '$1 == name { print $2 }' "/proc/${hosts[0]}/net/dev"
 }
 
+# The bytes a second that HOST receives and sends, with all headers.
+traffic_of() { # HOST SECONDS
+	local before
+	before=$(bytes_through "to$1")
+	sleep "$2"
+	echo $((($(bytes_through "to$1") - before) / $2))
+}
+
+bytes_through() { # DEVICE
+	awk -v name="$1:" '$1 == name { printf "%.0f\n", $2 + $10 }' "/proc/${hosts[0]}/net/dev"
+}
+
 address_of() { # ID
 	if [ -n "${NAMED-}" ]; then echo "host$1.test:7400"; else echo "10.9.0.$1:7400"; fi
 }
 
-# Members 1 to 3 are the first ones, and member 4 joins them.
+# The voters are the first members, and the next member joins them.
 member_start() { # ID
-	local node=${programs[$1]:+${programs[$1]}/}raft-node words
-	words=--members=1=$(address_of 1),2=$(address_of 2),3=$(address_of 3)
-	[ "$1" -ne 4 ] || words=--join=$(address_of 1)
+	local node=${programs[$1]:+${programs[$1]}/}raft-node words id
+	words=--members=$(for id in $(voters); do echo "$id=$(address_of "$id")"; done | paste -sd ,)
+	[ "$1" -le "${VOTERS:-3}" ] || words=--join=$(address_of 1)
 	if [ "${COMPRESSION:-off}" = off ] &&
 		"$node" serve --compression=off --help &>/dev/null; then
 		words+=' --compression=off'
@@ -137,14 +163,18 @@ member_kill() { # ID
 	end_process "${members[$1]}"
 }
 
-# Start three members, of which the first leads, or $LEADER.
+# Start the voters, of which the first leads, or $LEADER.
 members_start() { # [OPTION...]
-	local id leader=${LEADER:-1}
-	for id in 1 2 3 4; do options[id]+=" $*"; done
-	for id in 1 2 3; do member_start "$id"; done
+	local id
+	for id in $(seq $((${VOTERS:-3} + 1))); do options[id]+=" $*"; done
+	for id in $(voters); do member_start "$id"; done
+	lead "${LEADER:-1}"
+}
+
+lead() { # ID
 	on 0 raft-status --wait=healthy -t 120s >/dev/null || return
 	for _ in {1..20}; do
-		[[ $(on 0 raft-member transfer "$leader") != *" -> $leader" ]] || return 0
+		[[ $(on 0 raft-member transfer "$1") != *" -> $1" ]] || return 0
 		sleep 1
 	done
 	return 1

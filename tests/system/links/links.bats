@@ -3,7 +3,8 @@
 # links.bats - members and clients behind narrow links; see hosts.bash
 #
 # The first word of a name selects the test. Only those with `quick-' pass on a busy
-# machine: the others have the default timeouts.
+# machine: the others have the default timeouts. A word that ends in -5 or -7 has so
+# many voters.
 # shellcheck disable=SC2034 # hosts.bash reads the settings.
 
 load ../../programs/helpers
@@ -19,6 +20,7 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	[[ $BATS_TEST_DESCRIPTION == quick-* ]] || unset RAFT_TIMEOUT
 	PATIENCE=${PATIENCE:-240}
+	[[ ! $BATS_TEST_DESCRIPTION =~ ^[a-z]*-([57]): ]] || VOTERS=${BASH_REMATCH[1]}
 	hosts_start
 }
 
@@ -115,7 +117,7 @@ bulk_load() { # HOST COUNT
 released() { # ID...
 	local id
 	for id; do
-		programs[id]=$(sh "$BATS_TEST_DIRNAME/../released/build.sh" ab0cb360)
+		programs[id]=$(sh "$BATS_TEST_DIRNAME/../released/build.sh" "${RELEASE:-ab0cb360}")
 	done
 }
 
@@ -461,6 +463,121 @@ reset_long_connections() { # HOST
 	[ "$(bytes_to 3)" -lt $(($(history_bytes 1) / 20)) ]
 }
 
+# ---- more members, and links that are idle, shared or far ----
+
+# Probes repeat after SECONDS.
+is_quiet() { # SECONDS
+	local bytes
+	members_start
+	append 0 1
+	sleep 5
+	bytes=$(traffic_of 2 "$1")
+	echo "# an idle follower among ${VOTERS:-3}: $bytes bytes a second" >&3
+	((bytes <= 8000))
+}
+
+@test "idle: an idle follower costs at most 8 kB/s" {
+	is_quiet 60
+}
+
+@test "idle-7: so it does among seven" {
+	is_quiet 75
+}
+
+# Run COMMAND while each of HOSTS holds a lock.
+keeps_locks() { # HOSTS COMMAND [ARG...]
+	local host holders=()
+	for host in $1; do
+		spawn "$host" raft-lock ${TTL:+"--ttl=$TTL"} "lock$host" -- \
+			sh -c "touch $host.held; while [ -e $host.held ]; do sleep 0.5; done"
+		holders+=("$!")
+		PATIENCE=30 wait_for test -e "$host.held"
+	done
+	"${@:2}"
+	rm ./*.held
+	for host in "${holders[@]}"; do wait "$host"; done
+}
+
+load_all() { # HOST COUNT
+	local id
+	append "$@"
+	for id in $(voters); do gets_all "$id"; done
+}
+
+two_sites() { # HOST...
+	COMPRESSION=on members_start
+	narrow "$1" 256 1000 30
+	site "$@"
+	keeps_locks "$(voters)" load_all 0 1500
+}
+
+@test "sites-5: a bulk load costs no lock with two voters beyond 256 kbit/s" {
+	two_sites 4 5
+}
+
+@test "sites-7: nor does it with three" {
+	two_sites 5 6 7
+}
+
+@test "most-7: nor does it with four, which the majority needs" {
+	two_sites 4 5 6 7
+}
+
+@test "leader-5: nor does it if the leader of five has only 256 kbit/s" {
+	COMPRESSION=on members_start
+	narrow 1 256 1000 30
+	keeps_locks '2 3 4 5' load_all 1 1500
+}
+
+has_downloads() { # COUNT
+	[ "$(on 3 ss -Htn state established '( sport = :5001 )' | wc -l)" -eq "$1" ]
+}
+
+# etcd needs 20 s.
+@test "shared: beside two downloads that fill the queue, a follower gets its share" {
+	COMPRESSION=on members_start
+	narrow 3 10000 600 20
+	spawn 3 python3 -c 'import socketserver
+class Drain(socketserver.BaseRequestHandler):
+    def handle(self):
+        while self.request.recv(1 << 16): pass
+socketserver.ThreadingTCPServer(("10.9.0.3", 5001), Drain).serve_forever()'
+	for _ in 1 2; do
+		spawn 0 bash -c 'until exec 5>/dev/tcp/10.9.0.3/5001; do sleep 0.1; done
+			exec cat /dev/zero >&5' 2>/dev/null
+	done
+	wait_for has_downloads 2
+	sleep 8
+	SECONDS=0
+	append 0 20000
+	PATIENCE=60 wait_for is_level 3
+	echo "# level after $SECONDS s" >&3
+	gets_all 3
+}
+
+fail_over() {
+	kill -STOP "${members[1]}"
+	on 0 raft-append -e 10.9.0.2:7400,10.9.0.3:7400 -t 60s --print=none next
+	sleep 20
+}
+
+@test "far: at 300 ms, locks of 20 s outlast a leader that hangs" {
+	for host in 1 2 3; do narrow "$host" 10000 100 150; done
+	members_start
+	TTL=20s keeps_locks '2 3' fail_over
+}
+
+@test "again: a leader whose port closes gives way just as soon each time" {
+	members_start
+	on 1 nft 'add table ip t; add chain ip t c { type filter hook input priority 0; }'
+	for _ in 1 2 3 4 5; do
+		on 1 nft add rule ip t c iif eth0 tcp dport 7400 drop
+		on 2 raft-append -e 10.9.0.2:7400 -t 15s --print=none next
+		on 1 nft flush chain ip t c
+		lead 1
+	done
+}
+
 # ---- compression, and the rate ----
 
 shows_rate() {
@@ -515,4 +632,24 @@ shows_rate() {
 	catches_up snapshot
 	append 0 10000
 	gets_all 3
+}
+
+# Only new members understand brief heartbeats. Each role changes its version.
+@test "released-idle: members of 0.4.0 and new ones replace each other, and lead in turn" {
+	local term
+	RELEASE=6031d54f released 2
+	members_start
+	sleep 1
+	member_kill 2
+	programs[3]=${programs[2]} programs[2]=''
+	member_start 2
+	load_all 0 10
+	member_kill 3
+	member_start 3
+	load_all 0 10
+	lead 3
+	term=$(number_of 1 term)
+	sleep 5
+	load_all 0 10
+	[ "$(number_of 1 term)" -eq "$term" ]
 }

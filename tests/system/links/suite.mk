@@ -17,7 +17,8 @@ check-links check-links-quick:
 
 # A compiler beside the tests would cause elections.
 check-links-now: links
-	$(if $(filter released-%,$(LINKS)),@sh tests/system/released/build.sh ab0cb360 >/dev/null)
+	@for release in $(if $(filter released-%,$(LINKS)),ab0cb360 6031d54f); do \
+		sh tests/system/released/build.sh $$release >/dev/null || exit; done
 	@$(RUN_LINKS) $(LINKS)
 
 check-links-quick-now: links
