@@ -33,11 +33,14 @@ enum {
 	OPTION_LIST,
 	OPTION_CHECK,
 	OPTION_REMOVE,
+	OPTION_MIN_INTERVAL,
 };
 
 static const struct cmd_option options[] = {
 	{OPTION_EVERY, "every", "DUR",
-	 "run once in each period (only once, ever)"},
+	 "run again after half of this period (never)"},
+	{OPTION_MIN_INTERVAL, "min-interval", "DUR",
+	 "run again after DUR, not after half the period"},
 	{OPTION_TRIES, "tries", "N",
 	 "run COMMAND up to N times if it fails (1)"},
 	{OPTION_NO_WAIT, "no-wait", NULL,
@@ -59,7 +62,8 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-once",
-	.usual = "every tries no-wait force list check remove grace ttl "
+	.usual = "every min-interval tries no-wait force list check remove "
+		 "grace ttl "
 		 "endpoints request-timeout",
 	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
@@ -413,7 +417,7 @@ acquire(struct once *o, struct run_record *r, struct rk_error *err)
 	int ignored;
 
 	r->state = RUN_NONE;
-	if (o->call.first != 0 || o->call.is_forced)
+	if (o->call.first != 0 || o->call.is_forced || o->call.interval_ms != 0)
 		return cmd_hold_acquire(h, true, err);
 	run_call_format(&o->call, call);
 	rk_client_set_job(h->lease.client, call, answer);
@@ -515,6 +519,9 @@ parse_run_option(struct once *o, int option)
 	case OPTION_EVERY:
 		o->call.every_ms = cmd_duration_ms(&o->cmd, "--every", optarg);
 		break;
+	case OPTION_MIN_INTERVAL:
+		o->call.interval_ms = positive_ms(&o->cmd, "--min-interval");
+		break;
 	case OPTION_TRIES:
 		o->call.tries = (unsigned)cmd_count(&o->cmd, "--tries", optarg,
 						    1, TRIES_MOST);
@@ -593,6 +600,9 @@ parse(struct once *o, int argc, char **argv)
 		cmd_usage(&o->cmd, "-J is only for --list");
 	if (o->action != 0)
 		check_action(o, argv[optind], has_run_option);
+	if (o->call.interval_ms > o->call.every_ms)
+		cmd_usage(&o->cmd, "--min-interval needs an --every that is at "
+				   "least as long");
 }
 
 int

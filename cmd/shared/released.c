@@ -92,6 +92,7 @@ static const struct release {
 	{"raft-once",
 	 "force grace list check remove request-timeout json cluster-id "
 	 "tls-key"},
+	{"raft-once", "min-interval"},
 	{"raft-snapshot",
 	 "output verify data-dir id cluster cluster-name endpoints timeout "
 	 "json quiet verbose help version"},

@@ -96,6 +96,8 @@ run_is_old(const struct run_record *r, const struct run_call *call)
 	/* One delayed run serves all calls that were waiting when it began. */
 	if (call->made_ms < r->delayed_ms)
 		return false;
+	if (call->interval_ms != 0)
+		return call->made_ms >= r->since_ms + call->interval_ms;
 	/* Clocks may differ, and a run may begin late, both by less than half
 	 * of a period. */
 	return call->made_ms >= r->since_ms + call->every_ms / 2;
@@ -120,8 +122,9 @@ run_is_due(const struct run_record *r, const struct run_call *call, int *status)
 bool
 run_is_early(const struct run_record *r, const struct run_call *call)
 {
-	return !call->is_forced && call->every_ms == r->every_ms &&
-	       was_scheduled(r) && run_is_old(r, call) &&
+	return !call->is_forced && call->interval_ms == 0 &&
+	       call->every_ms == r->every_ms && was_scheduled(r) &&
+	       run_is_old(r, call) &&
 	       call->made_ms + grace_ms(r) / 2 < r->due_ms;
 }
 

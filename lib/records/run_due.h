@@ -11,7 +11,9 @@
 struct run_call {
 	uint64_t every_ms; /* 0: only once, ever. */
 	uint64_t grace_ms; /* 0: the default. */
-	unsigned tries;    /* The most runs of a command that fails. */
+	uint64_t
+		interval_ms; /* The least between two runs; 0: half a period. */
+	unsigned tries;      /* The most runs of a command that fails. */
 	bool is_forced;
 	unsigned forced_tries; /* So far. */
 	/* When the call was made. This decides its period, however long it then

@@ -483,3 +483,13 @@ as_service() { # LINE VARIABLE...
 	[ -z "$output" ]
 	[ "$(find . -maxdepth 1 -name '*.snap' | wc -l)" -eq 1 ]
 }
+
+@test "raft-once --min-interval: it replaces half the period" {
+	cluster_start 1
+	raft-once --every=1h job true
+	prints_nothing raft-once --every=1h --min-interval=20m job echo again
+	[ "$(sleep 1 && raft-once --every=1h --min-interval=1s job echo again)" = again ]
+	run -125 raft-once --min-interval=1s job true
+	run -125 raft-once --every=1h --min-interval=2h job true
+	raft-once --help | grep 'after half of this period'
+}
