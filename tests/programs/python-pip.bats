@@ -51,6 +51,18 @@ import_fails() { # TEXT
 	is_installed two
 }
 
+@test "python: a wheel that is built from the source archive has the version" {
+	mkdir lib
+	cp -R "$ROOT"/lib/{include,python} lib
+	(cd lib/python && /usr/bin/python3 -c 'import setuptools.build_meta as b; b.build_sdist("../..")')
+	cmp {.,"$ROOT"}/lib/python/raftkit/_version.py
+	rm -rf lib
+	cluster_start 1
+	/usr/bin/python3 -m venv --system-site-packages one
+	one/bin/pip install --no-build-isolation --ignore-installed raftkit-*.tar.gz
+	is_installed one
+}
+
 @test "python: a library that is unusable or old is an ImportError that says what to install" {
 	# Unlike a missing file, this also hides a library that is installed.
 	: >libraftkit.so.0

@@ -3,7 +3,7 @@
     def fetch(job):
         download(job.data)
 
-    raftkit.work(fetch, "fetchers", "downloads", jobs=4, tries=3)
+    sys.exit(raftkit.work(fetch, "fetchers", "downloads", jobs=4, tries=3, drain=True))
 
 The functions are the methods of one Client, which has the settings of raftkit's
 programs.

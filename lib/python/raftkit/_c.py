@@ -134,9 +134,9 @@ class Member(Structure):
                 ("settings", c_void_p), ("record", c_char_p)]
 
 
-def _load(kind: type[ctypes.CDLL]) -> ctypes.CDLL:
+def _load() -> ctypes.CDLL:
     try:
-        lib = kind("libraftkit.so.0")
+        lib = ctypes.CDLL("libraftkit.so.0")
         lib.rk_follower_open_skipping  # The newest function that the module uses.
         for name in ("client_cancelled", "client_config_has_timeout", "follower_take",
                      "worker_is_drained"):
@@ -151,6 +151,4 @@ def _load(kind: type[ctypes.CDLL]) -> ctypes.CDLL:
     return lib
 
 
-lib = _load(ctypes.CDLL)
-# No other thread runs during its calls.
-atomic_lib = _load(ctypes.PyDLL)
+lib = _load()

@@ -32,12 +32,13 @@ def _conditions(only_if: str | int | None) -> bytes | None:
     return None if only_if is None else c_text(str(only_if))
 
 
-def _worker_options(key: str | None, tries: int, backoff: float | None,
+def _worker_options(key: str | None, tries: int | None, backoff: float | None,
                     backoff_max: float | None, batch: int, ttl: float | None,
                     drain: bool, skip: bool, new_key: bool) -> _c.WorkerOptions:
     return _c.WorkerOptions(
         key=c_text(key), batch=c_number(batch, "batch"),
-        tries=c_number(tries, "tries"), backoff_ms=c_ms(backoff, "backoff"),
+        tries=0 if tries is None else c_number(tries, "tries"),
+        backoff_ms=c_ms(backoff, "backoff"),
         backoff_most_ms=c_ms(backoff_max, "backoff_max"), ttl_ms=c_ms(ttl, "ttl"),
         drain=drain, skip=skip, new_key=new_key)
 
@@ -170,7 +171,7 @@ class Client:
             wait_ms=c_ms(wait, "wait", _c.FOREVER), ttl_ms=c_ms(ttl, "ttl"),
             data=c_text(data)))
 
-    def worker(self, group: str, key: str | None = None, *, tries: int = 1,
+    def worker(self, group: str, key: str | None = None, *, tries: int | None = None,
                backoff: float | None = None, backoff_max: float | None = None,
                batch: int = 1, ttl: float | None = None, drain: bool = False,
                skip: bool = False, new_key: bool = False,
@@ -182,12 +183,15 @@ class Client:
             (stop or threading.Event()).is_set)
 
     def work(self, handler: Callable[[Job], object], group: str, key: str | None, *,
-             jobs: int = 1, grace: float | None = None, tries: int = 1,
+             jobs: int = 1, grace: float | None = None, tries: int | None = None,
              backoff: float | None = None, backoff_max: float | None = None,
              batch: int = 1, ttl: float | None = None, drain: bool = False,
              skip: bool = False, new_key: bool = False,
-             stop: threading.Event | None = None) -> None:
-        """Call `handler` for each job of a group, in `jobs` threads, until SIGTERM."""
+             stop: threading.Event | None = None) -> int | None:
+        """Call `handler` for each job of a group, in `jobs` threads, until SIGTERM.
+
+        With `drain`, return 143 or 130 if a signal has ended it before all jobs were done.
+        """
         if not callable(handler):
             raise TypeError(f"{handler!r} is not callable")
         if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
@@ -197,8 +201,9 @@ class Client:
         workers = [Worker(self._pool, c_text(group), _worker_options(
             key, tries, backoff, backoff_max, batch, ttl, drain, skip, new_key))
             for _ in range(jobs)]
-        run_slots(handler, workers, stop or threading.Event(),
-                  c_ms(grace, "grace", _c.FOREVER) / 1000)
+        number = run_slots(handler, workers, stop or threading.Event(),
+                           c_ms(grace, "grace", _c.FOREVER) / 1000)
+        return 128 + number if drain and number else None
 
 
 class _Shared:

@@ -9,6 +9,7 @@ exception.
 
 import ctypes
 import os
+import resource
 import threading
 import time
 import weakref
@@ -21,16 +22,17 @@ from queue import Empty, SimpleQueue
 from typing import Any
 
 from . import _c
-from ._base import Error, Unreachable, c_ms, c_text, call, error_of, text_of
-from ._c import atomic_lib, lib
+from ._base import Error, Unreachable, c_ms, c_text, call, error_of, mutex, text_of
+from ._c import lib
 
 TICK_NS = 100_000_000
 
 # The time to clean up for a program that is leaving.
 HASTY_MS = 2000
 
-# How many calls of a client run at a time, without those of locks and workers.
-POOL_SIZE = 8
+# How many calls of a client run at a time, without those of locks and workers. Each
+# needs a few descriptors, and most of those belong to the program.
+POOL_LEAST, POOL_MOST, FILES_PER_CALL = 8, 256, 12
 
 Test = Callable[[], bool]
 
@@ -69,6 +71,11 @@ class _Template:
         weakref.finalize(self, lib.rk_client_close, self.handle).atexit = False
         call(function, *args, byref(self.handle))
         self.knows_cluster = bool(lib.rk_client_cluster(self.handle))
+        self._mutex = mutex()
+
+    def call(self, function: Any, *args: Any) -> None:
+        with self._mutex():
+            call(function, self.handle, *args)
 
 
 class Connection:
@@ -79,7 +86,7 @@ class Connection:
         self.close = weakref.finalize(self, _close, self.handle, timer)
         # At the exit, another thread may still be in a call.
         self.close.atexit = False
-        call(atomic_lib.rk_client_copy, template.handle, byref(self.handle))
+        template.call(lib.rk_client_copy, byref(self.handle))
         self._timeout_ms, self._has_timeout = timeout_ms, has_timeout
         if has_timeout:
             lib.rk_client_use_full_timeout(self.handle)
@@ -128,6 +135,8 @@ class Pool:
         self._configure(c_text(endpoints), c_text(cluster), tls)
         if timeout is not None:
             self._timeout_ms, self._has_timeout = c_ms(timeout, "timeout"), True
+        files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
+        self.size = min(max(files // FILES_PER_CALL, POOL_LEAST), POOL_MOST)
         # The pool keeps one more connection for each of these.
         self.workers: weakref.WeakSet[object] = weakref.WeakSet()
         self._closed = threading.Event()
@@ -159,7 +168,7 @@ class Pool:
     def _trim(self) -> None:
         with suppress(IndexError):
             while len(self._idle) > (0 if self._closed.is_set() else
-                                     POOL_SIZE + len(self.workers)):
+                                     self.size + len(self.workers)):
                 self._idle.pop(0).close()
 
     def close(self) -> None:
@@ -195,9 +204,9 @@ class Pool:
         began = time.monotonic()
         try:
             line.append(turn)
-            while turn not in line[:POOL_SIZE] and not self._closed.is_set():
+            while turn not in line[:self.size] and not self._closed.is_set():
                 if 0 < self._timeout_ms < (time.monotonic() - began) * 1000:
-                    raise Unreachable(f"all {POOL_SIZE} connections of the client stayed busy",
+                    raise Unreachable(f"all {self.size} connections of the client stayed busy",
                                       "the cluster is down or slow; nothing was sent")
                 with suppress(Empty):
                     turn.get(timeout=TICK_NS / 1e9)
@@ -205,9 +214,10 @@ class Pool:
             with self._lend(self._closed.is_set) as connection:
                 yield connection
         finally:
+            others_wait = len(line) > self.size
             if turn in line:
                 line.remove(turn)
-            for other in line[:POOL_SIZE]:
+            for other in line[:self.size] if others_wait else ():
                 if other.empty():
                     other.put(None)
 
@@ -228,8 +238,7 @@ class Pool:
             try:
                 connection = stack.enter_context(self._lend())
             except (Error, OSError):  # No descriptor is left, but the renewals must end.
-                template = self._template
-                return call(function, template.handle, handle)
+                return self._template.call(function, handle)
             try:
                 if is_hasty:
                     lib.rk_client_set_timeout(connection.handle, c_uint64(HASTY_MS))

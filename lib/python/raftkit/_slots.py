@@ -50,26 +50,28 @@ class _Gate:
 
 
 @contextmanager
-def _on_sigterm(function: Callable[[], None]) -> Iterator[None]:
-    if threading.current_thread() is not threading.main_thread():
+def _on_signal(which: signal.Signals, function: Callable[[int], None]) -> Iterator[None]:
+    """Call `function` before the program's own handler. Only SIGTERM needs no such handler."""
+    process, before = os.getpid(), signal.getsignal(which) or signal.SIG_DFL
+    if threading.current_thread() is not threading.main_thread() or (
+            which != signal.SIGTERM and not callable(before)):
         yield
         return
-    process, before = os.getpid(), signal.getsignal(signal.SIGTERM) or signal.SIG_DFL
 
     def on_signal(number: int, frame: FrameType | None) -> None:
         if os.getpid() == process:
-            function()
+            function(number)
             if callable(before):
                 before(number, frame)
         else:  # A handler's child, such as one of multiprocessing.
-            signal.signal(signal.SIGTERM, before)
-            signal.raise_signal(signal.SIGTERM)
+            signal.signal(which, before)
+            signal.raise_signal(which)
 
-    signal.signal(signal.SIGTERM, on_signal)
+    signal.signal(which, on_signal)
     try:
         yield
     finally:
-        signal.signal(signal.SIGTERM, before)
+        signal.signal(which, before)
 
 
 def _call(handler: Callable[[Job], object], job: Job) -> None:
@@ -116,18 +118,21 @@ def _start(function: Callable[[], None]) -> threading.Thread:
 
 
 def run_slots(handler: Callable[[Job], object], workers: list[Worker],
-              stop: threading.Event, grace_s: float) -> None:
+              stop: threading.Event, grace_s: float) -> int | None:
+    """Return the last signal that has come, unless the group is drained."""
     errors: list[BaseException] = []
+    signals: list[int] = []
     questions: SimpleQueue[threading.Event] = SimpleQueue()
     is_ending = is_terminated = False
 
     def is_stopped() -> bool:
         return is_ending or is_terminated or stop.is_set() or bool(errors)
 
-    def terminate() -> None:
+    def terminate(number: int) -> None:
         # Not stop.set(), which deadlocks if a second signal interrupts it.
         nonlocal is_terminated
         is_terminated = True
+        signals.append(number)
 
     def is_signalled() -> bool:
         # Only the main thread runs a signal's handler, and has done so when it answers.
@@ -149,7 +154,7 @@ def run_slots(handler: Callable[[Job], object], workers: list[Worker],
     gate, end = _Gate(), math.inf
     for slot, worker in enumerate(workers):
         worker.options.gate = _c.GATE(partial(gate.ask, slot))
-    with _on_sigterm(terminate):
+    with _on_signal(signal.SIGTERM, terminate), _on_signal(signal.SIGINT, signals.append):
         try:
             threads = [_start(partial(run, worker)) for worker in workers]
             while threads and time.monotonic() < end:
@@ -169,3 +174,4 @@ def run_slots(handler: Callable[[Job], object], workers: list[Worker],
                 thread.join()
     if errors:
         raise errors[0]
+    return signals[-1] if signals and not any(w.has_drained for w in workers) else None

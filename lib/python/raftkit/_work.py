@@ -94,7 +94,7 @@ class Job:
         self.index: int = job.index
         self.time: float = job.time_ms / 1000
         self.key, self.author = text_of(job.key), text_of(job.author)
-        self._data = data_of(job.data, job.len)
+        self.data = data_of(job.data, job.len)
         self.entries = [data_of(e.data, e.len) for e in job.entries[:job.count]]
         self.failures: int = job.failures
         self.lock = Lock(c_void_p(job.lock))
@@ -121,11 +121,12 @@ class Job:
     def data(self) -> bytes:
         if threading.get_ident() != self._thread:
             self._note_use()
-        return self._data
+        data: bytes = vars(self)["data"]
+        return data
 
     @data.setter
     def data(self, data: bytes) -> None:
-        self._data = data
+        vars(self)["data"] = data
 
     def _has_ended(self) -> bool:
         self._note_use()
@@ -175,6 +176,7 @@ class Worker:
         self._mutex = mutex()
         self._handle, self._is_closed = c_void_p(), False
         self._lock: Lock | None = None
+        self.has_drained = False
 
     def _log(self) -> None:
         while self._notices:
@@ -231,12 +233,12 @@ class Worker:
         with self._mutex():
             if self._lock is not None:
                 self._lock._forget()
-            is_hasty = not self._is_drained()
+            self.has_drained |= self._is_drained()
             handle, self._handle = self._handle, c_void_p()
             self._pool.workers.discard(self)
             try:
                 if handle:
-                    self._pool.finish(lib.rk_worker_close, handle, is_hasty)
+                    self._pool.finish(lib.rk_worker_close, handle, not self.has_drained)
             except Error as error:
                 log.warning("%s; others take over when the lease has expired", error.text)
             self._log()

@@ -7,7 +7,12 @@ call() { # FUNCTION
 	python3 "$BATS_TEST_DIRNAME/python_calls.py" "$1"
 }
 
-@test "python: threads get their own results, from at most 8 connections" {
+@test "python: 64 threads make their calls at the same time" {
+	cluster_start 1
+	call many_threads
+}
+
+@test "python: with few descriptors, threads get their own results from 8 connections" {
 	cluster_start 1
 	call shared_client
 }

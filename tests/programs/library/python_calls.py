@@ -8,6 +8,7 @@ import json
 import logging.handlers
 import multiprocessing
 import os
+import resource
 import pickle
 import signal
 import subprocess
@@ -214,6 +215,53 @@ def without_files() -> None:
     hold("l", 0)
 
 
+def allow_eight_connections() -> None:
+    resource.setrlimit(resource.RLIMIT_NOFILE, (100, 100))
+
+
+def many_threads() -> None:
+    resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
+    with raftkit.Client() as client, ThreadPoolExecutor(64) as pool:
+        for append in raftkit.append, client.append:
+            append("first")
+            before = connections()
+            sh("raft-cluster pause all")
+            futures = [pool.submit(append, "x") for _ in range(64)]
+            wait_for(lambda: connections() >= before + 63)
+            sh("raft-cluster resume all")
+            assert len({future.result() for future in futures}) == 64
+
+
+def job_fields() -> None:
+    raftkit.append("a", key="jobs")
+    [fields] = [vars(job) for job in raftkit.worker("g", "jobs", drain=True)]
+    assert fields["data"] == b"a"
+    assert {"index", "time", "key", "author", "entries", "failures", "lock"} <= set(fields)
+
+
+def one_try() -> None:
+    for job in raftkit.worker("g", "jobs", tries=1, drain=True):
+        print(job.data.decode())
+        job.fail()
+
+
+def work_drains() -> None:
+    def send(number: int) -> Callable[[raftkit.Job], None]:
+        def handle(job: raftkit.Job) -> None:
+            os.kill(os.getpid(), number)
+            stop.wait(60)
+        stop.clear()
+        return handle
+
+    stop = threading.Event()
+    raftkit.append_all(["a", "b", "c", "d"], key="jobs")
+    assert raftkit.work(send(signal.SIGTERM), "g", "jobs", drain=True, stop=stop) == 143
+    assert raftkit.work(send(signal.SIGTERM), "g", "jobs", stop=stop) is None
+    signal.signal(signal.SIGINT, lambda number, frame: stop.set())
+    assert raftkit.work(send(signal.SIGINT), "g", "jobs", drain=True, stop=stop) == 130
+    assert raftkit.work(id, "g", "jobs", drain=True) is None
+
+
 def shared_client() -> None:
     def request(n: int) -> int:
         key, data = f"user/{n}", b"%d," % n * (n + 1)
@@ -224,6 +272,7 @@ def shared_client() -> None:
         table.update()
         return connections() if n % 20 == 0 else 0
 
+    allow_eight_connections()
     sys.setswitchinterval(1e-5)
     with raftkit.table() as table, ThreadPoolExecutor(24) as pool:
         assert 1 < max(pool.map(request, range(240))) <= 8
@@ -236,6 +285,7 @@ def long_calls() -> None:
             entry = client.get("count")
             client.append(str(int(entry.data) + 1 if entry else 1), key="count")
 
+    raftkit._connection.POOL_MOST = 8
     client, stop = raftkit.Client(), threading.Event()
     os.environ["RAFT_ENDPOINTS"] = "unix:nobody"  # Later connections ignore this.
     lock = client.lock("l")
@@ -274,6 +324,7 @@ def closing() -> None:
 
 
 def full_pool() -> None:
+    allow_eight_connections()
     raftkit.append("parent")
     sh("raft-cluster pause all")
     with ThreadPoolExecutor(50) as pool:
