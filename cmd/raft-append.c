@@ -790,7 +790,8 @@ cancel(struct append *a, rk_index index, rk_index *there, struct rk_error *err)
 	if (rc != RK_ABSENT && (rc || key[0] != '\0'))
 		return rc;
 	return cmd_error(err, RK_ABSENT,
-			 "it was delivered or cancelled, or never delayed",
+			 "it was delivered or cancelled, or never delayed; "
+			 "raft-forget --erase keeps a queued job from running",
 			 "entry %" PRIu64 " is not waiting", index);
 }
 

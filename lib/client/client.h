@@ -206,6 +206,12 @@ client_fetch_digests(struct rk_client *client, const struct rk_read *what,
 		     bool (*entry)(void *user, const struct rk_entry *entry),
 		     void *user, rk_index *next, struct rk_error *err);
 
+/* Whether a key of `pattern` was last written before the entry `index`. */
+RK_CHECKED enum rk_code client_has_older_key(struct rk_client *client,
+					     const char *pattern,
+					     rk_index index, bool *has,
+					     struct rk_error *err);
+
 /* An index that the member of the last reply had applied; 1 without a reply. */
 rk_index client_applied(struct rk_client *client);
 

@@ -59,6 +59,7 @@ struct reader {
 	uint64_t most;    /* Maximum number of entries; 0: all. */
 	uint64_t wait_ms; /* How long to wait for the first one. */
 	bool wants_digests;
+	rk_index before; /* See client_has_older_key(). */
 	bool is_stopped; /* A callback returned false. */
 	bool has_ended;  /* END_LINE has come. */
 	bool has_more;   /* MORE_LINE has come. */
@@ -649,6 +650,9 @@ get_table(struct reader *r, struct bytes *table, struct rk_error *err)
 		bytes_append_text(&path, "&digest=1");
 	if (r->wants_digests && r->most > 0)
 		bytes_printf(&path, "&limit=%llu", (unsigned long long)r->most);
+	if (r->before > 0)
+		bytes_printf(&path, "&before=%llu",
+			     (unsigned long long)r->before);
 	bytes_append_char(&path, '\0');
 	request.path = (const char *)path.data;
 	do {
@@ -995,4 +999,37 @@ client_fetch_digests(struct rk_client *client, const struct rk_read *what,
 				 .user = user};
 
 	return fetch(client, r, 0, next, err);
+}
+
+static bool
+note_oldest(void *user, const struct rk_entry *entry)
+{
+	*(rk_index *)user = entry->index;
+	return false;
+}
+
+enum rk_code
+client_has_older_key(struct rk_client *client, const char *pattern,
+		     rk_index index, bool *has, struct rk_error *err)
+{
+	const struct rk_read what = {.types = 1U << RK_ENTRY_DATA |
+					      1U << RK_ENTRY_GONE};
+	const struct rk_key_read keys = {.key = pattern, .latest = true};
+	rk_index oldest = 0, next;
+	struct reader r = {.what = &what,
+			   .keys = &keys,
+			   .most = 1,
+			   .before = index,
+			   .wants_digests = true,
+			   .entry = note_oldest,
+			   .user = &oldest};
+
+	if (fetch(client, r, 0, &next, err))
+		return err->code;
+	r.most = 0;
+	/* An older member ignores `before`, and has sent the newest key. */
+	if (oldest >= index && fetch(client, r, 0, &next, err))
+		return err->code;
+	*has = oldest != 0 && oldest < index;
+	return RK_OK;
 }

@@ -38,7 +38,9 @@ struct rk_worker_options {
 	/* A key, or a prefix followed by `*`; NULL: all entries. Copied. */
 	const char *key;
 	uint64_t batch; /* The most entries in a job; 0: 1. */
-	uint64_t tries; /* Then a job is set aside; 0: 1. */
+	/* The most tries, after which a job is set aside. 0: one, and one more
+	 * on another host if the first host is failing. */
+	uint64_t tries;
 	/* How long a failed job waits in the cluster for its next try, on any
 	 * worker. This doubles up to `backoff_most_ms`; 0: 1 h. Without
 	 * `backoff_ms` this worker makes all tries, after 0.1 to 10 s. */
@@ -144,8 +146,8 @@ struct rk_failed_job {
 
 /* Which failed jobs are meant. A zeroed structure means all. */
 struct rk_failed_jobs {
-	/* These may also be of jobs that wait for a try. RK_ABSENT: there is
-	 * no such job; nothing was changed. */
+	/* Except for rk_group_failed(), these may also be of jobs that wait for
+	 * a try. RK_ABSENT: there is no such job; nothing was changed. */
 	const rk_index *indexes;
 	size_t count;
 	bool with_keys; /* Read their entries, to give each job its `key`. */

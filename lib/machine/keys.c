@@ -594,6 +594,7 @@ static bool
 matches(const struct key_marks *m, const struct row *row)
 {
 	return row->text != NULL &&
+	       (m->before == 0 || row->index < m->before) &&
 	       key_pattern_has(m->pattern, row->text + 1, row->text[0]) &&
 	       (m->accepts == NULL || m->accepts(m->filter, text_of(row)));
 }

@@ -99,18 +99,19 @@ void keys_select(const struct keys *k, const struct key_pattern *p,
 		 struct key_list *list);
 
 /* A keys_select() in steps, between which the table may change. Matching a key
- * is the costly part, so rows are marked first. Initialize the first four
+ * is the costly part, so rows are marked first. Initialize the first five
  * fields, and the others with zeros. */
 struct key_marks {
 	const struct key_pattern *pattern;
 	/* If not NULL, it must accept the key, too. */
 	bool (*accepts)(const char *filter, struct slice key);
 	const char *filter;
-	size_t most;    /* Only so many keys: those that were written last. */
-	uint64_t table; /* Which one was marked; 0: none yet. */
-	rk_index upto;  /* Rows that were written later are matched again. */
-	size_t rows;    /* How many rows were looked at. */
-	size_t count;   /* How many of `rows` matched. */
+	size_t most;     /* Only so many keys: those that were written last. */
+	rk_index before; /* If not 0, only keys whose entries are before it. */
+	uint64_t table;  /* Which one was marked; 0: none yet. */
+	rk_index upto;   /* Rows that were written later are matched again. */
+	size_t rows;     /* How many rows were looked at. */
+	size_t count;    /* How many of `rows` matched. */
 	struct bytes bits;
 	struct key_list room; /* Empty, with memory for the matches. */
 };

@@ -12,6 +12,10 @@
 #define PAUSE_MS  125U
 #define DOUBLINGS 4
 
+/* So many failures, with their pauses, take 4 to 10 s. A worker that stays in
+ * one range for as long has no slot to offer. */
+#define BUSY_FAILURES 6
+
 bool
 brake_is_failing(const struct brake *b)
 {
@@ -34,6 +38,7 @@ brake_note_failure(struct brake *b, bool is_repeat, uint64_t now_ms)
 
 	b->failures += is_repeat ? FAILURES : 1;
 	b->failed_ms = now_ms;
+	b->busy_failures++;
 	/* A new mark keeps the teammates waiting. */
 	b->is_untold |= brake_is_failing(b) && (!was_failing || b->has_sound);
 }
@@ -65,22 +70,30 @@ brake_note_workers(struct brake *b, const struct group_workers *workers,
 {
 	const struct group_worker *own = newest_of(workers, team);
 	const rk_index mark = own != NULL && own->is_failing ? own->lease : 0;
+	bool has_free_slot = false;
+	rk_index busy_with = 0;
 	size_t i = workers->count;
 
 	if (mark != b->mark)
 		b->mark_ms = now_ms;
 	b->mark = mark;
 	b->has_others = b->has_sound = false;
-	while (i-- > 0 && !b->has_sound) {
+	while (i-- > 0) {
 		const struct group_worker *w = &workers->rows[i];
 
 		/* A worker without a team never says that it is failing. */
 		if (w->team[0] == '\0' || strcmp(w->team, team) == 0)
 			continue;
 		b->has_others = true;
-		b->has_sound =
-			!w->is_failing && newest_of(workers, w->team) == w;
+		if (newest_of(workers, w->team)->is_failing)
+			continue;
+		b->has_sound = true;
+		has_free_slot |= w->range == 0;
+		busy_with += w->range;
 	}
+	if (has_free_slot || busy_with != b->busy_with)
+		b->busy_failures = 0;
+	b->busy_with = busy_with;
 }
 
 bool
@@ -98,7 +111,8 @@ brake_skips(const struct brake *b, bool is_own_team)
 uint64_t
 brake_until_ms(const struct brake *b)
 {
-	if (!b->has_sound || b->mark == 0 || b->failures == 0)
+	if (!b->has_sound || b->mark == 0 || b->failures == 0 ||
+	    b->busy_failures >= BUSY_FAILURES)
 		return 0;
 	if (b->mark != b->lease)
 		return b->mark_ms + BRAKE_MARK_MS;

@@ -5,9 +5,11 @@
  * of their leases says so: that lease is its mark.
  *
  * A failing team leaves each job's last try to another, even to a failing one:
- * that may only have met a bad job. While another team is sound, it also tries
- * only one job every few seconds. Otherwise the jobs may be at fault, and
- * nobody is slowed. These rules make no requests. */
+ * that may only have met a bad job. While a sound team has a free slot, or
+ * keeps getting one, it also tries only one job every few seconds. Otherwise
+ * the jobs may be at fault, and nobody else would run them. These rules make no
+ * requests.
+ */
 
 #ifndef WORKER_BRAKE_H
 #define WORKER_BRAKE_H
@@ -28,6 +30,10 @@ struct brake {
 	bool has_others, has_sound; /* Teams. */
 	rk_index mark;              /* Of this team; 0: it is sound. */
 	uint64_t mark_ms;           /* When that was first seen. */
+	/* The sum of the ranges of all sound workers; and the failures here
+	 * since that has changed, or one of those workers had no range. */
+	rk_index busy_with;
+	unsigned busy_failures;
 };
 
 void brake_note_success(struct brake *b);

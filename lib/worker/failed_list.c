@@ -164,8 +164,11 @@ keep_only(struct failed_choice *c, struct rk_error *err)
 				  c->group.name,
 				  c->is_waiting ? "waiting" : "failed",
 				  which->indexes[i]);
-			return error_hint(err, "nothing was changed; see --%s",
-					  c->is_waiting ? "waiting" : "failed");
+			return error_hint(
+				err,
+				"nothing was changed; see --%s, or raft-forget "
+				"--erase for a job that has not run",
+				c->is_waiting ? "waiting" : "failed");
 		}
 		is_wanted[row - list->rows] = true;
 	}

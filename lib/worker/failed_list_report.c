@@ -1,8 +1,10 @@
 /* failed_list_report.c - list jobs that are set aside or wait, and why. */
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/mem.h"
 #include "records/selection_text.h"
 #include "worker/failed_list.h"
@@ -168,6 +170,21 @@ deliver_all(struct failed_report *p, struct rk_error *err)
 	return RK_OK;
 }
 
+/* A script may drop what is listed as failed. */
+static enum rk_code
+check_set_aside(const struct failed_choice *c, struct rk_error *err)
+{
+	size_t i = 0;
+
+	while (i < c->jobs.count && c->jobs.rows[i].record == 0)
+		i++;
+	if (i == c->jobs.count || c->is_waiting)
+		return RK_OK;
+	error_set(err, RK_ABSENT, "the group %s has no failed job %" PRIu64,
+		  c->group.name, c->jobs.rows[i].job);
+	return error_hint(err, "it waits for its next try; see --waiting");
+}
+
 enum rk_code
 failed_list_report(struct failed_choice *c, struct rk_error *err)
 {
@@ -175,7 +192,7 @@ failed_list_report(struct failed_choice *c, struct rk_error *err)
 	enum rk_code rc;
 	size_t i;
 
-	if (failed_list_select(c, true, err))
+	if (failed_list_select(c, true, err) || check_set_aside(c, err))
 		return err->code;
 	if (c->jobs.count == 0)
 		return RK_OK;

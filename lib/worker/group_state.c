@@ -117,6 +117,7 @@ note_worker(void *user, const struct rk_entry *entry)
 {
 	struct listing *l = user;
 	const struct position *p = &l->group->position;
+	const struct position_range *range = position_find(p, entry->index);
 	const size_t skip = strlen(KEY_WORKERS) + strlen(l->group->name) + 1;
 	struct group_workers *w = l->workers;
 	char key[RK_KEY_BYTES + 1];
@@ -135,6 +136,8 @@ note_worker(void *user, const struct rk_entry *entry)
 	row = &w->rows[w->count++];
 	*row = (struct group_worker){.lease = entry->index,
 				     .is_failing = h.is_failing};
+	if (range != NULL)
+		row->range = range->from;
 	if (h.team.len == 0)
 		w->released++;
 	else

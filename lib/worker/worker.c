@@ -53,6 +53,12 @@ worker_wait_ms(const struct worker *w, uint64_t most_ms)
 	return left_ms < most_ms ? left_ms : most_ms;
 }
 
+uint64_t
+worker_tries(const struct worker *w)
+{
+	return w->options.tries != 0 ? w->options.tries : 1;
+}
+
 enum rk_code
 worker_list(struct worker *w, uint64_t age_ms, struct rk_error *err)
 {
@@ -181,7 +187,6 @@ set_options(struct worker *w, const struct rk_worker_options *given)
 	*o = *given;
 	o->key = o->key != NULL ? mem_strdup(o->key) : NULL;
 	o->batch = o->batch != 0 ? o->batch : 1;
-	o->tries = o->tries != 0 ? o->tries : 1;
 	o->ttl_ms = o->ttl_ms != 0 ? o->ttl_ms : TTL_DEFAULT_MS;
 	if (o->backoff_most_ms == 0)
 		o->backoff_most_ms = o->backoff_ms > BACKOFF_MOST_DEFAULT_MS

@@ -1,9 +1,18 @@
 /* worker.h - the state of a worker, shared by worker*.c.
  *
- * A worker has a key with a lease, and claims ranges of the log in the position
- * of its group. One step marks its last range as done and gets the next. The
- * ranges of workers that have lost their key are claimed first, job by job.
- * Jobs that were put back, or wait for a try, have keys instead of ranges.
+ * A job passes from the log to its end like this; each file holds one rule:
+ *
+ *   worker_lease.c    Only a worker whose key has a lease may claim or write.
+ *   worker_begin.c    A group has one choice of keys, and one position.
+ *   worker_claim.c    A job is in one range of the position until it has ended.
+ *   worker_fetch.c    Only entries of the group's keys are jobs.
+ *   cutter.c          A range that takes too long gives its unstarted jobs
+ * back. worker_tries.c    A run after the first is recorded before it starts. A
+ * job that fails gets a key: to wait, or at last to be set aside.
+ *   worker_retries.c  The first worker to record the try of a waiting job has
+ * it. brake.c           A failing host leaves last tries to others, and slows
+ * down. failed_list.c     A job that is set aside stays until it is put back or
+ * dropped.
  *
  * After any failure a worker returns what it holds, and joins again with a new
  * lease. So no request of the old lease can harm the new one. */
@@ -128,6 +137,9 @@ void worker_notice(const struct worker *w, bool is_warning, const char *format,
 
 /* How long to wait, if `most_ms` at most. */
 uint64_t worker_wait_ms(const struct worker *w, uint64_t most_ms);
+
+/* The tries of a job, without the extra one that is a part of the default. */
+uint64_t worker_tries(const struct worker *w);
 
 /* Read `w->workers` again, if that is older than `age_ms`. */
 RK_CHECKED enum rk_code worker_list(struct worker *w, uint64_t age_ms,

@@ -131,7 +131,7 @@ due_ms(const struct worker *w, const struct mirror_row *record)
 	if (record == NULL)
 		return 0;
 	if (group_workers_have(&w->workers, record->lease) ||
-	    ((record->is_spared || record->failed + 1 == w->options.tries) &&
+	    ((record->is_spared || record->failed + 1 == worker_tries(w)) &&
 	     brake_skips(&w->brake, record->is_own)))
 		return UINT64_MAX;
 	return record->due_ms;

@@ -35,7 +35,7 @@ first_entry(const struct worker *w)
 static bool
 is_used_up(const struct worker *w)
 {
-	return job_record_is_used_up(&w->job.record, w->options.tries);
+	return job_record_is_used_up(&w->job.record, worker_tries(w));
 }
 
 /* The job is over for this worker. */
@@ -172,30 +172,14 @@ worker_settle(struct worker *w, struct rk_error *err)
 
 /* ---- failed jobs of a group that was removed ---- */
 
-struct oldest {
-	const char *tree;
-	rk_index index;
-};
-
-static bool
-on_failed(void *user, const struct rk_entry *entry)
-{
-	struct oldest *o = user;
-
-	if (key_calls_job(entry, o->tree) != 0)
-		o->index = entry->index;
-	return o->index == 0;
-}
-
 enum rk_code
 worker_find_inherited(struct worker *w, struct rk_error *err)
 {
-	struct oldest o = {.tree = w->failed_tree};
+	char pattern[KEY_CALLS_BYTES + 1];
 
-	if (key_calls_list(w->client, o.tree, on_failed, &o, err))
-		return err->code;
-	w->has_inherited = o.index != 0 && o.index < w->group.selection;
-	return RK_OK;
+	snprintf(pattern, sizeof pattern, "%s*", w->failed_tree);
+	return client_has_older_key(w->client, pattern, w->group.selection,
+				    &w->has_inherited, err);
 }
 
 /* Take the next `count` entries off the list, so that putting the failed jobs
@@ -294,7 +278,7 @@ store(struct worker *w, size_t i, uint64_t wait_ms, struct rk_error *err)
 			      "entry %" PRIu64 " %s; try %u of %" PRIu64
 			      " is in %.1fs",
 			      entry->index, failure, r.failed + 1,
-			      w->options.tries, (double)wait_ms / 1000);
+			      worker_tries(w), (double)wait_ms / 1000);
 	return RK_OK;
 }
 
@@ -510,8 +494,8 @@ give_up(struct worker *w, struct rk_error *err)
 	if (!knows && worker_list(w, must_know ? 0 : ALONE_MS, err))
 		return err->code;
 	brake_note_failure(b, w->job.is_repeat, clock_boot_ms());
-	/* With a backoff, a failing host does not begin a last try. */
-	if (w->options.backoff_ms == 0 && !r->is_spared && brake_yields(b)) {
+	/* A number of tries that the user has given is a limit. */
+	if (w->options.tries == 0 && !r->is_spared && brake_yields(b)) {
 		r->is_spared = true;
 		r->failed--;
 		r->wait_ms = 1;
@@ -536,7 +520,12 @@ worker_fail(struct worker *w, enum rk_job_end end, int number,
 	r->end = end == RK_JOB_SIGNAL ? JOB_SIGNAL : JOB_STATUS;
 	r->number = number;
 	r->failed++;
-	if (is_used_up(w) || w->options.backoff_ms != 0)
+	/* A failing host leaves the last try to another. With a backoff, each
+	 * try goes through the cluster anyway. */
+	if (w->options.backoff_ms == 0 && r->failed + 1 == w->options.tries &&
+	    brake_yields(&w->brake))
+		r->is_spared = true;
+	if (is_used_up(w) || r->is_spared || w->options.backoff_ms != 0)
 		return give_up(w, err);
 	if (end == RK_JOB_SIGNAL)
 		worker_notice(w, false,

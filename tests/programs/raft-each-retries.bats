@@ -83,6 +83,54 @@ start_busy_worker() {
 	grep 'so another gets the last try' said
 }
 
+@test "brake: with --tries=1 a job runs once, also beside a sound host" {
+	start_busy_worker
+	add bad1 bad2 bad3
+	start_worker --tries=1 -- sh -c 'awk 1 >>out; exit 1' 2>/dev/null
+	wait_for has_lines 3
+	touch go
+	wait_for queue '.left == 0 and .failed == 3'
+	[ "$(cat out sound | xargs)" = 'bad1 bad2 bad3 long' ]
+}
+
+@test "brake: with --tries=2 a failing host leaves the second try to a sound one" {
+	start_busy_worker
+	add a b c
+	start_worker --tries=2 -- sh -c 'awk 1 >>out; exit 1' 2>/dev/null
+	wait_for grep c out
+	touch go
+	wait_for queue '.left == 0 and .failed == 1'
+	[ "$(xargs <out), $(sort sound | xargs)" = 'a a b c, b c long' ]
+}
+
+@test "brake: bad jobs do not hold up a good one while the sound host is busy" {
+	start_busy_worker
+	{ seq 100 && echo good; } | add
+	start_worker -j4 -- sh -c 'read -r job; [ $job = good ] && touch good' 2>/dev/null
+	PATIENCE=100 wait_for test -e good
+}
+
+@test "waiting: --failed INDEX exits 3 for a job that only waits" {
+	local index
+	index=$(raft-append -k jobs a)
+	postpone 1 1h
+	run -3 raft-each -g g --failed "$index"
+	[[ $output == *"has no failed job $index"* ]]
+}
+
+@test "waiting: a job that has not run is withdrawn as the hints say" {
+	local index
+	raft-each -g g -k jobs --drain -- true
+	index=$(raft-append -k jobs mistake)
+	run -3 raft-each -g g --drop "$index"
+	[[ $output == *'raft-forget --erase'* ]]
+	run -3 raft-append --cancel "$index"
+	[[ $output == *'raft-forget --erase'* ]]
+	raft-forget --yes --erase "$index"
+	wait_for fails sh -c 'raft-dump --raw -k jobs | grep mistake'
+	prints_nothing raft-each -q -g g -k jobs --drain -- cat
+}
+
 @test "brake: a sound host that has met a bad job still gets the jobs of a broken one" {
 	start_worker -- sh -c "read -r job; [ \$job != bad ] && $WAIT"
 	add bad
@@ -186,7 +234,7 @@ start_busy_worker() {
 	[ "$(waiting '[.data, .key, .reason, .message] | join(" ")')" = \
 		'a jobs status 1 down,b jobs status 1 down,c jobs status 1 down' ]
 	[ "$(waiting '.time[:19] + "Z" | fromdate > now + 3000')" = true,true,true ]
-	[ "$(raft-each -g g --failed -J "$b" | jq -r .data)" = b ]
+	[ "$(raft-each -g g --waiting -J "$b" | jq -r .data)" = b ]
 	# Without an index, these are about the jobs that are set aside.
 	[ -z "$(failed .data)" ]
 	raft-each -g g --retry
@@ -259,6 +307,17 @@ start_busy_worker() {
 	bytes=$(awk '$NF ~ /^[0-9]+$/ { n += $NF } END { print n }' calls)
 	[ "$bytes" -gt 1000 ]
 	[ "$bytes" -lt 100000 ]
+}
+
+@test "failed jobs: a worker's start does not download them" {
+	local bytes
+	seq -f %01000.0f 2000 | add
+	each --batch=500 --drain -- false 2>/dev/null
+	add new
+	strace -f -o calls -e trace=recvfrom raft-each -g g -k jobs --drain -- true
+	bytes=$(awk '$NF ~ /^[0-9]+$/ { n += $NF } END { print n }' calls)
+	[ "$bytes" -gt 1000 ]
+	[ "$bytes" -lt 30000 ]
 }
 
 @test "waiting: beside many of them, slots that read them in turn drain the group" {

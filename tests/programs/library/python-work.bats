@@ -31,3 +31,28 @@ call() { # FUNCTION
 	[ "$(raft-each -g g --failed -J | jq -r .data)" = kills ]
 	[ "$(raft-dump --raw -k 'done' | sort -u)" = good ]
 }
+
+@test "python: with drain, work() returns 143 or 130 after a signal, and else None" {
+	cluster_start 1
+	call work_drains
+}
+
+@test "python: vars() of a job has all its fields" {
+	cluster_start 1
+	call job_fields
+}
+
+@test "python: with tries=1 a job runs once, also beside a sound host" {
+	local other
+	cluster_start 1
+	raft-append -k jobs long
+	raft-each -g g -k jobs -- sh -c 'touch busy; sleep 600' 3>&- &
+	other=$!
+	wait_for test -e busy
+	raft-append -k jobs a b c
+	call one_try >runs 3>&- &
+	wait_for sh -c 'raft-each -g g --failed -J | jq -es "length == 3"'
+	kill "$other"
+	wait
+	[ "$(xargs <runs)" = 'a b c long' ]
+}

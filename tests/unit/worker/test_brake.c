@@ -25,7 +25,7 @@ beside_sound(void)
 
 	brake_note_lease(&b, 1);
 	brake_note_success(&b);
-	SEE(&b, NOW_MS, {1, "a", false}, {2, "b", false});
+	SEE(&b, NOW_MS, {1, "a", false, 0}, {2, "b", false, 0});
 	return b;
 }
 
@@ -81,6 +81,30 @@ pause_doubles_up_to_its_limit_and_ends_with_a_success(void **state)
 }
 
 static void
+fail_beside(struct brake *b, rk_index range)
+{
+	SEE(b, NOW_MS, {1, "a", true, 0}, {2, "b", false, range});
+	brake_note_failure(b, false, NOW_MS);
+}
+
+static void
+worker_is_slowed_only_while_a_sound_team_gets_a_free_slot(void **state)
+{
+	struct brake b = beside_sound();
+
+	(void)state;
+	for (rk_index range = 10; range < 30; range++)
+		fail_beside(&b, range);
+	assert_int_not_equal(brake_until_ms(&b), 0);
+	for (int i = 0; i < 10; i++)
+		fail_beside(&b, 30);
+	assert_int_equal(brake_until_ms(&b), 0);
+	assert_true(brake_yields(&b) && brake_skips(&b, false));
+	fail_beside(&b, 0);
+	assert_int_not_equal(brake_until_ms(&b), 0);
+}
+
+static void
 worker_without_a_sound_team_is_not_slowed(void **state)
 {
 	struct brake b = {.failures = 0};
@@ -89,8 +113,8 @@ worker_without_a_sound_team_is_not_slowed(void **state)
 	brake_note_failure(&b, false, NOW_MS);
 	brake_note_lease(&b, 9);
 	/* A teammate, an old version, and a team whose newest lease fails. */
-	SEE(&b, NOW_MS, {1, "a", false}, {2, "", false}, {3, "b", false},
-	    {4, "b", true}, {9, "a", true});
+	SEE(&b, NOW_MS, {1, "a", false, 0}, {2, "", false, 0},
+	    {3, "b", false, 0}, {4, "b", true, 0}, {9, "a", true, 0});
 	for (int i = 0; i < 1000; i++)
 		brake_note_failure(&b, false, NOW_MS);
 	assert_false(b.is_untold);
@@ -105,10 +129,10 @@ last_try_goes_to_any_other_team_but_to_a_sound_one_first(void **state)
 	(void)state;
 	brake_note_failure(&b, true, NOW_MS);
 	assert_true(brake_skips(&b, true) && brake_skips(&b, false));
-	SEE(&b, NOW_MS, {1, "a", true}, {2, "b", true});
+	SEE(&b, NOW_MS, {1, "a", true, 0}, {2, "b", true, 0});
 	assert_true(brake_yields(&b) && brake_skips(&b, true));
 	assert_false(brake_skips(&b, false));
-	SEE(&b, NOW_MS, {1, "a", true}, {2, "", false});
+	SEE(&b, NOW_MS, {1, "a", true, 0}, {2, "", false, 0});
 	assert_false(brake_yields(&b) || brake_skips(&b, true));
 }
 
@@ -118,7 +142,8 @@ team_is_sound_again_after_one_success(void **state)
 	struct brake b = beside_sound();
 
 	(void)state;
-	SEE(&b, NOW_MS, {1, "a", false}, {3, "b", true}, {4, "b", false});
+	SEE(&b, NOW_MS, {1, "a", false, 0}, {3, "b", true, 0},
+	    {4, "b", false, 0});
 	assert_true(b.has_sound);
 }
 
@@ -128,15 +153,19 @@ teammate_waits_after_a_failure_while_the_mark_changes(void **state)
 	struct brake b = beside_sound();
 
 	(void)state;
-	SEE(&b, NOW_MS, {1, "a", false}, {2, "b", false}, {5, "a", true});
+	SEE(&b, NOW_MS, {1, "a", false, 0}, {2, "b", false, 0},
+	    {5, "a", true, 0});
 	assert_true(brake_yields(&b));
 	assert_int_equal(brake_until_ms(&b), 0);
 	brake_note_failure(&b, false, NOW_MS);
-	SEE(&b, NOW_MS + 900, {1, "a", false}, {2, "b", false}, {5, "a", true});
+	SEE(&b, NOW_MS + 900, {1, "a", false, 0}, {2, "b", false, 0},
+	    {5, "a", true, 0});
 	assert_int_equal(brake_until_ms(&b), NOW_MS + BRAKE_MARK_MS);
-	SEE(&b, NOW_MS + 999, {1, "a", false}, {2, "b", false}, {6, "a", true});
+	SEE(&b, NOW_MS + 999, {1, "a", false, 0}, {2, "b", false, 0},
+	    {6, "a", true, 0});
 	assert_int_equal(brake_until_ms(&b), NOW_MS + 999 + BRAKE_MARK_MS);
-	SEE(&b, NOW_MS, {1, "a", false}, {2, "b", false}, {7, "a", false});
+	SEE(&b, NOW_MS, {1, "a", false, 0}, {2, "b", false, 0},
+	    {7, "a", false, 0});
 	assert_int_equal(brake_until_ms(&b), 0);
 }
 
@@ -146,7 +175,8 @@ success_of_a_teammate_takes_the_mark_back(void **state)
 	struct brake b = beside_sound();
 
 	(void)state;
-	SEE(&b, NOW_MS, {1, "a", false}, {2, "b", false}, {5, "a", true});
+	SEE(&b, NOW_MS, {1, "a", false, 0}, {2, "b", false, 0},
+	    {5, "a", true, 0});
 	brake_note_success(&b);
 	assert_true(b.is_untold);
 	assert_false(brake_is_failing(&b));
@@ -165,6 +195,8 @@ main(void)
 		cmocka_unit_test(worker_without_a_sound_team_is_not_slowed),
 		cmocka_unit_test(
 			last_try_goes_to_any_other_team_but_to_a_sound_one_first),
+		cmocka_unit_test(
+			worker_is_slowed_only_while_a_sound_team_gets_a_free_slot),
 		cmocka_unit_test(team_is_sound_again_after_one_success),
 		cmocka_unit_test(
 			teammate_waits_after_a_failure_while_the_mark_changes),
