@@ -41,6 +41,8 @@ add_row(struct table *t, const struct cmd *c, const struct rk_member_status *m)
 					: "learner";
 	const char *role_if_down = m->witness ? "witness" : NULL;
 	const char *remark = m->indirect ? "not reachable from here" : NULL;
+	const char *stream =
+		m->reachable || cmd_lag_is_known(m) ? m->stream.state : "down";
 	bool has_scheme = strncmp(m->address, "http://", 7) == 0;
 	char url[CMD_URL_BYTES];
 
@@ -55,10 +57,13 @@ add_row(struct table *t, const struct cmd *c, const struct rk_member_status *m)
 	table_text(t, "role", "ROLE", -9,
 		   m->reachable ? m->role : role_if_down);
 	table_text(t, NULL, "ADDR", -24, m->address + (has_scheme ? 7 : 0));
-	table_text(t, m->has_stream ? "stream" : NULL, "STREAM", -12,
-		   m->has_stream ? m->stream.state : NULL);
-	table_number(t, "lag", "LAG", 6,
+	if (m->has_stream)
+		table_text(t, "stream", NULL, 0, m->stream.state);
+	table_text(t, NULL, "STREAM", -12, m->has_stream ? stream : NULL);
+	table_number(t, "lag", NULL, 0,
 		     m->has_stream ? m->stream.lag : TABLE_NONE);
+	table_number(t, NULL, "LAG", 6,
+		     cmd_lag_is_known(m) ? m->stream.lag : TABLE_NONE);
 	table_text(t, NULL, "ERROR", -1,
 		   m->error[0] != '\0' ? m->error : remark);
 	table_end_row(t);

@@ -42,6 +42,13 @@ is_voting(const struct rk_member_status *m)
 			strlen(PROBLEM_CANNOT_REACH)) == 0);
 }
 
+/* With full disks there is a leader, who can forget entries or add members. */
+static bool
+has_leader(const struct rk_cluster_status *s)
+{
+	return s->verdict != RK_NO_QUORUM || problem_is_lack_of_space(s);
+}
+
 static bool
 is_reached(const struct wait *w, const struct rk_cluster_status *s)
 {
@@ -61,7 +68,7 @@ is_reached(const struct wait *w, const struct rk_cluster_status *s)
 	case WAIT_NONE:
 		break;
 	case WAIT_LEADER:
-		return s->verdict != RK_NO_QUORUM;
+		return has_leader(s);
 	case WAIT_HEALTHY:
 		return s->verdict == RK_HEALTHY;
 	case WAIT_MEMBERS:
@@ -69,7 +76,7 @@ is_reached(const struct wait *w, const struct rk_cluster_status *s)
 	case WAIT_APPLIED:
 		return applied >= w->n;
 	case WAIT_VOTER:
-		return votes && s->verdict != RK_NO_QUORUM;
+		return votes && has_leader(s);
 	}
 	return true;
 }

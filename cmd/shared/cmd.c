@@ -534,6 +534,12 @@ cmd_member_number(const struct rk_member_status *m, const char *name,
 		       : absent;
 }
 
+bool
+cmd_lag_is_known(const struct rk_member_status *m)
+{
+	return m->has_stream && m->stream.contact_ms_ago != UINT64_MAX;
+}
+
 size_t
 cmd_write_all(int fd, const void *data, size_t len)
 {

@@ -286,6 +286,9 @@ bool cmd_check_reader(void *user);
 uint64_t cmd_member_number(const struct rk_member_status *m, const char *name,
 			   uint64_t absent);
 
+/* A new leader knows nothing of a log until its member has answered. */
+bool cmd_lag_is_known(const struct rk_member_status *m);
+
 /* Write all bytes; if that fails, returns how many were written, with errno
  * set. */
 size_t cmd_write_all(int fd, const void *data, size_t len);

@@ -62,13 +62,15 @@ add_stream(struct table *t, const struct rk_member_status *m)
 	const struct rk_stream_status *s = &m->stream;
 	char text[CELL_BYTES];
 
-	if (s->snapshot_bytes > 0)
+	if (!m->reachable && !cmd_lag_is_known(m))
+		snprintf(text, sizeof text, "down");
+	else if (s->snapshot_bytes > 0)
 		snprintf(text, sizeof text, "%s(%.0f%%)", s->state,
 			 100 * (double)s->snapshot_offset /
 				 (double)s->snapshot_bytes);
 	else
 		snprintf(text, sizeof text, "%s", s->state);
-	table_number(t, NULL, "LAG", 1, known(m->has_stream, s->lag));
+	table_number(t, NULL, "LAG", 1, known(cmd_lag_is_known(m), s->lag));
 	table_text(t, NULL, "STREAM", -1, m->has_stream ? text : NULL);
 }
 

@@ -264,7 +264,8 @@ struct rk_stream_status {
 	/* line-rate, lagging, snapshotting, shutdown; or diverged. */
 	char state[16];
 	rk_index match, next;
-	uint64_t lag; /* Entries behind the leader's last. */
+	/* Entries behind the leader's last; all, if it has never answered. */
+	uint64_t lag;
 	uint64_t inflight_requests, inflight_bytes; /* Awaiting a reply. */
 	uint64_t errors; /* Failed requests in this term. */
 	uint64_t snapshot_offset, snapshot_bytes; /* Sent, total; or 0. */
@@ -299,7 +300,7 @@ struct rk_member_status {
 enum rk_verdict {
 	RK_HEALTHY,   /* A leader, and every member is up to date. */
 	RK_DEGRADED,  /* A leader and a quorum, but not every member. */
-	RK_NO_QUORUM, /* No leader that a quorum follows. */
+	RK_NO_QUORUM, /* No leader whose entries a quorum stores. */
 };
 
 struct rk_cluster_status {

@@ -312,8 +312,8 @@ append_body(struct node *n, const struct message_append *a,
 }
 
 /* Each heartbeat in flight needs a connection, and handshakes would lengthen
- * the queue that delays them. So while they are late on a narrow link, only
- * every other one is sent. To the core, the others are lost. */
+ * the queue that delays them. So while they are very late, or late on a narrow
+ * link, only every other one is sent. To the core, the others are lost. */
 static bool
 is_crowded(const struct node *n, rk_id to)
 {

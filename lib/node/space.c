@@ -295,6 +295,10 @@ space_tick(struct node *n)
 /* The log takes its space by whole segments, and makes two ahead of time. */
 #define LOW_SEGMENTS 4
 
+/* The same part of the inodes, and as many as a snapshot and a few segments
+ * need. */
+#define LOW_INODES 20
+
 /* To end a warning, the disk must be better by a quarter: otherwise each entry
  * could toggle the warning. */
 #define BETTER(limit) ((limit) + (limit) / 4)
@@ -304,6 +308,7 @@ struct measure_job {
 	uint64_t history_bytes;
 	uint64_t free_bytes;
 	uint64_t disk_bytes;
+	uint64_t free_inodes, inodes; /* 0, 0: there is no limit. */
 };
 
 /* ---- how the data have grown ---- */
@@ -376,6 +381,7 @@ run_measure(void *job, const char *dir, struct rk_error *err)
 
 	if (!file_space(dir, &m->free_bytes, &m->disk_bytes))
 		return error_set(err, RK_FAILED, "the free space is not known");
+	file_inodes(dir, &m->free_inodes, &m->inodes);
 	m->log_bytes = file_disk_usage(path_join(dir, "log").text);
 	m->history_bytes = file_disk_usage(path_join(dir, "machine").text) +
 			   file_disk_usage(path_join(dir, "history").text);
@@ -389,6 +395,10 @@ done_measure(struct node *n, void *job, struct rk_error *err)
 
 	n->fullness.is_busy = false;
 	n->fullness.is_known = !err->code;
+	n->fullness.free_inodes = m->free_inodes;
+	n->fullness.lacks_inodes =
+		m->inodes != 0 &&
+		m->free_inodes < LOW_INODES + m->inodes / LOW_PART;
 	if (!err->code && !n->ending.is_closing)
 		fullness_note(n, m->log_bytes, m->history_bytes, m->free_bytes,
 			      m->disk_bytes);

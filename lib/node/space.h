@@ -115,6 +115,8 @@ struct fullness {
 	uint64_t lasts_ms;   /* GROWTH_NO_TIME: not known. */
 	struct growth growth;
 	bool is_low; /* The trace has a warning. */
+	bool lacks_inodes;
+	uint64_t free_inodes;
 };
 
 /* Measure the disk every few seconds. */

@@ -337,6 +337,16 @@ remove_all(const char *dir)
 	(void)!nftw(dir, remove_one, 16, FTW_DEPTH | FTW_PHYS);
 }
 
+/* rename(2) compares the mounts before it looks for the file. st_dev would not
+ * show a bind mount, which a container's volume is. */
+static bool
+is_mount_point(const char *dir)
+{
+	return rename(path_join(dir, ".raft-restore.none").text,
+		      path_join(dir, "../.raft-restore.none").text) < 0 &&
+	       errno == EXDEV;
+}
+
 /* RK_OK if `dir` does not exist or is empty. */
 static enum rk_code
 check_is_free(const char *dir, struct rk_error *err)
@@ -351,6 +361,14 @@ check_is_free(const char *dir, struct rk_error *err)
 						   dir, strerror(errno));
 	if (!S_ISDIR(status.st_mode))
 		return error_set(err, RK_REJECTED, "%s: not a directory", dir);
+	if (is_mount_point(dir)) {
+		error_set(err, RK_REJECTED,
+			  "%s is a mount point, which cannot be replaced", dir);
+		return error_hint(
+			err,
+			"restore into a directory below it, such as %s/data",
+			dir);
+	}
 	if (file_list(dir, &names, &count, err))
 		return err->code;
 	file_list_free(names, count);

@@ -233,10 +233,11 @@ function drawEvents({events}) {
 
 // The member marks where the time of an event belongs.
 function addSince(page, {events}) {
-	const ends = {'lost': 'back', 'no-leader': 'leader'};
+	// A follower does not notice that a member is back, unless that member leads.
+	const ends = {'lost': ['back', 'leader'], 'no-leader': ['leader']};
 	for (const element of page.querySelectorAll('[data-event]')) {
 		const {event: type, member, text} = element.dataset;
-		const last = events.findLast(e => [type, ends[type]].includes(e.type) &&
+		const last = events.findLast(e => [type, ...ends[type]].includes(e.type) &&
 			(!member || e.member === Number(member)));
 		if (last?.type === type)
 			element.append(` ${text} ${clock(last.time)}.`);

@@ -219,7 +219,7 @@ write_to_do(struct bytes *out, const struct view *v)
 		markup_string(out, s->reason);
 		bytes_append_text(out, "." COMMAND "raft-status -w" END);
 	}
-	if (s->verdict == RK_NO_QUORUM)
+	if (s->verdict == RK_NO_QUORUM && !problem_is_lack_of_space(s))
 		bytes_printf(
 			out,
 			"<dt class=note>If a majority is lost for good:" COMMAND
@@ -283,7 +283,7 @@ write_lag(struct bytes *out, const struct rk_member_status *m)
 {
 	const struct rk_stream_status *s = &m->stream;
 
-	if (!m->has_stream)
+	if (!m->has_stream || s->contact_ms_ago == UINT64_MAX)
 		bytes_append_text(out, DASH);
 	else if (s->snapshot_bytes > 0)
 		bytes_printf(out, "copying, %.0f%%",

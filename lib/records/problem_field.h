@@ -6,11 +6,12 @@
 #ifndef RECORDS_PROBLEM_FIELD_H
 #define RECORDS_PROBLEM_FIELD_H
 
-#include <stdbool.h>
+#include "raftkit.h"
 
 enum problem_field {
 	STATUS_ERROR, /* The member cannot do its work. */
 	STATUS_DISK_WARNING,
+	STATUS_FILES_WARNING,
 	STATUS_KEEP_WARNING,
 	STATUS_CLOCK_WARNING,
 	STATUS_KEYS_WARNING,
@@ -35,5 +36,9 @@ struct problem_field_info {
 };
 
 extern const struct problem_field_info problem_fields[PROBLEM_FIELDS];
+
+/* Whether a majority follows the leader, but too few of them have disk space
+ * for a commit. */
+bool problem_is_lack_of_space(const struct rk_cluster_status *s);
 
 #endif /* RECORDS_PROBLEM_FIELD_H */

@@ -136,6 +136,36 @@ find_disk_full(struct node *n, char *text)
 }
 
 static const char *
+find_no_space(struct node *n, char *text)
+{
+	char why[256];
+
+	/* A leader with a full disk hands over if another member has space. */
+	if (!space_refuses(n, why) || space_handover_target(n) != 0)
+		return NULL;
+	snprintf(text, HEALTH_TEXT_BYTES, "nothing can be appended: %s", why);
+	return text;
+}
+
+static const char *
+find_inodes(struct node *n, char *text)
+{
+	if (!n->fullness.lacks_inodes)
+		return NULL;
+	snprintf(text, HEALTH_TEXT_BYTES,
+		 "only %" PRIu64 " inodes are free: delete other files there",
+		 n->fullness.free_inodes);
+	return text;
+}
+
+static const char *
+find_no_links(struct node *n, char *text)
+{
+	(void)text;
+	return n->lacks_links ? "no hard links: move the data directory" : NULL;
+}
+
+static const char *
 find_machine(struct node *n, char *text)
 {
 	(void)text;
@@ -301,9 +331,12 @@ const struct health_check health_checks[] = {
 	{"disk-hangs", STATUS_ERROR, find_disk_hangs},
 	{"descriptors", STATUS_ERROR, find_descriptors},
 	{"stalled", STATUS_ERROR, find_stalled},
-	/* Last of the errors, as the fault may be the other member's. */
+	/* Last of the errors, as the fault may be the other members'. */
+	{"no-space", STATUS_ERROR, find_no_space},
 	{"unreachable", STATUS_ERROR, find_unreachable},
 	{"disk-filling", STATUS_DISK_WARNING, find_disk_filling},
+	{"inodes", STATUS_FILES_WARNING, find_inodes},
+	{"no-hard-links", STATUS_FILES_WARNING, find_no_links},
 	{"key-limits", STATUS_KEYS_WARNING, find_key_limits},
 	{"keep-waits", STATUS_KEEP_WARNING, find_keep_waits},
 	{"clock", STATUS_CLOCK_WARNING, find_clock},

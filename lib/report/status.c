@@ -91,13 +91,15 @@ struct stream_numbers
 status_stream(const struct node *n, const struct core_status *s, size_t i)
 {
 	const struct core_stream_status *c = &s->streams[i];
-	struct stream_numbers t = {*c, s->last.index - c->match, STATUS_NONE,
+	struct stream_numbers t = {*c,          s->last.index - c->match,
+				   STATUS_NONE, STATUS_NONE,
 				   STATUS_NONE, STATUS_NONE};
 
 	if (c->is_spared)
 		t.lag = 0; /* It lacks nothing that it should have. */
 	if (c->contact_ms != 0)
 		t.contact_ms_ago = n->now_ms - c->contact_ms;
+	t.known_lag = c->contact_ms != 0 ? t.lag : STATUS_NONE;
 	if (transfers_progress(n, c->peer, &t.snapshot_offset,
 			       &t.snapshot_bytes))
 		t.core.bytes_per_second = transfers_rate(n, c->peer);
@@ -208,6 +210,8 @@ add_problems(json_t *o, struct node *n)
 		found = health_checks[i].find(n, text);
 		if (found != NULL)
 			put_text(o, name, found);
+		if (found != NULL && health_checks[i].field == STATUS_ERROR)
+			put_text(o, "error_kind", health_checks[i].kind);
 	}
 }
 

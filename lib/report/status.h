@@ -26,7 +26,8 @@ void status_of_cluster(struct node *n, struct inbound_request *r,
 #define STATUS_NONE UINT64_MAX
 struct stream_numbers {
 	struct core_stream_status core;
-	uint64_t lag;
+	uint64_t lag; /* At most; the whole log until the peer has answered. */
+	uint64_t known_lag;
 	uint64_t contact_ms_ago;
 	uint64_t snapshot_offset; /* Of the snapshot that is being sent. */
 	uint64_t snapshot_bytes;

@@ -311,7 +311,7 @@ static const struct stream_row stream_rows[] = {
 	 "Times that the peer lacked what it had proven to hold."},
 	{"raftkit_stream_owed_index", GAUGE, AT(core.owed),
 	 "The peer lacks what it had confirmed, up to this entry; 0: nothing."},
-	{"raftkit_stream_lag_entries", GAUGE, AT(lag),
+	{"raftkit_stream_lag_entries", GAUGE, AT(known_lag),
 	 "Entries that the peer is behind the leader's last."},
 	{"raftkit_stream_contact_seconds", GAUGE, AT(contact_ms_ago),
 	 "Time since the peer last answered, if it ever did."},

@@ -501,6 +501,42 @@ warn_if_hidden(const struct node *n, const struct endpoint *p)
 			   p->host, p->number);
 }
 
+static bool
+warn_of_other_port(const struct node *n, const char *url, const char *where)
+{
+	char host[LIMIT_URL_BYTES];
+	struct rk_error ignored;
+	uint16_t port;
+
+	if (url == NULL || split_address(url, host, &port, &ignored) ||
+	    port == inbound_port(n->in))
+		return false;
+	trace_line(n->trace, TRACE_WARNING,
+		   "this member has port %u in %s, but listens on port %u, and "
+		   "stays there; "
+		   "to return, start it with -l %s",
+		   (unsigned)port, where, (unsigned)inbound_port(n->in),
+		   url + strlen("http://"));
+	return true;
+}
+
+/* One start without -l and --members moves a member to the default port. */
+static void
+warn_if_moved(const struct node *n, const struct rk_member *member,
+	      const char *listed)
+{
+	struct addresses addresses = {.count = 0};
+	struct configuration given;
+	struct rk_error ignored;
+
+	if (member->listen == NULL &&
+	    !warn_of_other_port(n, listed, "the configuration") &&
+	    member->cluster != NULL &&
+	    !members_parse(member->cluster, &given, &addresses, &ignored))
+		warn_of_other_port(n, addresses_find(&addresses, member->id),
+				   "--members");
+}
+
 enum rk_code
 listen_open(struct node *n, const struct server_start *how,
 	    struct rk_error *err)
@@ -537,6 +573,7 @@ listen_open(struct node *n, const struct server_start *how,
 	if (open_endpoints(n, endpoints, count, how, err))
 		return err->code;
 	warn_if_hidden(n, &endpoints[0]);
+	warn_if_moved(n, member, listed);
 	memcpy(host, endpoints[0].host, sizeof host);
 	public_host(member, own, host);
 	snprintf(n->url, sizeof n->url,

@@ -225,6 +225,13 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 	n->self.is_witness = n->settings.witness != 0;
 	n->self.takes_zstd = exchange_can_compress(n);
 	n->self.id = n->identity.node;
+	n->lacks_links = !r->created && !n->self.is_witness &&
+			 identity_lacks_links(n->dir);
+	if (n->lacks_links)
+		trace_line(n->trace, TRACE_WARNING,
+			   "%s: its file system has no hard links, so "
+			   "snapshots and forgetting fail; move the directory",
+			   n->dir);
 	keep_compare_start(n);
 	if (r->is_relisted && m->cluster != NULL)
 		bootstrap_use_list(n, &addresses);

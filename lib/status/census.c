@@ -19,6 +19,9 @@
 /* Behind a proxy, each survey may go to another member. */
 #define SURVEY_TRIES 3
 
+/* A proxy answers 5xx if it has chosen a member that is down. */
+#define PROXY_TRIES 6
+
 /* The answers of a round age while it waits for the last one. */
 #define PATIENCE_MAX_MS 10000
 
@@ -81,6 +84,8 @@ store_reply(struct query *q, struct slice body)
 	}
 }
 
+static void send_query(struct query *q);
+
 static void
 on_done(void *user, struct outbound_call *call,
 	const struct outbound_reply *reply)
@@ -88,9 +93,16 @@ on_done(void *user, struct outbound_call *call,
 	struct query *q = user;
 	const uint64_t took_ms = clock_now_ms() - q->sent_ms;
 
-	(void)call;
 	q->call = NULL;
 	q->census->open--;
+	if (q->is_given && reply->outcome == OUTBOUND_OK &&
+	    reply->status >= 500 &&
+	    outbound_reply_header(call, "Raft-Node") == NULL &&
+	    ++q->tries < PROXY_TRIES) {
+		send_query(q);
+		return;
+	}
+	q->tries = 0;
 	if (reply->outcome != OUTBOUND_OK)
 		error_set(&q->err, RK_UNREACHABLE, "%s", reply->why);
 	else if (reply->status == 200)

@@ -79,7 +79,8 @@ void census_reset(struct census *s);
 void census_again(struct census *s);
 
 /* RK_UNREACHABLE: `status` has no quorum only for lack of answers, or a member
- * is absent only because its name is still being resolved. */
+ * is absent only because its name is still being resolved. RK_DENIED: only a
+ * removed member has answered. */
 RK_CHECKED enum rk_code census_check(const struct census *s,
 				     const struct rk_cluster_status *status,
 				     struct rk_error *err);

@@ -11,6 +11,7 @@ struct query {
 	struct census *census;
 	struct outbound_call *call; /* NULL: not in flight. */
 	uint64_t sent_ms;
+	unsigned tries; /* That a proxy has answered. */
 	char url[LIMIT_URL_BYTES];
 	bool is_given;      /* By the user; not learned from a member. */
 	bool is_foreign;    /* The endpoint belongs to another cluster. */

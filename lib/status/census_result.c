@@ -2,6 +2,7 @@
 
 #include "status/census_parts.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -494,14 +495,35 @@ census_result(struct census *s, struct rk_cluster_status **out,
 	return RK_OK;
 }
 
+static bool
+has_other_answer(const struct rk_cluster_status *status, rk_id id)
+{
+	size_t i = 0;
+
+	while (i < status->count &&
+	       (!status->members[i].reachable || status->members[i].id == id))
+		i++;
+	return i < status->count;
+}
+
 enum rk_code
 census_check(const struct census *s, const struct rk_cluster_status *status,
 	     struct rk_error *err)
 {
+	const struct query *source = census_source(s);
 	const struct survey *v = &s->survey;
 	size_t voters = 0, up = 0, i;
 	bool has_leader = false;
 
+	if (has_role(source, "removed") &&
+	    !has_other_answer(status, source->member.id)) {
+		error_set(err, RK_DENIED,
+			  "member %" PRIu64 " was removed from the cluster, "
+					    "and no other answers here",
+			  source->member.id);
+		return error_hint(err, "ask on the host of a member, or give "
+				       "its address with -e");
+	}
 	for (i = 0; i < status->count; i++) {
 		const struct query *q =
 			find_failed(s, status->members[i].address);

@@ -458,6 +458,11 @@ status_judge(struct rk_cluster_status *s)
 		add_full_disks(s);
 		return;
 	}
+	if (problem_is_lack_of_space(s)) {
+		add_full_disks(s);
+		add_down(s, NULL);
+		return;
+	}
 	if (has_error(leader, PROBLEM_NO_COMMIT)) {
 		explain_no_commit(s, leader);
 		return;
@@ -776,6 +781,8 @@ rk_cluster_tolerance_text(const struct rk_cluster_status *status, char *text,
 		 copies_are_missing(status, &start, why, sizeof why) &&
 		 start != 0)
 		add(&to, "start member %" PRIu64, start);
+	else if (problem_is_lack_of_space(status))
+		add(&to, "too few members have disk space");
 	else if (status->verdict == RK_NO_QUORUM)
 		add(&to, "no leader has a majority");
 	else if (reliable < majority)

@@ -451,6 +451,30 @@ file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes)
 	return true;
 }
 
+void
+file_inodes(const char *path, uint64_t *free_count, uint64_t *count)
+{
+	struct statvfs s = {.f_files = 0};
+
+	(void)statvfs(path, &s);
+	*free_count = s.f_favail;
+	*count = s.f_files;
+}
+
+bool
+file_lacks_links(const char *path)
+{
+	const struct path second = path_printf("%s.link", path);
+	bool lacks;
+
+	(void)unlink(second.text);
+	lacks = link(path, second.text) < 0 &&
+		(errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS ||
+		 errno == EMLINK);
+	(void)unlink(second.text);
+	return lacks;
+}
+
 bool
 file_may_compress(const char *path)
 {

@@ -137,6 +137,12 @@ bool file_is_locked(int fd, int64_t *holder);
  * size for users, as df(1) counts them. False if unknown. Like
  * file_disk_usage(), this blocks on a slow disk. */
 bool file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes);
+/* Both are 0 if the file system has no limit, or does not say. */
+void file_inodes(const char *path, uint64_t *free_count, uint64_t *count);
+
+/* Whether the file system of the file `path` refuses to give it a second name.
+ */
+bool file_lacks_links(const char *path);
 
 /* Whether the file system of `path` may compress files, so that they fit in
  * less space than their size. */

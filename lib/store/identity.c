@@ -197,6 +197,12 @@ check_is_new(const char *dir, struct rk_error *err)
 			       " that belongs to this log");
 }
 
+bool
+identity_lacks_links(const char *dir)
+{
+	return file_lacks_links(path_join(dir, LOCK_NAME).text);
+}
+
 static enum rk_code
 create(const char *dir, const struct identity *wanted, struct identity *found,
        struct rk_error *err)
@@ -211,6 +217,13 @@ create(const char *dir, const struct identity *wanted, struct identity *found,
 			dir);
 	if (check_is_new(dir, err))
 		return err->code;
+	if (!wanted->witness && identity_lacks_links(dir)) {
+		error_set(err, RK_USAGE,
+			  "%s: its file system has no hard links", dir);
+		return error_hint(err,
+				  "snapshots and forgetting need them; use a "
+				  "directory on ext4, XFS, btrfs or ZFS");
+	}
 	*found = *wanted;
 	found->format =
 		wanted->witness ? IDENTITY_FORMAT_WITNESS : STORE_FORMAT;

@@ -84,4 +84,8 @@ RK_CHECKED enum rk_code identity_read_either(const char *dir,
 RK_CHECKED enum rk_code identity_check_unused(const char *dir,
 					      struct rk_error *err);
 
+/* Whether the file system of an open directory lacks hard links. A data member
+ * creates no directory there. */
+bool identity_lacks_links(const char *dir);
+
 #endif /* STORE_IDENTITY_H */

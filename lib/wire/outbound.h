@@ -75,8 +75,8 @@ enum outbound_order {
 	/* It takes the same connection if the link is the limit. */
 	OUTBOUND_SHOULD_FOLLOW,
 	OUTBOUND_MUST_FOLLOW, /* It always takes the same connection. */
-	/* It takes the same one if a handshake would lengthen a shared queue.
-	 */
+	/* It takes the same one on a shared narrow link. Elsewhere it may wait
+	 * while another connection is opened. */
 	OUTBOUND_SAVE_CONNECTIONS,
 };
 

@@ -101,7 +101,7 @@ fill_cluster() { # MEGABYTES [KEY]
 # A member finds that its disk is full when it has something to write.
 all_say_full() {
 	raft-append --print=none more || true
-	raft-status | grep -q '^degraded: members 1, 2, 3: disk full; leader'
+	raft-status | grep -q '^no-quorum: members 1, 2, 3: disk full; .*leader'
 }
 
 # Read what was acknowledged, as of now.
@@ -126,6 +126,7 @@ reads_all() {
 		'[.status,.type,.outcome]')" = \
 		'[507,"/v1/problems/disk-full","none"]' ]
 	grep -q 'the disk is full: .*No space left' "$RAFT_CLUSTER_DIR/1.trace"
+	wait_for verdict_is_true stopped
 	sleep 7 # More than an election timeout.
 	[ "$(curl -sS "$(raft-status --leader)/v1/leader")" = "$place" ]
 	raft-dump -n 1 >"$BATS_TEST_TMPDIR/last"

@@ -207,6 +207,35 @@ shows_problem() { # MEMBER KIND [FIELD]
 	[[ $("${get[@]}" -H 'Accept: text/html' "$url/") == *"$text"* && $(raft-status) == *"$text"* ]]
 }
 
+# Whether an append has that outcome, and the check and the page of a member agree. If
+# promtool is there, so must the alert rules, given that the metrics stay as they are.
+verdict_is_true() { # works|stopped [ID]
+	local truth=stopped check=works page=works url
+	url=$(url_of "${2:-1}")
+	! raft-append -t 3s --print=none probe || truth=works
+	[[ $(raft-status --check) != 'RAFT CRITICAL'* ]] || check=stopped
+	[[ $(curl -sS -H 'Accept: text/html' "$url/") != *'<strong>stopped'* ]] || page=stopped
+	echo "the append: $truth; the check: $check; the page: $page"
+	[ "$truth $check $page" = "$1 $1 $1" ] || return
+	! command -v promtool >/dev/null || alerts_say "$1"
+}
+
+alerts_say() { # works|stopped
+	local id url count=0
+	[ "$1" = works ] || count=1
+	{
+		echo "rule_files: [$(realpath "${BASH_SOURCE[0]%/*}/../../cmd/files/share/raftkit/alerts.yml")]"
+		printf '%s\n' tests: '- interval: 1m' '  promql_expr_test:' '  - eval_time: 10m' \
+			'    expr: group(ALERTS{severity="critical", alertstate="firing"}) or vector(0)' \
+			"    exp_samples: [{value: $count}]" '  input_series:'
+		while read -r id url; do
+			curl -s "$url/metrics" | sed -E "/^#|_bucket/d; /\{/! s/ /{} /
+				s/\{/{instance=\"$id\",/; s/(.*) (.*)/  - {series: '\1', values: \2x10}/"
+		done <"$RAFT_CLUSTER_DIR/members"
+	} >"$BATS_TEST_TMPDIR/alerts.yml"
+	promtool test rules "$BATS_TEST_TMPDIR/alerts.yml"
+}
+
 # Whether FILTER holds for the reply to a GET of URL.
 reply_holds() { # URL FILTER
 	curl -sS "$1" | holds "$2"

@@ -1,7 +1,8 @@
 # suite.mk - the alert rules and the board, with Prometheus itself
 #
 # If Prometheus is not installed, deps.sh puts its programs into build/debian.
-ALERTS = tests/system/alerts/rules.sh $(wildcard tests/system/alerts/*.bats)
+ALERTS = tests/system/alerts/rules.sh $(wildcard tests/system/alerts/*.bats) \
+	tests/programs/verdict.bats
 
 check-alerts:
 	@sh tests/tools/deps.sh build test full alerts

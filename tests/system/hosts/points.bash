@@ -51,6 +51,7 @@ is_judged_right() {
 		verdict=$(on "$host" raft-status --check $(scaled --timeout 1000) 2>&1) || true
 		echo "host $host: $verdict" >>verdicts.trace
 		flaw_of "$verdict" "$problems" >misjudged
+		flaw_of_page "$host" "$verdict" >>misjudged
 		[ ! -s misjudged ] || return
 	done
 }
@@ -58,6 +59,8 @@ is_judged_right() {
 flaw_of() { # VERDICT PROBLEMS-IN-METRICS
 	if ! has_recent_ack "$RESUMED" && [[ $1 != 'RAFT CRITICAL'* ]]; then
 		echo "appends have stopped, but the verdict is: $1"
+	elif has_recent_ack "$SCALE" && [[ $1 == 'RAFT CRITICAL'* ]]; then
+		echo "appends succeed, but the verdict is: $1"
 	elif [[ $1 == 'RAFT OK'* ]]; then
 		[ "$TOLERANCE" != lost ] || echo "the tolerance is lost, but the verdict is: $1"
 		[ "$TOLERANCE" != kept ] || [ -z "$2" ] || echo "all is well, but the metrics say: $2"
@@ -68,6 +71,15 @@ flaw_of() { # VERDICT PROBLEMS-IN-METRICS
 	elif [ -z "$2" ]; then
 		echo "no metric shows what the verdict says: $1"
 	fi
+}
+
+flaw_of_page() { # HOST VERDICT
+	local page
+	page=$(curl_on "$1" "https://10.9.0.$1:7400/") || return 0
+	case ${2%% - *}:${page%%:*} in
+	'RAFT CRITICAL:no-quorum') ;;
+	'RAFT CRITICAL:'* | *:no-quorum) echo "the page says ${page%%:*}, but the verdict is: $2" ;;
+	esac
 }
 
 # As a monitor on host 0 sees them.

@@ -1,8 +1,8 @@
 #!/bin/sh
 # raftkit-health - exit 0 if the member in this container works, otherwise 1
 #
-# It works if it answers, belongs to its cluster, and has no error. The exit status of
-# raft-status is no help, as that judges the whole cluster.
+# It works if it answers, belongs to its cluster, and has no error of its own. The exit
+# status of raft-status is no help, as that judges the whole cluster.
 set -eu
 
 id=$(sed -n 's/^id = //p' /var/lib/raftkit/member.conf) || exit 1
@@ -11,9 +11,13 @@ row=$(raft-status --json --timeout=3s | grep "^{\"id\":$id,") || {
 	exit 1
 }
 # The row without the details.
-row=${row%%,\"status\":*}
-printf '%s}\n' "$row"
+brief=${row%%,\"status\":*}
+printf '%s}\n' "$brief"
+case $brief in
+*'"reachable":true,"error":null'*) exit 0 ;;
+esac
+# These errors are about other members, and are reported only if there is no other.
 case $row in
-*'"reachable":true,"error":null'*) ;;
+*'"error_kind":"unreachable"'* | *'"error_kind":"no-space"'*) ;;
 *) exit 1 ;;
 esac
