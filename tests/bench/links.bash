@@ -122,7 +122,7 @@ idle() { # VOTERS members_start|etcd_start
 		'{row: $row, unit: "bytes/s", value: $value}'
 }
 
-[ "$2" != idle ] || VOTERS=$3
+[ "$2" != idle ] || export VOTERS=$3
 mkdir "$1"
 cd "$1"
 trap hosts_stop EXIT

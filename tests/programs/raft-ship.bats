@@ -205,7 +205,7 @@ forbid_reading() {
 	rotate
 	echo 2 >app.log
 	cluster_stop
-	RAFT_CLUSTER_DIR=$PWD/other
+	export RAFT_CLUSTER_DIR=$PWD/other
 	cluster_start 1
 	run -8 ship
 	[[ $output == *"$(field_of 1 cluster)"*restore* ]]

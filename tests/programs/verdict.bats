@@ -56,20 +56,17 @@ fills_up() { # ID...
 	move_to_tmpfs 2 size=40m
 	move_to_tmpfs 3 size=40m
 	raft-cluster up
+	lead_by 1
 	seq -f %09999.0f 1000 >lines
 	wait_for fills_up 2 3
 	wait_for verdict_is_true stopped
 	run -5 raft-status
-	wait_for is_kind_of_leader no-space
+	reports_problem 1 no-space
 	raft-status --wait=leader
 	wait_for is_healthy 1
 	fails is_healthy 2
 	mount -o remount,size=400m "$RAFT_CLUSTER_DIR/2"
 	wait_for verdict_is_true works
-}
-
-is_kind_of_leader() { # KIND
-	[ "$(field_of "$(raft-status --leader)" error_kind)" = "$1" ]
 }
 
 @test "verdict: it warns of inodes before they run out" {
@@ -160,25 +157,33 @@ status_has() { # ID TEXT
 	raft-snapshot restore backup -D volume/data --id=1 --members=1=127.0.0.1:7400
 }
 
-serve() { # OPTION...
-	raft-node serve -D d --id=1 "$@" 2>trace 3>&- &
+serve_3() { # OPTION...
+	raft-node serve -D "$RAFT_CLUSTER_DIR/3" --id=3 "$@" 2>trace 3>&- &
 	other=$!
 	wait_for grep 'listening on' trace
+	raft-status --wait=healthy
+}
+
+stop_3() {
+	raft-append --print=none x
+	raft-append --print=none y
+	raft-status --wait=healthy
+	kill "$other"
+	wait "$other"
 }
 
 @test "raft-node: it warns at each start if it has left its port in --members" {
-	local first second
-	first=$(free_port) second=$(free_port)
-	serve --members="1=127.0.0.1:$first"
-	raft-append -e "$first" --print=none x
+	local members port
+	cluster_start 3
+	members=$(sed 's, .*//,=,' "$RAFT_CLUSTER_DIR/members" | paste -sd ,)
+	port=$(free_port)
+	raft-cluster kill 3
+	serve_3 --members="$members"
 	fails grep 'listens on port' trace
-	kill "$other"
-	wait "$other"
-	serve -l "$second"
-	wait_for status_has "http://127.0.0.1:$second" "\"1\":\"http://127.0.0.1:$second"
-	raft-append -e "$second" --print=none x
-	kill "$other"
-	wait "$other"
-	serve --members="1=127.0.0.1:$first"
-	grep "in --members, but listens on port $second.* -l 127.0.0.1:$first" trace
+	stop_3
+	serve_3 -l "$port"
+	wait_for status_has 1 "\"3\":\"http://127.0.0.1:$port"
+	stop_3
+	serve_3 --members="$members"
+	grep "in --members, but listens on port $port.* -l ${members##*=}" trace
 }

@@ -51,7 +51,8 @@ call() { # FUNCTION
 	wait_for test -e busy
 	raft-append -k jobs a b c
 	call one_try >runs 3>&- &
-	wait_for sh -c 'raft-each -g g --failed -J | jq -es "length == 3"'
+	# shellcheck disable=SC2016 # That shell expands it.
+	wait_for sh -c '[ "$(raft-each -g g --failed -J | wc -l)" -eq 3 ]'
 	kill "$other"
 	wait
 	[ "$(xargs <runs)" = 'a b c long' ]

@@ -22,6 +22,9 @@ for part in lib share/raftkit share/bash-completion share/fish share/zsh; do
 done
 # A test demands that this page lists exactly the metrics of a member.
 cp man/raftkit-metrics.7 "$tree/man"
+# It runs two copies of --resume at once, and would wait for ever; see changed.txt.
+sed -i '/^@test .*repeats no line that a second run has appended/a false' \
+	"$tree/tests/programs/long-pipelines.bats"
 cp -R "$build/bin" "$build/raftkit.pc" "$build/needed.so" "$there"
 cp -P "$build"/lib/libraftkit.* "$there/lib"
 cp "$build/tests/core-drive" "$there/tests" # It contains the core.

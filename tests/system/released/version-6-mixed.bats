@@ -104,7 +104,8 @@ share_queue() { # MEMBER OTHER
 	needs_strace
 	PATH=$OLD:$PATH cluster_start 1
 	seq -f 'k%g=v' 60 | raft-append -K= --print=none
-	{ seq -f '{"type":"delete","key":"k%g","data":""}' 60 && echo '{"key":"a","data":"1"}'; } >in
+	seq -f '{"type":"delete","key":"k%g","data":""}' 60 >in
+	echo '{"key":"a","data":"1"}' >>in
 	strace -qq -o /dev/null -e inject=sendto:delay_enter=100ms raft-append -J -t 5s <in >out
 	[ "$(wc -l <out)" -eq 61 ]
 	[ "$(raft-dump --latest --format=%k)" = a ]
