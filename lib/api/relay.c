@@ -358,6 +358,7 @@ start(struct relay *y, const char *url)
 	const char *headers[LEN(kept) + PROXY_CLIENT_HEADERS + 4] = {
 		INBOUND_SCOPE ": read"};
 	const struct inbound_request *r = y->request;
+	const bool is_followed = inbound_query(r, "follow") != NULL;
 	const struct node *n = y->node;
 	struct bytes text = {0};
 	size_t count = 1, i;
@@ -380,7 +381,8 @@ start(struct relay *y, const char *url)
 			.url = url,
 			.path = inbound_url(r),
 			.lane = LANE_RELAY,
-			.is_watched_by_caller = true, /* should_give_up() */
+			.stall_ms = is_followed ? SILENT_MS : 0,
+			.has_pings = is_followed,
 			.head = inbound_body(r),
 			.headers = headers,
 			.max_reply_bytes = LIMIT_JSON_BYTES,

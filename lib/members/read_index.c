@@ -25,10 +25,13 @@
 /* Pause before a round that failed is tried again. */
 #define RETRY_MS 20
 
-/* How often a member learns the age of its state. The leader does so just
- * before every other heartbeat of the default interval. */
-#define REFRESH_MS        500
-#define LEADER_REFRESH_MS 195
+/* How often a follower learns the age of its state. */
+#define REFRESH_MS 500
+
+/* The leader does so just before a heartbeat, within these bounds. */
+#define LEADER_LEAST_MS 200
+#define LEADER_MOST_MS  1000
+#define LEADER_EARLY_MS 5
 
 /* A follower also waits for this multiple of the time that its last question
  * took. */
@@ -188,7 +191,8 @@ on_reply(void *user, struct outbound_call *call,
 		fail(n);
 	else if (!c->is_for_age)
 		succeed(c, c->commit);
-	else if (c->age_ms <= 2 * REFRESH_MS && c->age_ms < c->began_ms)
+	else if (c->age_ms <= LEADER_MOST_MS + REFRESH_MS &&
+		 c->age_ms < c->began_ms)
 		add_bound(c,
 			  (struct bound){c->began_ms - c->age_ms, c->commit});
 	else
@@ -299,6 +303,16 @@ is_wanted(const struct node *n)
 	return c->wanted > c->confirmed && n->now_ms < c->until_ms;
 }
 
+static uint64_t
+leader_refresh_ms(const struct node *n)
+{
+	const uint64_t beat_ms = n->settings.core.heartbeat_interval_ms;
+	const uint64_t ms =
+		beat_ms * ((LEADER_LEAST_MS + beat_ms - 1) / beat_ms);
+
+	return (ms < LEADER_MOST_MS ? ms : LEADER_MOST_MS) - LEADER_EARLY_MS;
+}
+
 /* If the leader has not said its age, a round must do. */
 static void
 refresh(struct node *n)
@@ -312,7 +326,7 @@ refresh(struct node *n)
 		reach_doubt_leader(n);
 	c->is_unanswered = true;
 	c->refresh_ms = n->now_ms +
-			(node_is_leader(n) ? LEADER_REFRESH_MS : REFRESH_MS);
+			(node_is_leader(n) ? leader_refresh_ms(n) : REFRESH_MS);
 	note_applied(n);
 	if (needs_round)
 		read_index_want(n, n->now_ms + 1);

@@ -106,9 +106,9 @@ struct outbound_request {
 	uint64_t deadline_ms;       /* Time from now; 0: none. */
 	/* Also time out if no byte moves for this long; 0: never. */
 	uint64_t stall_ms;
-	/* The caller notices a lost connection, so send no TCP keepalives. Some
-	 * networks of containers do not answer them. */
-	bool is_watched_by_caller;
+	/* The server sends bytes within each `stall_ms`, so send no TCP
+	 * keepalives. Some networks of containers do not answer them. */
+	bool has_pings;
 	size_t max_reply_bytes;
 	void *user;
 	void (*done)(void *user, struct outbound_call *call,

@@ -74,7 +74,7 @@ has_lost_connection(struct outbound_call *c, uint64_t now_ms)
 	if (now_ms < c->watch_ms)
 		return false;
 	c->watch_ms = watch_after(now_ms);
-	if (!t->is_connected || t->fd < 0 || c->is_watched_by_caller)
+	if (!t->is_connected || t->fd < 0 || c->has_pings)
 		return false;
 	if (!c->is_asking)
 		flow_keep_asking(t->fd);
@@ -608,7 +608,7 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 	c->header = request->header;
 	c->max_reply_bytes = request->max_reply_bytes;
 	c->once = request->once;
-	c->is_watched_by_caller = request->is_watched_by_caller;
+	c->has_pings = request->has_pings;
 	if (out->is_client)
 		direct_start(c, request);
 	else if (request->is_peer)

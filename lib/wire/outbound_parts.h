@@ -198,10 +198,10 @@ struct outbound_call {
 	uint64_t stall_ms; /* As in the request. */
 	struct flow flow;  /* Of libcurl's connection from `port`. */
 	int port;
-	uint64_t watch_ms;         /* When to check whether that is lost. */
-	bool is_watched_by_caller; /* As in outbound_request. */
-	bool is_asking;            /* See flow_keep_asking(). */
-	bool is_held; /* The upload waits for the window of `flow`. */
+	uint64_t watch_ms; /* When to check whether that is lost. */
+	bool has_pings;    /* As in outbound_request. */
+	bool is_asking;    /* See flow_keep_asking(). */
+	bool is_held;      /* The upload waits for the window of `flow`. */
 	bool was_held;
 	bool is_paused;      /* See outbound_pause(). */
 	bool once;           /* The request must not be sent twice. */

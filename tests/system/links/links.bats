@@ -567,6 +567,22 @@ fail_over() {
 	TTL=20s keeps_locks '2 3' fail_over
 }
 
+@test "forgotten: a stream that a witness relays ends if its connection is forgotten" {
+	local reader status=0
+	options[3]=--witness
+	members_start
+	append 0 1
+	curl_on 3 -N -m 60 -o stream 'https://10.9.0.3:7400/v1/log?from=1&follow=1' 3>&- &
+	reader=$!
+	wait_for test -s stream
+	on 3 nft 'add table ip t; add chain ip t c { type filter hook input priority 0; }'
+	on 3 ss -Htn state established '( dport = :7400 )' |
+		awk '$4 !~ /^10.9.0.3:/ { sub(/.*:/, "", $3); print "add rule ip t c tcp dport", $3, "drop" }' |
+		on 3 nft -f -
+	wait "$reader" || status=$?
+	[ "$status" -eq 18 ]
+}
+
 @test "again: a leader whose port closes gives way just as soon each time" {
 	members_start
 	on 1 nft 'add table ip t; add chain ip t c { type filter hook input priority 0; }'

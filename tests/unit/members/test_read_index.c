@@ -94,6 +94,7 @@ setup_with(size_t voters, void **state)
 
 	core_settings_init(&settings);
 	settings.id = 1;
+	n->settings.core = settings;
 	n->core = core_new(&settings, &start);
 	read_index_open(n);
 	n->now_ms = 1000;

@@ -272,19 +272,18 @@ has_keepalives(int server_fd)
 }
 
 static void
-transfer_that_its_caller_watches_sends_no_early_keepalives(void **state)
+transfer_with_pings_sends_no_early_keepalives(void **state)
 {
 	int watched, other;
 
 	(void)state;
 	begin(KIND_TRANSFER);
-	outbound_start(t.out,
-		       &(struct outbound_request){.method = "GET",
-						  .url = t.url,
-						  .path = "/",
-						  .is_watched_by_caller = true,
-						  .user = &t.results[0],
-						  .done = on_done});
+	outbound_start(t.out, &(struct outbound_request){.method = "GET",
+							 .url = t.url,
+							 .path = "/",
+							 .has_pings = true,
+							 .user = &t.results[0],
+							 .done = on_done});
 	watched = await_request();
 	start(1, LONG_MS, NULL);
 	other = await_request();
@@ -352,7 +351,7 @@ main(void)
 		TO_MEMBER(busy_server_keeps_its_idle_links),
 		TEST(transfer_takes_no_connection_that_was_idle_for_long),
 		TEST(link_that_never_had_a_call_stays_open_beside_a_transfer),
-		TEST(transfer_that_its_caller_watches_sends_no_early_keepalives),
+		TEST(transfer_with_pings_sends_no_early_keepalives),
 		TEST(transfer_ends_soon_only_if_its_host_acknowledges_nothing),
 	};
 
