@@ -31,7 +31,8 @@ TICK_NS = 100_000_000
 HASTY_MS = 2000
 
 # How many calls of a client run at a time, without those of locks and workers. Each
-# needs a few descriptors, and most of those belong to the program.
+# needs a few descriptors. Calls beyond the least leave half of all to the program, and
+# their connections are closed when no call runs.
 POOL_LEAST, POOL_MOST, FILES_PER_CALL = 8, 256, 12
 
 Test = Callable[[], bool]
@@ -56,6 +57,16 @@ def _watch(timer: int, cancel_if: list[Test], raised: list[BaseException]) -> It
         raise
     except BaseException as exception:
         raised.append(exception)
+
+
+def _has_spare_files() -> bool:
+    """A new descriptor gets the lowest free number."""
+    try:
+        fd = os.open("/", os.O_PATH)
+    except OSError:
+        return False
+    os.close(fd)
+    return fd < resource.getrlimit(resource.RLIMIT_NOFILE)[0] // 2
 
 
 def _close(handle: c_void_p, timer: int) -> None:
@@ -166,9 +177,9 @@ class Pool:
             raise ValueError("the client is closed")
 
     def _trim(self) -> None:
+        kept = self.size if self._lines.get(os.getpid()) else POOL_LEAST
         with suppress(IndexError):
-            while len(self._idle) > (0 if self._closed.is_set() else
-                                     self.size + len(self.workers)):
+            while len(self._idle) > (0 if self._closed.is_set() else kept + len(self.workers)):
                 self._idle.pop(0).close()
 
     def close(self) -> None:
@@ -196,6 +207,9 @@ class Pool:
                 self._idle.append(connection)
                 self._trim()
 
+    def _may_start(self, turn: SimpleQueue[None], line: list[SimpleQueue[None]]) -> bool:
+        return turn in line[:POOL_LEAST] or (turn in line[:self.size] and _has_spare_files())
+
     @contextmanager
     def borrow(self) -> Iterator[Connection]:
         """Wait in line for a connection. A semaphore would let busy threads starve others."""
@@ -204,9 +218,9 @@ class Pool:
         began = time.monotonic()
         try:
             line.append(turn)
-            while turn not in line[:self.size] and not self._closed.is_set():
+            while not self._may_start(turn, line) and not self._closed.is_set():
                 if 0 < self._timeout_ms < (time.monotonic() - began) * 1000:
-                    raise Unreachable(f"all {self.size} connections of the client stayed busy",
+                    raise Unreachable("all connections of the client stayed busy",
                                       "the cluster is down or slow; nothing was sent")
                 with suppress(Empty):
                     turn.get(timeout=TICK_NS / 1e9)
@@ -214,12 +228,14 @@ class Pool:
             with self._lend(self._closed.is_set) as connection:
                 yield connection
         finally:
-            others_wait = len(line) > self.size
+            others_wait = len(line) > POOL_LEAST
             if turn in line:
                 line.remove(turn)
             for other in line[:self.size] if others_wait else ():
                 if other.empty():
                     other.put(None)
+            if not line:
+                self._trim()
 
     def call(self, function: Any, *args: Any) -> None:
         """Make a call whose result does not point into the connection."""

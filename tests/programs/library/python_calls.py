@@ -230,6 +230,10 @@ def many_threads() -> None:
             wait_for(lambda: connections() >= before + 63)
             sh("raft-cluster resume all")
             assert len({future.result() for future in futures}) == 64
+            assert connections() <= before + 8
+        files = [os.open("/", os.O_PATH) for _ in range(850)]
+        assert len(set(pool.map(client.append, ["x"] * 640))) == 640
+        os.close(files[0])
 
 
 def job_fields() -> None:
@@ -285,7 +289,6 @@ def long_calls() -> None:
             entry = client.get("count")
             client.append(str(int(entry.data) + 1 if entry else 1), key="count")
 
-    raftkit._connection.POOL_MOST = 8
     client, stop = raftkit.Client(), threading.Event()
     os.environ["RAFT_ENDPOINTS"] = "unix:nobody"  # Later connections ignore this.
     lock = client.lock("l")
