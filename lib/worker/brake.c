@@ -13,7 +13,7 @@
 #define DOUBLINGS 4
 
 /* So many failures, with their pauses, take 4 to 10 s. A worker that stays in
- * one range for as long has no slot to offer. */
+ * one range or job for as long has no slot to offer. */
 #define BUSY_FAILURES 6
 
 bool
@@ -88,8 +88,8 @@ brake_note_workers(struct brake *b, const struct group_workers *workers,
 		if (newest_of(workers, w->team)->is_failing)
 			continue;
 		b->has_sound = true;
-		has_free_slot |= w->range == 0;
-		busy_with += w->range;
+		has_free_slot |= w->busy_with == 0;
+		busy_with += w->busy_with;
 	}
 	if (has_free_slot || busy_with != b->busy_with)
 		b->busy_failures = 0;

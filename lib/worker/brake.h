@@ -30,8 +30,8 @@ struct brake {
 	bool has_others, has_sound; /* Teams. */
 	rk_index mark;              /* Of this team; 0: it is sound. */
 	uint64_t mark_ms;           /* When that was first seen. */
-	/* The sum of the ranges of all sound workers; and the failures here
-	 * since that has changed, or one of those workers had no range. */
+	/* The sum of the first jobs of all sound workers; and the failures here
+	 * since that has changed, or one of those workers had no job. */
 	rk_index busy_with;
 	unsigned busy_failures;
 };

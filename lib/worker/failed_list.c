@@ -166,8 +166,8 @@ keep_only(struct failed_choice *c, struct rk_error *err)
 				  which->indexes[i]);
 			return error_hint(
 				err,
-				"nothing was changed; see --%s, or raft-forget "
-				"--erase for a job that has not run",
+				"nothing was changed; see --%s. raft-forget "
+				"--erase withdraws a job that has not run",
 				c->is_waiting ? "waiting" : "failed");
 		}
 		is_wanted[row - list->rows] = true;

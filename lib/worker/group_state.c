@@ -137,7 +137,7 @@ note_worker(void *user, const struct rk_entry *entry)
 	*row = (struct group_worker){.lease = entry->index,
 				     .is_failing = h.is_failing};
 	if (range != NULL)
-		row->range = range->from;
+		row->busy_with = range->from;
 	if (h.team.len == 0)
 		w->released++;
 	else

@@ -80,8 +80,8 @@ struct group_workers {
 		rk_index lease;
 		char team[JOB_TEAM_BYTES]; /* "": it has an older version. */
 		bool is_failing;
-		rk_index range; /* The first entry of its range; 0: none. */
-	} * rows;               /* The oldest lease first. */
+		rk_index busy_with; /* Its first job; 0: it has none. */
+	} * rows;                   /* The oldest lease first. */
 	size_t count, cap;
 	size_t released; /* Those of an older version. */
 	bool is_busy;    /* One of them has a range. */

@@ -69,6 +69,8 @@ worker_list(struct worker *w, uint64_t age_ms, struct rk_error *err)
 	if (group_state_workers(w->client, &w->group, &w->workers, err))
 		return err->code;
 	w->listed_ms = clock_boot_ms();
+	if (w->brake.failures != 0)
+		worker_note_retriers(w);
 	brake_note_workers(&w->brake, &w->workers, w->team, w->listed_ms);
 	w->listing_ms = w->listed_ms - began_ms;
 	return RK_OK;

@@ -2,17 +2,16 @@
  *
  * A job passes from the log to its end like this; each file holds one rule:
  *
- *   worker_lease.c    Only a worker whose key has a lease may claim or write.
+ *   worker_lease.c    Only a worker whose key has a lease claims or writes.
  *   worker_begin.c    A group has one choice of keys, and one position.
- *   worker_claim.c    A job is in one range of the position until it has ended.
- *   worker_fetch.c    Only entries of the group's keys are jobs.
- *   cutter.c          A range that takes too long gives its unstarted jobs
- * back. worker_tries.c    A run after the first is recorded before it starts. A
- * job that fails gets a key: to wait, or at last to be set aside.
- *   worker_retries.c  The first worker to record the try of a waiting job has
- * it. brake.c           A failing host leaves last tries to others, and slows
- * down. failed_list.c     A job that is set aside stays until it is put back or
- * dropped.
+ *   worker_claim.c    A job stays in one range of that until it has ended.
+ *   worker_fetch.c    Only the entries of the group's keys are jobs.
+ *   cutter.c          A range that takes too long returns its unstarted jobs.
+ *   worker_tries.c    Each run after the first is recorded before it starts.
+ *                     A job that fails gets a key, to wait or to be set aside.
+ *   worker_retries.c  Whoever first records the next try has a waiting job.
+ *   brake.c           A failing host leaves last tries to others, and waits.
+ *   failed_list.c     A job that is set aside stays until a user decides.
  *
  * After any failure a worker returns what it holds, and joins again with a new
  * lease. So no request of the old lease can harm the new one. */
@@ -238,6 +237,9 @@ RK_CHECKED enum rk_code worker_begin_retries(struct worker *w,
 RK_CHECKED enum rk_code worker_update_retries(struct worker *w, bool is_urgent,
 					      struct rk_error *err);
 bool worker_may_have_retries(const struct worker *w);
+
+/* Note in `w->workers` which of them run such jobs. */
+void worker_note_retriers(struct worker *w);
 
 /* Whether it is the turn of one of their jobs; and make that the current job.
  */

@@ -124,6 +124,23 @@ record_of(const struct worker *w, const struct mirror_row *key)
 	return job_mirror_continues(key, record) ? record : NULL;
 }
 
+void
+worker_note_retriers(struct worker *w)
+{
+	const struct job_mirror *keys = &w->retries.keys;
+	size_t i, j;
+
+	for (i = 0; i < keys->count; i++) {
+		const struct mirror_row *r = record_of(w, &keys->rows[i]);
+
+		for (j = 0; r != NULL && r->lease != 0 && j < w->workers.count;
+		     j++) {
+			if (w->workers.rows[j].lease == r->lease)
+				w->workers.rows[j].busy_with = r->job;
+		}
+	}
+}
+
 /* When this worker may make the next try; UINT64_MAX: it is another's. */
 static uint64_t
 due_ms(const struct worker *w, const struct mirror_row *record)

@@ -494,6 +494,10 @@ give_up(struct worker *w, struct rk_error *err)
 	if (!knows && worker_list(w, must_know ? 0 : ALONE_MS, err))
 		return err->code;
 	brake_note_failure(b, w->job.is_repeat, clock_boot_ms());
+	/* Hurrying would set the whole queue aside, if this host is at fault.
+	 */
+	if (w->options.tries == 1)
+		b->busy_failures = 0;
 	/* A number of tries that the user has given is a limit. */
 	if (w->options.tries == 0 && !r->is_spared && brake_yields(b)) {
 		r->is_spared = true;

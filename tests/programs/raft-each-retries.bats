@@ -110,6 +110,17 @@ start_busy_worker() {
 	PATIENCE=100 wait_for test -e good
 }
 
+@test "brake: bad jobs do not hold up a good one while the sound host retries a long job" {
+	add long
+	each --drain -- false
+	raft-each -g g --retry
+	start_worker -- sh -c "echo >sound; $WAIT"
+	wait_for test -s sound
+	{ seq 100 && echo good; } | add
+	start_worker -j4 -- sh -c 'read -r job; [ $job = good ] && touch good' 2>/dev/null
+	PATIENCE=100 wait_for test -e good
+}
+
 @test "waiting: --failed INDEX exits 3 for a job that only waits" {
 	local index
 	index=$(raft-append -k jobs a)
