@@ -140,11 +140,11 @@ find_no_space(struct node *n, char *text)
 {
 	char why[256];
 
+	(void)text;
 	/* A leader with a full disk hands over if another member has space. */
-	if (!space_refuses(n, why) || space_handover_target(n) != 0)
-		return NULL;
-	snprintf(text, HEALTH_TEXT_BYTES, "nothing can be appended: %s", why);
-	return text;
+	return space_refuses(n, why) && space_handover_target(n) == 0
+		       ? "too few voters have disk space"
+		       : NULL;
 }
 
 static const char *
@@ -331,9 +331,10 @@ const struct health_check health_checks[] = {
 	{"disk-hangs", STATUS_ERROR, find_disk_hangs},
 	{"descriptors", STATUS_ERROR, find_descriptors},
 	{"stalled", STATUS_ERROR, find_stalled},
-	/* Last of the errors, as the fault may be the other members'. */
-	{"no-space", STATUS_ERROR, find_no_space},
+	/* Last of the errors, as the fault may be the other member's. */
 	{"unreachable", STATUS_ERROR, find_unreachable},
+	/* No error, as the leader itself may be sound. */
+	{"no-space", STATUS_DISK_WARNING, find_no_space},
 	{"disk-filling", STATUS_DISK_WARNING, find_disk_filling},
 	{"inodes", STATUS_FILES_WARNING, find_inodes},
 	{"no-hard-links", STATUS_FILES_WARNING, find_no_links},

@@ -529,7 +529,7 @@ warn_if_moved(const struct node *n, const struct rk_member *member,
 	struct configuration given;
 	struct rk_error ignored;
 
-	if (member->listen == NULL &&
+	if (member->listen == NULL && n->settings.advertise[0] == '\0' &&
 	    !warn_of_other_port(n, listed, "the configuration") &&
 	    member->cluster != NULL &&
 	    !members_parse(member->cluster, &given, &addresses, &ignored))

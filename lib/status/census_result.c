@@ -495,34 +495,41 @@ census_result(struct census *s, struct rk_cluster_status **out,
 	return RK_OK;
 }
 
+/* Whether only a removed member answers, although another member is there. */
 static bool
-has_other_answer(const struct rk_cluster_status *status, rk_id id)
+is_shut_out(const struct census *s, const struct rk_cluster_status *status)
 {
-	size_t i = 0;
+	const struct query *source = census_source(s);
+	const struct rk_member_status *m;
+	bool is_refused = false;
 
-	while (i < status->count &&
-	       (!status->members[i].reachable || status->members[i].id == id))
-		i++;
-	return i < status->count;
+	for (m = status->members; m < status->members + status->count; m++) {
+		const enum cause cause = census_cause(status, m);
+
+		if (m->id == source->member.id)
+			continue;
+		if (m->reachable)
+			return false;
+		is_refused |=
+			!cause_is_absence(cause) && !cause_is_silence(cause);
+	}
+	return is_refused && has_role(source, "removed");
 }
 
 enum rk_code
 census_check(const struct census *s, const struct rk_cluster_status *status,
 	     struct rk_error *err)
 {
-	const struct query *source = census_source(s);
 	const struct survey *v = &s->survey;
 	size_t voters = 0, up = 0, i;
 	bool has_leader = false;
 
-	if (has_role(source, "removed") &&
-	    !has_other_answer(status, source->member.id)) {
+	if (is_shut_out(s, status)) {
 		error_set(err, RK_DENIED,
 			  "member %" PRIu64 " was removed from the cluster, "
-					    "and no other answers here",
-			  source->member.id);
-		return error_hint(err, "ask on the host of a member, or give "
-				       "its address with -e");
+			  "and the others refuse it",
+			  census_source(s)->member.id);
+		return error_hint(err, "ask on the host of a member");
 	}
 	for (i = 0; i < status->count; i++) {
 		const struct query *q =

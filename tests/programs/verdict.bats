@@ -61,10 +61,12 @@ fills_up() { # ID...
 	wait_for fills_up 2 3
 	wait_for verdict_is_true stopped
 	run -5 raft-status
-	reports_problem 1 no-space
+	reports_problem 1 no-space disk_warning
 	raft-status --wait=leader
+	raft-status --wait=voter=1
 	wait_for is_healthy 1
 	fails is_healthy 2
+	[ "$(field_of 2 error_kind)" = disk-full ]
 	mount -o remount,size=400m "$RAFT_CLUSTER_DIR/2"
 	wait_for verdict_is_true works
 }
@@ -115,13 +117,17 @@ fills_up() { # ID...
 	wait_for sh -c "raft-status -e only=127.0.0.1:$port --check | grep '^RAFT WARNING'"
 }
 
-@test "verdict: a removed member that reaches no other reports no lost quorum" {
+@test "verdict: a removed member that the others refuse reports no lost quorum" {
 	cluster_start 3
 	raft-member remove 3
 	wait_for status_has 3 '"role":"removed"'
 	run_census 0 raft-status -e "$(url_of 3)"
 	raft-cluster kill 1
 	raft-cluster kill 2
+	run_census 2 raft-status -e "$(url_of 3)" --check
+	python3 "$BATS_TEST_DIRNAME/gateway.py" "$(url_of 1 | cut -d : -f 3)" none 403 2>/dev/null 3>&- &
+	other=$!
+	wait_for curl -s "$(url_of 1)"
 	run_census 8 raft-status -e "$(url_of 3)"
 	[[ $stderr == *'member 3 was removed'* ]]
 	run_census 3 raft-status -e "$(url_of 3)" --check
@@ -144,6 +150,16 @@ status_has() { # ID TEXT
 	curl -sS -H 'Accept: text/html' "$(raft-status --leader)/" | grep 'down</b><td>–<td>'
 	curl -sS "$(raft-status --leader)/metrics" >metrics
 	[ "$(grep -c '^raftkit_stream_lag_entries' metrics)" -eq 1 ]
+}
+
+@test "verdict: a container is healthy if only another member is out of its reach" {
+	mkdir bin
+	printf '#!/bin/sh\ncat row\n' >bin/raft-status
+	chmod +x bin/raft-status
+	echo '{"id":1,"reachable":true,"error":"x","status":{"error_kind":"unreachable"}}' >row
+	PATH=$PWD/bin:$PATH is_healthy 1
+	sed -i s/unreachable/stalled/ row
+	PATH=$PWD/bin:$PATH fails is_healthy 1
 }
 
 @test "restore: a mount point is refused first, with a hint" {

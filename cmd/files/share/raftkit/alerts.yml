@@ -196,7 +196,7 @@ groups:
           (
             raftkit_problem{
               level="warning",
-              kind!~"disk-filling|key-limits|keep-waits|clock|certificate"
+              kind!~"no-space|disk-filling|key-limits|keep-waits|clock|certificate"
             } == 1
           )
           * on (job, instance) group_left (cluster, node) raftkit_info
@@ -353,6 +353,22 @@ groups:
             waits, and elections may fail. Run raft-status: if this member leads, run
             raft-member transfer. Then look on its host with iostat -x 1 for what
             else uses the disk, and in the kernel's log for errors of the disk.
+
+      # The leader reports this. It needs a moment to hand over to a member with space.
+      - alert: RaftkitNoSpace
+        expr: |
+          group by (cluster) (
+            raftkit_info
+            and on (job, instance) raftkit_problem{kind="no-space"} == 1
+          )
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Too few members of cluster {{ $labels.cluster }} have disk space.
+          description: >-
+            Clients can append nothing, and get no locks. Run raft-status: it names the
+            members. Free space there, or forget old entries with raft-forget.
 
       # Three days, so that a disk that would be full on Sunday is known on Friday.
       # 5 % is where members themselves begin to warn. How long the space lasts is

@@ -16,8 +16,8 @@ printf '%s}\n' "$brief"
 case $brief in
 *'"reachable":true,"error":null'*) exit 0 ;;
 esac
-# These errors are about other members, and are reported only if there is no other.
+# This error may be the other member's fault, and is reported only if there is no other.
 case $row in
-*'"error_kind":"unreachable"'* | *'"error_kind":"no-space"'*) ;;
+*'"error_kind":"unreachable"'*) ;;
 *) exit 1 ;;
 esac
