@@ -520,6 +520,10 @@ explain(const struct append *a, size_t at, size_t count, struct rk_error *err)
 	snprintf(err->hint, sizeof err->hint, "%s%s%.400s", done, gap, hint);
 }
 
+#define CHECK_ENDPOINTS                                                        \
+	"Check the endpoints, and that no member lost its disk and began "     \
+	"another cluster. "
+
 /* The resume file names a cluster. If another one answers, it may have been
  * restored from a backup, and have only some of the lines. */
 static void
@@ -538,10 +542,10 @@ explain_other_cluster(struct append *a, struct rk_error *err)
 	if (id[0] != '\0' && strcmp(id, a->resume.file.cluster) != 0)
 		resume_advise(
 			&a->resume,
-			is_known ? "nothing was appended. Check the endpoints. "
+			is_known ? "nothing was appended. " CHECK_ENDPOINTS
 				   "If the cluster was restored from a backup, "
 				   "it lacks the later lines"
-				 : "nothing was appended. Check the endpoints. "
+				 : "nothing was appended. " CHECK_ENDPOINTS
 				   "If the cluster was restored from a backup, "
 				   "put the number of lines that it has for "
 				   "each 0 below",

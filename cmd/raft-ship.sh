@@ -25,7 +25,8 @@ Append the new lines of FILE and of its rotated files, each once and in order.
   -h, --help                 print this help
   -V, --version              print the version
 
-As for raft-append: --tls, --cacert, --cert, --tls-key, --token-file, --cluster-id.
+As for raft-append: --tls, --cacert, --cert, --tls-key, --token-file and
+--cluster-id.
 
 examples:
   raft-ship -k syslog/web1 --state=/var/lib/raft-ship /var/log/syslog"

@@ -347,7 +347,7 @@ check_size(struct piece p, struct rk_error *err)
 		return RK_OK;
 	return error_set(err, RK_REJECTED,
 			 p.count > 1
-				 ? "entries of %llu bytes in all do not fit "
+				 ? "a batch of %llu bytes does not fit "
 				   "into a request of at most %u"
 				 : "an entry of %llu bytes does not fit "
 				   "into a request of at most %u",

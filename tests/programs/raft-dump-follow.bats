@@ -101,6 +101,9 @@ begins_with() { # FILE
 		cmp range <(printf '%s\n' 9 10 a)
 		end_at c last "${pids[1]}"
 		cmp last <(printf '%s\n' 9 10 a b c)
+		wait_for grep -qx c later
+		# A member warns if it has looked before the append.
+		sed -i '/the entries between them will be skipped/d' later.err
 		end_at c later "${pids[2]}"
 		cmp later <(printf '%s\n' b c)
 		wait_for grep -q '"data":"c"' all
