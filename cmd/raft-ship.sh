@@ -30,8 +30,9 @@ As for raft-append: --tls, --cacert, --cert, --tls-key, --token-file and
 
 examples:
   raft-ship -k syslog/web1 --state=/var/lib/raft-ship /var/log/syslog"
-client_options='--entry-key --endpoints --request-timeout --timeout --tls --cacert --cert
-	--tls-key --key --token-file --cluster-id --cluster'
+client_options='--entry-key --endpoints --request-timeout --tls --cacert --cert --tls-key
+	--token-file --cluster-id'
+other_names='-k -e -t --timeout --key --cluster'
 
 PIECE_BYTES=16777216
 LINE_BYTES=1048576 # The most that an entry has.
@@ -227,7 +228,7 @@ while [ $((left -= 1)) -ge 0 ]; do
 	yes:-[ket]?*) set -- "$@" "$word" ;;
 	yes:-?*)
 		# shellcheck disable=SC2086
-		printf '%s\n' -k -e -t --state $client_options | grep -qxFe "${word%%=*}" ||
+		printf '%s\n' --state $client_options $other_names | grep -qxFe "${word%%=*}" ||
 			usage_error "unknown option ${word%%=*}"
 		if [ "$word" = "${word%%=*}" ]; then
 			[ $((left -= 1)) -ge 0 ] || usage_error "option $word needs a value"

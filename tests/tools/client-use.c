@@ -430,6 +430,7 @@ call_all(void)
 	REFUSED(rk_client_fetch(c, &all, NULL, 1, 0, count_entry, &n, &there,
 				e));
 	REFUSED(rk_client_first(c, &all, &there, e));
+	REFUSED(rk_client_last(c, RK_STALE, &there, e));
 	REFUSED(rk_client_last_seq(c, "a", &there, e));
 	REFUSED(rk_client_query(c, "", 0, RK_STALE, &reply, e));
 	REFUSED(rk_client_append_whole(c, &batch, &keyed, &done, &there, e));

@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -107,12 +106,12 @@ __wrap_close(int fd)
 }
 
 int
-__wrap_flock(int fd, int operation)
+__wrap_fcntl(int fd, int command, const struct flock *range)
 {
 	struct inode *inode = opened[fd - FIRST_FD];
 
-	if (inode->locked_by != 0 && (operation & LOCK_NB) != 0)
-		return fail(EWOULDBLOCK);
+	if (inode->locked_by != 0 && command == F_OFD_SETLK)
+		return fail(EAGAIN);
 	if (inode->locked_by != 0)
 		longjmp(files_blocked, 1);
 	inode->locked_by = fd;

@@ -28,7 +28,8 @@ rm -rf "$name/etc/raftkit"
 mkdir "$name/etc/raftkit"
 # These namespaces have only one user, so the others are names for root.
 for user in raftkit prometheus; do
-	sed -i "/^$user:/d; \$a $user:x:0:0::/:/bin/false" "$name/etc/passwd"
+	sed -i "/^$user:/d" "$name/etc/passwd"
+	echo "$user:x:0:0::/:/bin/false" >>"$name/etc/passwd"
 done
 # The checkout may be below a directory that is covered next.
 mount --rbind -o X-mount.mkdir "$SOURCES" "$name/sources" || exit

@@ -300,7 +300,7 @@ degraded_names_the_first_that_ails(void **state)
 	k.members[2].disk = "full";
 	expect(c, RK_DEGRADED, "member 3: disk full");
 	k.members[0].disk = "full";
-	expect(c, RK_DEGRADED, "members 1, 3: disk full");
+	expect(c, RK_NO_QUORUM, "members 1, 3: disk full");
 	k.members[0].disk = "ok";
 	k.members[2].disk = "ok";
 	k.members[2].leader = 0;

@@ -52,6 +52,17 @@ __wrap_node_is_leader(const struct node *n)
 struct outbound_call *__wrap_node_ask(struct node *n,
 				      struct outbound_request r);
 void __wrap_reach_doubt_leader(struct node *n);
+void __wrap_reach_note_reply(struct node *n, rk_id from,
+			     const struct outbound_reply *reply);
+
+void
+__wrap_reach_note_reply(struct node *n, rk_id from,
+			const struct outbound_reply *reply)
+{
+	(void)n;
+	(void)from;
+	(void)reply;
+}
 
 struct outbound_call *
 __wrap_node_ask(struct node *n, struct outbound_request r)

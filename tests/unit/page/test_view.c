@@ -166,7 +166,7 @@ verdict_says_how_many_may_fail(void **state)
 		{"VVVl", "degraded</strong>: one more member may fail."},
 		{"VVvL", "degraded</strong>: the next failure can stop"},
 		{"VVF", "degraded</strong>: the next failure can stop"},
-		{"VFF", "degraded</strong>: too few members are free of"},
+		{"VFF", "stopped</strong>: too few members have disk space."},
 		{"Vv", "stopped</strong>: start member 2."},
 		{"Vvvl", "stopped</strong>: start member 2 or 3."},
 		{"vvV", "stopped</strong>: start member 1 or 2."},

@@ -205,7 +205,10 @@ one_overtaken_by_entries_is_not_installed(void **state)
 	assert_int_equal(core_commit(f->node->core), f->source.last);
 	/* Whoever asks again is told by the core what is here. */
 	taker_chunk(f, &f->first, 2, 1, 0, 100);
-	assert_int_equal(taker_said.count, 1);
+	taker_wait(f, 2);
+	assert_true(taker_said.last.as.snapshot_reply.installed);
+	assert_int_equal(taker_said.last.as.snapshot_reply.match.index,
+			 f->first.last);
 }
 
 static void

@@ -36,6 +36,8 @@ void
 __wrap_peers_reply(struct node *n, const struct message *reply)
 {
 	(void)n;
+	if (reply->type != MESSAGE_SNAPSHOT_REPLY)
+		return;
 	taker_said.count++;
 	taker_said.last = *reply;
 	taker_said.refused = false;

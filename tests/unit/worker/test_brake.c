@@ -69,6 +69,7 @@ pause_doubles_up_to_its_limit_and_ends_with_a_success(void **state)
 	(void)state;
 	brake_note_failure(&b, false, NOW_MS);
 	for (size_t i = 0; i < LEN(pauses_ms); i++) {
+		SEE(&b, NOW_MS, {b.lease, "a", i > 0, 0}, {2, "b", false, 0});
 		brake_note_failure(&b, false, NOW_MS);
 		assert_true(b.is_untold && brake_yields(&b));
 		brake_note_lease(&b, 10 + i);
