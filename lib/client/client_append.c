@@ -346,11 +346,10 @@ check_size(struct piece p, struct rk_error *err)
 	if (bytes <= LIMIT_CLIENT_BODY_BYTES)
 		return RK_OK;
 	return error_set(err, RK_REJECTED,
-			 p.count > 1
-				 ? "a batch of %llu bytes does not fit "
-				   "into a request of at most %u"
-				 : "an entry of %llu bytes does not fit "
-				   "into a request of at most %u",
+			 p.count > 1 ? "a batch of %llu bytes does not fit "
+				       "into a request of at most %u"
+				     : "an entry of %llu bytes does not fit "
+				       "into a request of at most %u",
 			 (unsigned long long)bytes, LIMIT_CLIENT_BODY_BYTES);
 }
 

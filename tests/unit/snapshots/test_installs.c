@@ -208,7 +208,7 @@ one_overtaken_by_entries_is_not_installed(void **state)
 	taker_wait(f, 2);
 	assert_true(taker_said.last.as.snapshot_reply.installed);
 	assert_int_equal(taker_said.last.as.snapshot_reply.match.index,
-			 f->first.last);
+			 f->source.last);
 }
 
 static void
