@@ -782,7 +782,8 @@ install_progress(const struct node *n, uint64_t *offset, uint64_t *bytes)
 
 	if (i->sink == NULL)
 		return false;
-	*offset = snapshot_sink_offset(i->sink);
 	*bytes = i->what.total_bytes;
+	/* While it is finishing, the sink belongs to the janitor. */
+	*offset = i->finishing ? *bytes : snapshot_sink_offset(i->sink);
 	return true;
 }
