@@ -15,8 +15,6 @@ cp -a "$sources" /srv/raftkit
 cd /srv/raftkit
 sh tests/tools/deps.sh build test ${full:+full}
 set -- make check FULL="$full"
-# To optimise would take longer than the main tests run.
-[ -z "${CI-}" ] || [ "$full" ] || set -- "$@" 'CFLAGS=-O0 -g0 -U_FORTIFY_SOURCE'
 case $as in
 user | confined)
 	echo "tester:x:$TEST_UID:$TEST_UID::/home/tester:/bin/sh" >>/etc/passwd

@@ -1,6 +1,8 @@
 # suite.mk - the recipes of raftkit-recipes(7), as printed, on hosts in namespaces
-# That of PostgreSQL belongs to check-postgresql.
-RECIPES = $(filter-out %/postgresql.bats,$(wildcard tests/system/recipes/*.bats))
+# That of PostgreSQL belongs to check-postgresql. SOME= takes that many files, which
+# SEED= chooses.
+RECIPES = $(call some,\
+	$(filter-out %/postgresql.bats,$(wildcard tests/system/recipes/*.bats)))
 
 check-recipes:
 	@sh tests/tools/deps.sh build test full alerts recipes
