@@ -327,7 +327,10 @@ settle_pending(struct resume *r, const struct sending *s, struct rk_error *err)
 	if (s->mark == 0 && try_entry(r, s, line->len, &done, err))
 		return err->code;
 	if (done.count > 0 && !done.replayed) {
+		/* Only its repeat in send_batch() is acknowledged. */
 		f->pending = 0;
+		if (f->sent <= f->acknowledged)
+			f->sent = f->acknowledged + 1;
 		return resume_save(r, err);
 	}
 	if (try_entry(r, s, len, &done, err))

@@ -15,8 +15,8 @@
  *   pending   The hash of the input up to such a line, saved before the line is
  *             sent. Otherwise, after a lost reply, nobody could tell what has
  *             taken the number, and the longer line would be refused for ever.
- *   sent      The last whole entry with an unknown outcome. No fragment of
- *             these is sent: if they arrived, a successor would repeat them.
+ *   sent      The last whole entry that was sent, but not acknowledged. No
+ *             fragment of these is sent: a successor might repeat them.
  *   before    The entries before the successor's number 1. A session that has
  *             expired gets a successor, too, or it would refuse all entries.
  *   replaced  The index of the fragment that began the successor, as a part of

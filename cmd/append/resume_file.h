@@ -16,8 +16,9 @@
  *   sent N
  *
  * One run at a time uses a file: a slower one would overwrite what a faster one
- * has saved. The lock is flock(2) on the file itself. To replace the file, a
- * run locks FILE.new and renames it, so the name is never without its lock. */
+ * has saved. The lock is that of fcntl(2), on the open file itself. To replace
+ * the file, a run locks FILE.new and renames it, so the name is never without
+ * its lock. */
 
 #ifndef APPEND_RESUME_FILE_H
 #define APPEND_RESUME_FILE_H

@@ -385,6 +385,21 @@ count_lines(size_t len)
 	return count;
 }
 
+static bool
+file_has(const char *line)
+{
+	return strstr(w.file, line) != NULL;
+}
+
+/* Whether the log has a whole line that the file does not count. */
+static bool
+has_unconfirmed(void)
+{
+	const char *number = strchr(strstr(w.file, "acknowledged "), ' ');
+
+	return has_lines(strtoul(number, NULL, 10) + 1);
+}
+
 /* Run with `len` bytes of input, and at most `most` entries in a request. */
 static enum rk_code
 run_once(enum input_kind kind, size_t len, size_t most)
@@ -407,22 +422,11 @@ run_once(enum input_kind kind, size_t len, size_t most)
 	story_add("; status %d", rc);
 	if (!has_lines(count_lines(len)) && !rc)
 		run.broken = "the run succeeds, but a line is missing";
+	if (has_unconfirmed() && !w.has_unnoted && !w.may_refuse &&
+	    !file_has("sent") && !file_has("pending"))
+		run.broken =
+			"the log has a line of which the file knows nothing";
 	return rc;
-}
-
-static bool
-file_has(const char *line)
-{
-	return strstr(w.file, line) != NULL;
-}
-
-/* Whether the log has a whole line that the file does not count. */
-static bool
-has_unconfirmed(void)
-{
-	const char *number = strchr(strstr(w.file, "acknowledged "), ' ');
-
-	return has_lines(strtoul(number, NULL, 10) + 1);
 }
 
 static void
