@@ -202,7 +202,7 @@ $B/bin/%: $B/cmd/%.o $(CMD_A) $(SO)
 
 # A script is installed as one file, with the parts that it sources.
 $B/bin/raft-setup: $(wildcard cmd/setup/*.sh)
-$B/bin/raft-backup $B/bin/raft-ship: cmd/shared/script.sh
+$(CMD_SH): cmd/shared/script.sh
 $B/bin/%: cmd/%.sh
 	$(call begin,COPY)
 	$Qawk '/^\. cmd\// { while ((getline line <$$2) > 0) print line; next } 1' $< >$@.new

@@ -31,9 +31,9 @@ parse_options() { # ARG...
 		-:keep | -:keep-count | -:metrics)
 			usage_error "option --$OPTARG needs a value after ="
 			;;
-		-:*) usage_error "unknown option --${OPTARG%%=*}" ;;
+		-:*) unknown_option "--$OPTARG" ;;
 		::*) usage_error "option -$OPTARG needs a value" ;;
-		*) usage_error "unknown option -$OPTARG" ;;
+		*) unknown_option "-$OPTARG" ;;
 		esac
 	done
 }
@@ -135,7 +135,7 @@ write_metric() (
 	mv -T "$name.new" "$name.prom"
 )
 
-begin '--keep-count= --keep= --metrics= --quiet --help --version' DIR "$@"
+start_script '--keep-count= --keep= --metrics= --quiet --help --version' DIR "$@"
 keep=14 metrics=${BACKUP_METRICS-} quiet=''
 parse_options "$@"
 shift $((OPTIND - 1))

@@ -10,6 +10,7 @@
 # shellcheck disable=SC2086 # Lists of ids and options are split into words.
 set -euf
 
+program=raft-cluster
 usage="usage: raft-cluster up [-sw] [-n N] [-d DIR] [-o OPTIONS] [-- PROGRAM [ARG...]]
        raft-cluster down|env|status [-d DIR]
        raft-cluster kill|pause|resume|restart [-d DIR] WHO
@@ -28,17 +29,8 @@ WHO is a member's id, leader, follower (the first that runs), witness or all.
 examples:
   eval \"\$(raft-cluster up)\" && seq 9 | raft-append && raft-cluster status
   raft-cluster run -n 5 -o --sync=off -- sh -c 'seq 9 | raft-append'"
-newline='
-'
 
-die() { # STATUS MESSAGE
-	printf 'raft-cluster: %s\n' "$2" >&2
-	exit "$1"
-}
-
-usage_error() { # MESSAGE
-	die 2 "$1${newline}Try 'raft-cluster --help'."
-}
+. cmd/shared/script.sh
 
 shell_quote() { # TEXT
 	case $1 in
@@ -96,8 +88,8 @@ check_owner() {
 	for links in -P -L; do
 		foreign=$(find "$links" "$dir" -maxdepth 1 ! -user "$me" \
 			-printf '%p belongs to %u: run this as %u, as with sudo -u %u' -quit) ||
-			die 2 "$dir: cannot determine the owners of its files"
-		[ -z "$foreign" ] || die 2 "$foreign, or name another directory with -d"
+			fail 2 "$dir: cannot determine the owners of its files"
+		[ -z "$foreign" ] || fail 2 "$foreign, or name another directory with -d"
 	done
 }
 
@@ -138,10 +130,10 @@ choose_ports() {
 create_cluster() {
 	set --
 	if [ -z "$is_new" ]; then
-		[ -z "$(ls -A "$dir")" ] || die 2 "$dir: must be new or empty, or contain a cluster"
+		[ -z "$(ls -A "$dir")" ] || fail 2 "$dir: must be new or empty, or contain a cluster"
 		chmod go= "$dir"
 	fi
-	printf '%s\n' "$options$program" >"$dir/options"
+	printf '%s\n' "$options$machine" >"$dir/options"
 	pwd >"$dir/from"
 	if [ "$witness" ]; then
 		: >"$dir/$count.witness"
@@ -161,7 +153,7 @@ create_cluster() {
 
 # Read the members, and export the variables that clients need.
 load_cluster() {
-	[ -e "$dir/members" ] || die 3 "$dir: no cluster there"
+	[ -e "$dir/members" ] || fail 3 "$dir: no cluster there"
 	check_owner
 	read_members
 	export RAFT_CLUSTER_DIR="$dir" RAFT_ENDPOINTS="$urls" RAFT_TLS=
@@ -183,7 +175,7 @@ print_exports() {
 		exports="$exports${newline}export $name="
 	done
 	printf '%s\n' "$exports" ||
-		die 6 'the cluster is running, but its addresses could not be printed'
+		fail 6 'the cluster is running, but its addresses could not be printed'
 }
 
 # ---- stopping members ----
@@ -287,12 +279,12 @@ start_members() { # IDS
 	[ -z "$failed" ]
 }
 
-die_of_failed_start() {
-	tail -n 3 "$dir/$failed.trace" >&2
+report_failed_start() {
+	sed '/^Usage: /,/^Try /d' "$dir/$failed.trace" | tail -n 3 >&2
 	if [ "$is_temporary" ]; then
-		die 1 "member $failed did not start"
+		fail 1 "member $failed did not start"
 	fi
-	die 1 "member $failed did not start; see $dir/$failed.trace"
+	fail 1 "member $failed did not start; see $dir/$failed.trace"
 }
 
 # ---- commands ----
@@ -304,17 +296,17 @@ up() {
 		create_cluster
 		tries=5
 	fi
-	if [ "$program" ]; then
+	if [ "$machine" ]; then
 		case $(cat "$dir/options") in
-		*"$program") ;;
-		*) die 2 "$dir: this cluster does not serve that program; name another directory with -d" ;;
+		*"$machine") ;;
+		*) fail 2 "$dir: this cluster does not serve that program; name another directory with -d" ;;
 		esac
 	fi
 	load_cluster
 	until start_members "$ids"; do
 		tries=$((tries - 1))
 		if [ "$tries" -eq 0 ] || ! is_port_taken $((port + failed)); then
-			die_of_failed_start
+			report_failed_start
 		fi
 		stop_members KILL "$ids"
 		for id in $ids; do
@@ -350,7 +342,7 @@ select_members() { # WHO
 			;;
 		esac
 	done <"$dir/members"
-	[ "$selected" ] || die 3 "$1: no such member"
+	[ "$selected" ] || fail 3 "$1: no such member"
 }
 
 control_members() { # kill|pause|resume|restart WHO
@@ -362,7 +354,7 @@ control_members() { # kill|pause|resume|restart WHO
 	resume) signal_members CONT "$selected" ;;
 	restart)
 		stop_members TERM "$selected"
-		start_members "$selected" || die_of_failed_start
+		start_members "$selected" || report_failed_start
 		;;
 	esac
 }
@@ -481,21 +473,14 @@ parse_options() { # ARG...
 			is_temporary=''
 			;;
 		o:*) options=$OPTARG ;;
-		h:* | -:help | -:help=all)
-			printf '%s\n' "$usage"
-			exit
-			;;
-		V:* | -:version)
-			version=$(raft-node --version)
-			printf 'raft-cluster %s\n' "${version#* }"
-			exit
-			;;
+		h:* | -:help | -:help=all) print_help ;;
+		V:* | -:version) print_version ;;
 		-:count | -:dir | -:node-options)
 			usage_error "option --$OPTARG needs a value after ="
 			;;
-		-:*) usage_error "unknown option --${OPTARG%%=*}" ;;
+		-:*) unknown_option "--$OPTARG" ;;
 		::*) usage_error "option -$OPTARG needs a value" ;;
-		*) usage_error "unknown option -$OPTARG" ;;
+		*) unknown_option "-$OPTARG" ;;
 		esac
 	done
 }
@@ -510,7 +495,7 @@ if [ -L "$0" ] || [ "$0" != "${PATH%%:*}/raft-cluster" ] || [ "$0" = "${0#/}" ];
 	esac
 fi
 
-verb='' count=3 options='' program='' encrypt='' witness='' is_temporary='' is_new=''
+verb='' count=3 options='' machine='' encrypt='' witness='' is_temporary='' is_new=''
 inherited_tls=${RAFT_TLS-}
 # The variables to clear, so that clients do not use the settings of another cluster.
 inherited="${RAFT_CLUSTER:+RAFT_CLUSTER} ${RAFT_TOKEN_FILE:+RAFT_TOKEN_FILE}"
@@ -552,12 +537,12 @@ if [ "$OPTIND" -gt 1 ]; then
 	shift
 fi
 if [ "$verb" = up ] && [ "$last_option" = -- ]; then
-	program=" -- $(for word; do shell_quote "$word"; done)"
+	machine=" -- $(for word; do shell_quote "$word"; done)"
 	set --
 fi
-if [ "$options$program" ]; then
-	split_arguments "$options$program" ||
-		die 2 'the options have an unmatched quote, or an argument has a newline: use a script'
+if [ "$options$machine" ]; then
+	split_arguments "$options$machine" ||
+		fail 2 'the options have an unmatched quote, or an argument has a newline: use a script'
 fi
 
 case $verb:$# in

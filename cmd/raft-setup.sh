@@ -6,6 +6,7 @@
 # the lines that source them.
 set -eu
 
+program=raft-setup
 usage="usage: raft-setup [OPTION]... COMMAND
 Make this host a member or a client of a cluster. Each command may be repeated.
 
@@ -42,17 +43,6 @@ note() { # MESSAGE
 	[ "$quiet" ] || printf 'raft-setup: %s\n' "$1" >&2
 }
 
-fail() { # STATUS MESSAGE [HINT]
-	printf 'raft-setup: %s\n' "$2" >&2
-	[ $# -lt 3 ] || printf '  %s\n' "$3" >&2
-	exit "$1"
-}
-
-usage_error() { # MESSAGE
-	printf 'raft-setup: %s\n%s\n' "$1" "Try 'raft-setup --help'." >&2
-	exit 2
-}
-
 changed() { # WHAT
 	printf 'changed: %s\n' "$1"
 	has_changed=yes
@@ -68,6 +58,7 @@ as_member() { # COMMAND...
 	setpriv --reuid=raftkit --regid=raftkit --clear-groups "$@"
 }
 
+. cmd/shared/script.sh
 . cmd/setup/files.sh
 . cmd/setup/invitations.sh
 . cmd/setup/member.sh
@@ -118,19 +109,12 @@ for word; do
 	--scope=?*) scope=${word#*=} ;;
 	--keys=?*) keys=$keys${keys:+,}${word#*=} ;;
 	-q | --quiet) quiet=yes ;;
-	-h | --help | --help=all)
-		printf '%s\n' "$usage"
-		exit
-		;;
-	-V | --version)
-		version=$(raft-cert --version)
-		printf 'raft-setup %s\n' "${version#* }"
-		exit
-		;;
+	-h | --help | --help=all) print_help ;;
+	-V | --version) print_version ;;
 	--address* | --authority* | --for* | --scope* | --keys*)
 		usage_error "option ${word%=} needs a value after ="
 		;;
-	-?*) usage_error "unknown option ${word%%=*}" ;;
+	-?*) unknown_option "$word" ;;
 	*) set -- "$@" "$word" ;;
 	esac
 done

@@ -211,7 +211,7 @@ one_pass() { # OPTION...
 # ---- the program ----
 
 # shellcheck disable=SC2086 # The options are words.
-begin "--quiet --help --version$(printf ' %s=' --state $client_options)" FILE "$@"
+start_script "--quiet --help --version$(printf ' %s=' --state $client_options)" FILE "$@"
 
 # Leave the options for raft-append in "$@".
 state='' file='' quiet='' are_options=yes left=$#
@@ -229,7 +229,7 @@ while [ $((left -= 1)) -ge 0 ]; do
 	yes:-?*)
 		# shellcheck disable=SC2086
 		printf '%s\n' --state $client_options $other_names | grep -qxFe "${word%%=*}" ||
-			usage_error "unknown option ${word%%=*}"
+			unknown_option "$word"
 		if [ "$word" = "${word%%=*}" ]; then
 			[ $((left -= 1)) -ge 0 ] || usage_error "option $word needs a value"
 			[ "$word" != --state ] || state=$1

@@ -133,16 +133,16 @@ endpoints() {
 
 # Run a client as this host's member.
 ask() { # PROGRAM ARG...
-	program=$1
+	tool=$1
 	shift
-	"$program" --tls="$tls" -e "$(endpoints)" "$@"
+	"$tool" --tls="$tls" -e "$(endpoints)" "$@"
 }
 
 # The same, but ask no other member.
 ask_own() { # PROGRAM ARG...
-	program=$1
+	tool=$1
 	shift
-	"$program" --tls="$tls" -e "only=$(own_endpoint)" "$@"
+	"$tool" --tls="$tls" -e "only=$(own_endpoint)" "$@"
 }
 
 ids_of_lines() {

@@ -8,7 +8,6 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
@@ -17,7 +16,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/journal.h"
 #include "shared/cmd.h"
 #include "shared/init.h"
 #include "shared/progress.h"
@@ -288,21 +286,6 @@ cmd_choice(const struct cmd *c, const char *option, const char *text)
 }
 
 /* ---- startup ---- */
-
-void
-cmd_usage(const struct cmd *c, const char *format, ...)
-{
-	va_list args;
-
-	fflush(stdout);
-	cmd_print_lead(c, LOG_ERR);
-	va_start(args, format);
-	vfprintf(stderr, format, args);
-	va_end(args);
-	fprintf(stderr, "\n%sTry '%s --help'.\n",
-		journal_prefix(STDERR_FILENO, LOG_ERR), c->spec->name);
-	exit(c->spec->failure != 0 ? c->spec->failure : RK_USAGE);
-}
 
 /* If a standard descriptor is closed, the next socket would get its number, and
  * output would go there. So /dev/null takes the number, opened the wrong way

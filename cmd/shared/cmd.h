@@ -102,7 +102,8 @@ const char *cmd_given_options(void);
  * `priority` is one of <syslog.h>, for the journal. */
 void cmd_print_lead(const struct cmd *c, int priority);
 
-/* Report an error in the command line, and exit with status 2. */
+/* Report an error in the command line with a way on (guess.h), and exit with
+ * status 2. */
 _Noreturn void cmd_usage(const struct cmd *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 

@@ -1,12 +1,11 @@
 /* hints.c - the right way for what users of other programs type first.
  *
- * These are the habits of flock, xargs, tail and journalctl. */
+ * These are the habits of flock, xargs and journalctl for which guess.h finds
+ * no answer in --help, or a misleading one. */
 
 #include "shared/hints.h"
 
 #include <string.h>
-
-#define SEE_WORK "raft-status --work shows "
 
 static const struct hint {
 	const char *program;
@@ -19,22 +18,11 @@ static const struct hint {
 	 "the exit status is always 124 if the lock is held; see --no-wait"},
 	{"raft-lock", " -s --shared ",
 	 "there are no shared locks, but --slots=N allows N holders"},
-	{"raft-lock", " -u --unlock ",
-	 "a lock is released when its command ends; after --until-back, use "
-	 "--release"},
-	{"raft-lock", " --nonblock ", "use -n or --no-wait"},
-	{"raft-lock", " -l --list --status ", SEE_WORK "the locks"},
-	{"raft-each", " -P --max-procs ", "-j N runs N commands at a time"},
 	{"raft-each", " -I -i --replace {} ",
 	 "the job is on standard input; to get it as an argument: raft-each "
 	 "... -- xargs -0 COMMAND"},
 	{"raft-each", " -n -L --max-args ",
 	 "each command gets one job; --batch=N gives it N"},
-	{"raft-each", " --count --list --status ",
-	 SEE_WORK "how many jobs are left"},
-	{"raft-dump", " -1 -2 -3 -4 -5 -6 -7 -8 -9 --tail --lines ",
-	 "-n N or --last=N prints the last N entries"},
-	{"raft-dump", " -F ", "-f follows the log, also through restarts"},
 	{"raft-dump", " -r --reverse ",
 	 "the newest first: raft-dump | tac; only the data: --raw"},
 	{"raft-dump", " -c --cursor --cursor-file --after-cursor ",
@@ -42,16 +30,11 @@ static const struct hint {
 	 "-- cat"},
 	{"raft-dump", " -D --directory --file ",
 	 "give the directory or file as an argument: raft-dump DIR"},
-	{"raft-dump", " -o --output ",
-	 "choose the form with -J, --raw or --format; to write a file, use >"},
 	{"raft-dump", " -g --grep ", "use raft-dump | grep, or -k for a key"},
-	{"raft-dump", " --count ", "--stats counts the entries"},
 	{"raft-dump", " --keys ", "--latest lists the keys and their values"},
 	{"raft-dump", " --prefix ", "-k 'PREFIX*' selects keys by a prefix"},
 	{"raft-dump", " SOURCE ",
 	 "an argument is a directory, a file or an address; for a key, use -k"},
-	{"raft-status", " jobs queues locks work ",
-	 SEE_WORK "jobs, queues and locks"},
 	{"raft-forget", " -k --entry-key ",
 	 "--keep=SIZE keeps the newest entries; raft-append --delete -k KEY "
 	 "deletes a key"},

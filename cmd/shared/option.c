@@ -6,12 +6,15 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "base/journal.h"
 #include "shared/cmd.h"
+#include "shared/guess.h"
 #include "shared/hints.h"
 #include "shared/released.h"
 
@@ -102,23 +105,23 @@ next_option(const struct cmd *c, const struct option_set *o, int argc,
 #define WIDTH    80
 
 static void
-print_row(int column, const char *names, const char *text)
+print_row(FILE *to, int column, const char *names, const char *text)
 {
-	int at = printf("  %-*s", column - 4, names);
+	int at = fprintf(to, "  %-*s", column - 4, names);
 	int len;
 
 	/* The description of a long option begins on the next line. */
 	if (at + 1 >= column && strstr(names, "--") != NULL)
 		at = WIDTH;
 	else
-		at += printf(" ");
+		at += fprintf(to, " ");
 	for (; *text != '\0'; text += len + (text[len] == ' ')) {
 		len = (int)strcspn(text, " ");
 		if (at + 1 + len > WIDTH)
-			at = printf("\n%*s", column - 1, "") - 1;
-		at += printf(" %.*s", len, text);
+			at = fprintf(to, "\n%*s", column - 1, "") - 1;
+		at += fprintf(to, " %.*s", len, text);
 	}
-	putchar('\n');
+	fputc('\n', to);
 }
 
 /* Write for example `-w, --watch[=SEC]`. */
@@ -142,7 +145,7 @@ write_names(char *to, size_t size, const struct cmd_option *o)
 
 /* Print only the names, many on a line. */
 static void
-print_brief(const struct option_set *o)
+print_brief(FILE *to, const struct option_set *o)
 {
 	char names[128];
 	const char *name;
@@ -153,15 +156,16 @@ print_brief(const struct option_set *o)
 		write_names(names, sizeof names, &o->rows[i]);
 		name = names + strspn(names, " ");
 		if (at + 3 + (int)strlen(name) > WIDTH)
-			at = printf("%s  %s", i > o->brief ? "\n" : "", name);
+			at = fprintf(to, "%s  %s", i > o->brief ? "\n" : "",
+				     name);
 		else
-			at += printf("   %s", name);
+			at += fprintf(to, "   %s", name);
 	}
-	putchar('\n');
+	fputc('\n', to);
 }
 
 static void
-print_all(const struct option_set *o)
+print_all(FILE *to, const struct option_set *o)
 {
 	const struct cmd_option *first;
 	struct cmd_option row;
@@ -172,7 +176,7 @@ print_all(const struct option_set *o)
 	for (i = 0; i < o->brief; i++) {
 		row = o->rows[i];
 		if (row.code == 0) {
-			printf("\n%s\n", row.text);
+			fprintf(to, "\n%s\n", row.text);
 			column = SETTINGS;
 			continue;
 		}
@@ -188,9 +192,9 @@ print_all(const struct option_set *o)
 		else /* Settings have long names, so their values are omitted.
 		      */
 			snprintf(names, sizeof names, "--%s", row.name);
-		print_row(column, names, row.text);
+		print_row(to, column, names, row.text);
 	}
-	print_brief(o);
+	print_brief(to, o);
 }
 
 /* Whether a word of `len` bytes is the row's name, or the letter of a row
@@ -204,7 +208,7 @@ is_named(const struct cmd_option *row, const char *word, size_t len)
 }
 
 static void
-print_usual(const struct option_set *o, const char *words)
+print_usual(FILE *to, const struct option_set *o, const char *words)
 {
 	char names[128];
 	size_t len, i;
@@ -214,32 +218,34 @@ print_usual(const struct option_set *o, const char *words)
 		for (i = 0; !is_named(&o->rows[i], words, len); i++)
 			assert(i + 1 < o->count);
 		write_names(names, sizeof names, &o->rows[i]);
-		print_row(COLUMN, names, o->rows[i].text);
+		print_row(to, COLUMN, names, o->rows[i].text);
 	}
-	print_row(COLUMN, "    --help=all", "list all options");
+	print_row(to, COLUMN, "    --help=all", "list all options");
 }
 
 static void
-print_help(const struct cmd_spec *spec, const struct option_set *o, bool is_all)
+print_help(FILE *to, const struct cmd_spec *spec, const struct option_set *o,
+	   bool is_all)
 {
 	const struct cmd_command *c = spec->commands;
 	char names[128];
 
-	printf("%s\n", spec->usage);
+	fprintf(to, "%s\n", spec->usage);
 	for (; c != NULL && c->name != NULL; c++) {
 		snprintf(names, sizeof names, "%s %s", c->name, c->args);
-		print_row(COLUMN, names, c->text);
+		print_row(to, COLUMN, names, c->text);
 	}
 	if (spec->commands != NULL)
-		putchar('\n');
+		fputc('\n', to);
 	if (is_all)
-		print_all(o);
+		print_all(to, o);
 	else
-		print_usual(o, spec->usual);
+		print_usual(to, o, spec->usual);
 	if ((spec->groups & CMD_CLIENT) != 0)
-		puts("Defaults come from /etc/raftkit/client.conf; see "
-		     "raft-client.conf(5).");
-	printf("\nExamples:\n%s", spec->examples);
+		fputs("Defaults come from /etc/raftkit/client.conf; see "
+		      "raft-client.conf(5).\n",
+		      to);
+	fprintf(to, "\nExamples:\n%s", spec->examples);
 }
 
 /* ---- completion ---- */
@@ -509,7 +515,7 @@ complete(struct cmd *c, const struct option_set *o, int argc, char **argv)
 		offer_options(&w, o);
 }
 
-/* ---- reading options ---- */
+/* ---- collecting options ---- */
 
 static void
 add(struct option_set *o, const struct cmd_option *row)
@@ -573,47 +579,40 @@ collect_options(struct option_set *o, const struct cmd_spec *spec)
 	}
 }
 
-static size_t
-least(size_t a, size_t b)
-{
-	return a < b ? a : b;
-}
+/* ---- wrong usage ---- */
 
-/* The Levenshtein distance. */
-static size_t
-edit_distance(const char *a, const char *b)
+/* Finish the message; `option` is one that is unknown, or "". */
+_Noreturn static void
+exit_usage(const struct cmd *c, const char *option)
 {
-	size_t row[NAME_BYTES];
-	size_t len = strlen(b);
-	size_t diagonal;
-	size_t above;
-	size_t i;
-	size_t j;
+	struct option_set o;
+	char *help = NULL;
+	size_t len;
+	FILE *to = open_memstream(&help, &len);
 
-	if (strlen(a) >= NAME_BYTES || len >= NAME_BYTES)
-		return NAME_BYTES;
-	for (j = 0; j <= len; j++)
-		row[j] = j;
-	for (i = 0; a[i] != '\0'; i++) {
-		diagonal = row[0];
-		row[0] = i + 1;
-		for (j = 1; j <= len; j++) {
-			above = row[j];
-			row[j] = least(diagonal + (a[i] != b[j - 1]),
-				       least(above, row[j - 1]) + 1);
-			diagonal = above;
-		}
+	if (to != NULL) {
+		collect_options(&o, c->spec);
+		print_help(to, c->spec, &o, true);
+		fclose(to);
 	}
-	return row[len];
+	guess_explain(stderr, help != NULL ? help : "", option);
+	free(help);
+	fprintf(stderr, "%sTry '%s --help'.\n",
+		journal_prefix(STDERR_FILENO, LOG_ERR), c->spec->name);
+	exit(c->spec->failure != 0 ? c->spec->failure : RK_USAGE);
 }
 
-/* With more edits than a third of it, `typed` is another word. A short one may
- * have two, if it begins right. */
-static bool
-is_typo(const char *typed, const char *name, size_t edits)
+void
+cmd_usage(const struct cmd *c, const char *format, ...)
 {
-	return edits <= strlen(typed) / 3 ||
-	       (edits <= 2 && strncmp(typed, name, 2) == 0);
+	va_list args;
+
+	fflush(stdout);
+	cmd_print_lead(c, LOG_ERR);
+	va_start(args, format);
+	vfprintf(stderr, format, args);
+	va_end(args);
+	exit_usage(c, "");
 }
 
 static const char *
@@ -659,8 +658,7 @@ _Noreturn static void
 refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 {
 	const bool is_long = strncmp(word, "--", 2) == 0;
-	const char *best = NULL, *hint;
-	size_t best_distance = SIZE_MAX, distance, i;
+	const char *hint;
 	char name[NAME_BYTES];
 
 	if (is_long)
@@ -671,22 +669,13 @@ refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 	hint = hints_find(c->spec->name, name);
 	if (hint != NULL)
 		cmd_usage(c, "unknown option %s; %s", name, hint);
-	if (!is_long)
-		cmd_usage(c, "unknown option %s%s", name, data_hint(c));
 	refuse_ambiguous(c, o, word);
-	for (i = 0; o->longs[i].name != NULL; i++) {
-		distance = edit_distance(name + 2, o->longs[i].name);
-		if (distance < best_distance &&
-		    is_typo(name + 2, o->longs[i].name, distance)) {
-			best_distance = distance;
-			best = o->longs[i].name;
-		}
-	}
-	if (best == NULL)
-		cmd_usage(c, "unknown option %s%s", name, data_hint(c));
-	cmd_usage(c, "unknown option %s%s; did you mean --%s?", name,
-		  data_hint(c), best);
+	cmd_print_lead(c, LOG_ERR);
+	fprintf(stderr, "unknown option %s%s", name, data_hint(c));
+	exit_usage(c, name);
 }
+
+/* ---- handling options ---- */
 
 /* Suggest -k if the program has that option, and --key names no file. */
 static void
@@ -722,7 +711,7 @@ handle_common(struct cmd *c, const struct option_set *o, int option)
 		c->has_timeout = true;
 	} else {
 		if (option == 'h')
-			print_help(c->spec, o, false);
+			print_help(stdout, c->spec, o, false);
 		else
 			printf("%s %s\n", c->spec->name, rk_version());
 		exit(cmd_finish(c, RK_OK));
@@ -741,13 +730,19 @@ cmd_option(struct cmd *c, int argc, char **argv)
 		complete(c, &o, argc - 1, argv + 1);
 		exit(cmd_finish(c, RK_OK));
 	}
+	/* For the scripts; see usage_error() in script.sh. */
+	if (optind == 1 && argc == 4 &&
+	    strcmp(argv[1], "--explain-usage") == 0) {
+		guess_explain(stdout, argv[2], argv[3]);
+		exit(cmd_finish(c, RK_OK));
+	}
 	opterr = 0;
 	for (;;) {
 		option = next_option(c, &o, argc, argv);
 		/* With an optional value, -hv would not be two options. */
 		if (option == '?' && optopt == 'h' &&
 		    strcmp(argv[optind - 1], "--help=all") == 0) {
-			print_help(c->spec, &o, true);
+			print_help(stdout, c->spec, &o, true);
 			exit(cmd_finish(c, RK_OK));
 		}
 		if (option == ':' || option == '?')

@@ -1,7 +1,10 @@
-# script.sh - the start and the messages of raft-backup and raft-ship
+# script.sh - the start and the messages of the scripts
 #
 # The script sets $program and $usage. The build copies this file into it.
 # shellcheck shell=sh disable=SC2154
+
+newline='
+'
 
 # The journal takes a priority, and names the program that the unit runs.
 say() { # PRIORITY MESSAGE
@@ -22,14 +25,20 @@ warn() { # MESSAGE
 	say 4 "$1"
 }
 
-usage_error() { # MESSAGE
-	error "$1"
+# The way on is that of all programs; see guess.h.
+usage_error() { # MESSAGE [UNKNOWN_OPTION]
+	error "$1$(raft-append --explain-usage "$usage$newline" "${2-}")"
 	printf '%s\n' "Try '$program --help'." >&2
 	exit 2
 }
 
-fail() { # STATUS MESSAGE
+unknown_option() { # WORD
+	usage_error "unknown option ${1%%=*}" "${1%%=*}"
+}
+
+fail() { # STATUS MESSAGE [HINT]
 	error "$2"
+	[ $# -lt 3 ] || printf '  %s\n' "$3" >&2
 	exit "$1"
 }
 
@@ -44,8 +53,8 @@ print_version() {
 	exit
 }
 
-# Call this first. For --complete, it prints the OPTIONS or the kind of OPERAND.
-begin() { # OPTIONS OPERAND ARG...
+# raft-backup and raft-ship call this first. For --complete, it prints the OPTIONS or the kind of OPERAND.
+start_script() { # OPTIONS OPERAND ARG...
 	completions=$1 operand=$2
 	shift 2
 	# Process 1 gets only the signals that it traps, and only `wait` lets a trap run at

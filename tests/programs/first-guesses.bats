@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# What users of flock, xargs, tail and journalctl type first.
+# What a newcomer types first, and the habits of flock, xargs, tail and journalctl.
 
 load helpers
 
@@ -11,12 +11,12 @@ teardown() {
 	cluster_stop
 }
 
-@test "guesses: a habit from another program gets a hint that names the right way" {
+@test "guesses: a habit from another program gets a hint, an option or an example with the right way" {
 	local wanted command
 	while read -r wanted command; do
 		# shellcheck disable=SC2086 # Words of a command.
 		run ! $command </dev/null
-		[[ $output == *"; "*"$wanted"* && $output != *'did you mean'* ]]
+		[[ ${output#*: } == *"$wanted"* && $output != *'did you mean'* ]]
 	done <<-'end'
 		sh raft-lock name -c true
 		124 raft-lock -E 1 name true
@@ -24,17 +24,17 @@ teardown() {
 		--release raft-lock -u name
 		--work raft-lock --list
 		--work raft-lock --status
-		-j raft-each -g g -P 4 true
+		-j4 raft-each -g g -P 4 true
 		xargs raft-each -g g -I{} true
 		--batch raft-each -g g -n1 true
 		--work raft-each -g g --count
-		--last raft-dump -3
-		-f raft-dump -F
+		[-n raft-dump -3
+		--follow raft-dump -F
 		tac raft-dump -r
 		-i raft-dump -c 5
 		DIR raft-dump -D dir
 		--format raft-dump -o json
-		--last raft-dump --tail 3
+		[-n raft-dump --tail 3
 		grep raft-dump --grep=x
 		--stats raft-dump --count
 		--latest raft-dump --keys
@@ -53,6 +53,57 @@ teardown() {
 	[[ $output == *'did you mean --json?'* ]]
 	run -2 raft-dump --sort
 	[[ $output != *'did you mean'* ]]
+}
+
+programs() {
+	basename -a "$RAFTKIT_BIN"/raft-*
+}
+
+@test "guesses: every program suggests the option that was misspelled" {
+	local program
+	for program in $(programs); do
+		run ! "$program" --versoin
+		[[ ${lines[0]} == "$program: unknown option --versoin"*'; did you mean --version?' ]]
+		[ "${#lines[@]}" -eq 2 ]
+	done
+}
+
+@test "guesses: without a near option, every program shows its usage and examples on one screen" {
+	local program help
+	for program in $(programs); do
+		help=$("$program" --help)
+		run ! --separate-stderr "$program" --zzzzzz
+		[ -z "$output" ]
+		[[ ${stderr_lines[0]} == "$program: unknown option --zzzzzz"* ]]
+		[ "${stderr_lines[1]}" = "${help%%$'\n'*}" ]
+		[[ $stderr == *"xamples:${help#*xamples:}"$'\n'"Try '$program --help'." ]]
+		[ "${#stderr_lines[@]}" -le 23 ]
+	done
+}
+
+@test "guesses: a wrong or missing command lists the commands" {
+	local program command words
+	for program in raft-cert raft-cluster raft-member raft-node raft-setup raft-snapshot; do
+		for words in ls ''; do
+			run -2 "$program" $words
+			for command in $("$program" --complete '' | cut -f 1); do
+				grep -E "^  $command |raft-cluster ([a-z]*\|)*$command" <<<"$output"
+			done
+		done
+	done
+	[ "$command" = restore ]
+}
+
+@test "guesses: an unknown option lists those that mention it, in scripts too" {
+	run -125 raft-each --list
+	[ "${lines[0]}" = 'raft-each: unknown option --list; the nearest options are:' ]
+	[[ ${lines[1]} == '      --failed '* && ${lines[2]} == '      --waiting '* ]]
+	[ "${#lines[@]}" -eq 4 ]
+	run -2 raft-cluster up --members=5
+	[ "${lines[0]}" = 'raft-cluster: unknown option --members; the nearest options are:' ]
+	[[ ${lines[1]} == '  -n, --count=N '* ]]
+	run -2 raft-backup --metrics-directory=m .
+	[[ ${lines[1]} == '  -m, --metrics=DIR '* ]]
 }
 
 @test "guesses: raft-lock -n, save FILE and now work" {

@@ -70,9 +70,9 @@ load helpers
 	run -2 raft-backup --keep=0 .
 	run -2 raft-backup -k many .
 	run -2 raft-backup --kept=3 .
-	[[ $output == 'raft-backup: unknown option --kept'$'\n'Try* ]]
+	[ "${lines[0]}" = 'raft-backup: unknown option --kept; did you mean --keep?' ]
 	run -2 raft-backup -e .
-	[ "$output" = $'raft-backup: unknown option -e\nTry \'raft-backup --help\'.' ]
+	[[ $output == $'raft-backup: unknown option -e\nusage: '*$'\nTry \'raft-backup --help\'.' ]]
 	run -0 raft-backup --help
 	[[ "$output" == 'usage: raft-backup'* ]]
 	run -0 raft-backup --version

@@ -29,13 +29,13 @@ dead() { # ID
 
 @test "raft-cluster: an unknown option or count exits 2" {
 	run -2 raft-cluster up -x
-	[ "$output" = $'raft-cluster: unknown option -x\nTry \'raft-cluster --help\'.' ]
+	[[ $output == $'raft-cluster: unknown option -x\nusage: '*$'\nTry \'raft-cluster --help\'.' ]]
 	run -2 raft-cluster up --size=3
-	[[ $output == 'raft-cluster: unknown option --size'$'\n'Try* ]]
+	[[ $output == 'raft-cluster: unknown option --size'$'\n'usage:* ]]
 	run -2 raft-cluster up -n
-	[[ $output == 'raft-cluster: option -n needs a value'$'\n'Try* ]]
+	[[ $output == 'raft-cluster: option -n needs a value'$'\n'usage:* ]]
 	run -2 raft-cluster start
-	[[ $output == "raft-cluster: unknown command 'start'"$'\n'Try* ]]
+	[[ $output == "raft-cluster: unknown command 'start'"$'\n'usage:* ]]
 	run -2 raft-cluster up --count
 	[[ $output == 'raft-cluster: option --count needs a value after ='* ]]
 	run -2 raft-cluster up -n 0

@@ -1,0 +1,163 @@
+/* guess.c - the way on after a wrong command line. */
+
+#include "shared/guess.h"
+
+#include <ctype.h>
+#include <stdint.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/journal.h"
+
+#define NAME_BYTES   64
+#define NAME_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
+#define ROW_INDENT   6 /* Of an option without a letter; no row has more. */
+#define NEAREST_MOST 5
+
+static size_t
+least(size_t a, size_t b)
+{
+	return a < b ? a : b;
+}
+
+/* The Levenshtein distance to the first `len` bytes of `b`. */
+static size_t
+edit_distance(const char *a, const char *b, size_t len)
+{
+	size_t row[NAME_BYTES], diagonal, above, i, j;
+
+	if (len >= NAME_BYTES)
+		return SIZE_MAX;
+	for (j = 0; j <= len; j++)
+		row[j] = j;
+	for (i = 0; a[i] != '\0'; i++) {
+		diagonal = row[0];
+		row[0] = i + 1;
+		for (j = 1; j <= len; j++) {
+			above = row[j];
+			row[j] = least(diagonal + (a[i] != b[j - 1]),
+				       least(above, row[j - 1]) + 1);
+			diagonal = above;
+		}
+	}
+	return row[len];
+}
+
+/* With more edits than a third of it, `typed` is another word. A short one may
+ * have two, if it begins right. */
+static bool
+is_typo(const char *typed, const char *name, size_t edits)
+{
+	return edits <= strlen(typed) / 3 ||
+	       (edits <= 2 && strncmp(typed, name, 2) == 0);
+}
+
+/* The name of the option in [at, end) that `typed` misspells; NULL: none. */
+static const char *
+find_meant(const char *at, const char *end, const char *typed)
+{
+	size_t fewest = SIZE_MAX, edits;
+	const char *meant = NULL;
+
+	while ((at = strstr(at, " --")) != NULL && at < end) {
+		at += 3;
+		edits = edit_distance(typed, at, strspn(at, NAME_LETTERS));
+		if (edits != 0 && edits < fewest && is_typo(typed, at, edits)) {
+			fewest = edits;
+			meant = at;
+		}
+	}
+	return meant;
+}
+
+/* The next line that is indented by at most `indent`. */
+static const char *
+next_line(const char *at, size_t indent)
+{
+	do {
+		at += strcspn(at, "\n");
+		at += *at != '\0';
+	} while (strspn(at, " ") > indent);
+	return at;
+}
+
+/* A letter is near the same one in the other case. A name is near the names
+ * that begin it, and the rows that mention it. */
+static bool
+is_near(const char *row, const char *end, const char *option)
+{
+	const char *name = strstr(row, "--"), *at;
+
+	row += strspn(row, " ");
+	if (row[0] != '-')
+		return false;
+	if (option[1] != '-')
+		return strncasecmp(option, row, 2) == 0;
+	if (name != NULL && name < end &&
+	    strncmp(option, name, strspn(name, NAME_LETTERS)) == 0)
+		return true;
+	option += 2;
+	for (at = row + 1; option[0] != '\0' && at < end; at++) {
+		if (!isalpha((unsigned char)at[-1]) &&
+		    strncmp(at, option, strlen(option)) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void
+print_part(FILE *to, const char *from, const char *end)
+{
+	fprintf(to, "%.*s", (int)(end - from), from);
+}
+
+/* Returns false if no row in [row, end) is near. */
+static bool
+print_nearest(FILE *to, const char *row, const char *end, const char *option)
+{
+	const char *next;
+	unsigned count = 0;
+
+	for (; row < end && count < NEAREST_MOST; row = next) {
+		next = next_line(row, ROW_INDENT);
+		if (!is_near(row, next, option))
+			continue;
+		if (count++ == 0)
+			fputs("; the nearest options are:\n", to);
+		print_part(to, row, next);
+	}
+	return count > 0;
+}
+
+static const char *
+next_paragraph(const char *at)
+{
+	const char *gap = strstr(at, "\n\n");
+
+	return gap != NULL ? gap + 2 : at + strlen(at);
+}
+
+void
+guess_explain(FILE *to, const char *help, const char *option)
+{
+	const char *second = next_paragraph(help), *last = second;
+	const char *meant = NULL;
+
+	while (*next_paragraph(last) != '\0')
+		last = next_paragraph(last);
+	if (strncmp(option, "--", 2) == 0)
+		meant = find_meant(second, last, option + 2);
+	if (meant != NULL) {
+		fprintf(to, "; did you mean --%.*s?\n",
+			(int)strspn(meant, NAME_LETTERS), meant);
+	} else if (journal_prefix(STDERR_FILENO, LOG_ERR)[0] != '\0') {
+		fputc('\n', to); /* Each line would be an error of its own. */
+	} else if (option[0] == '\0' ||
+		   !print_nearest(to, second, last, option)) {
+		fputc('\n', to);
+		print_part(to, help, next_line(help, 0));
+		if (second < last && second[strspn(second, " ")] != '-')
+			print_part(to, second, next_paragraph(second) - 1);
+		fputs(last, to);
+	}
+}
