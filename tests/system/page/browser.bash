@@ -7,10 +7,12 @@ BROWSER=$BATS_TEST_TMPDIR/browser
 
 # Start it, with an empty page.
 browser_start() {
+	local as_root=()
+	[ "$EUID" -ne 0 ] || as_root=(--no-sandbox) # Its sandbox refuses root.
 	mkdir -p "$BROWSER"
 	mkfifo "$BROWSER/in" "$BROWSER/out"
 	: >"$BROWSER/events"
-	HOME=$BROWSER chromium --headless --no-sandbox --disable-gpu \
+	HOME=$BROWSER chromium --headless "${as_root[@]}" --disable-gpu \
 		--disable-dev-shm-usage --disable-background-networking \
 		--no-first-run --user-data-dir="$BROWSER/profile" \
 		--window-size="${1:-1280,900}" --remote-debugging-pipe about:blank \
