@@ -20,6 +20,7 @@
 #   make install DESTDIR=... PREFIX=...
 #   make dist, make deb  a tarball of the last commit; Debian packages
 #   make html            the manual in build/html
+#   make picture         README's picture of the status page, in man
 #   make V=1             ... and show each command whole
 
 VERSION := $(shell awk '$$2 == "RK_VERSION_NUMBER" { printf "%d.%d.%d", \

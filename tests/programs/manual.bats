@@ -27,7 +27,7 @@ words() { # PAGE...
 
 @test "manual: in HTML, each page is in the index, and each of our references is a link" {
 	sh tests/tools/html.sh "$BATS_TEST_TMPDIR/html"
-	for page in man/*; do
+	for page in man/*.[1-9]; do
 		grep -qF "href=\"${page#man/}.html\"" "$BATS_TEST_TMPDIR/html/index.html"
 	done
 	cd "$BATS_TEST_TMPDIR/html"

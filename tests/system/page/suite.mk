@@ -6,4 +6,12 @@ check-page:
 check-page-now: all
 	@$(RUN_TESTS) tests/system/page/page.bats
 
-.PHONY: check-page check-page-now
+# README's picture of that page. It needs root, or user namespaces.
+picture:
+	@sh tests/tools/deps.sh build test page
+	@$(MAKE) --no-print-directory picture-now
+
+picture-now: all
+	@PICTURE=$(CURDIR)/man/status-page.png $(RUN_TESTS) tests/system/page/picture.bats
+
+.PHONY: check-page check-page-now picture picture-now

@@ -2,7 +2,7 @@
 # man.sh - mandoc finds nothing in any page, none is too wide
 set -eu
 
-pages=$(git ls-files 'man/*')
+pages=$(git ls-files 'man/*.[1-9]')
 [ -n "$pages" ] || exit 0
 # shellcheck disable=SC2086 # A list of files.
 mandoc -T lint -W warning $pages

@@ -1,0 +1,55 @@
+#!/usr/bin/env bats
+# README's picture of the status page: `make picture' saves it as $PICTURE.
+
+load ../../programs/helpers
+load browser
+
+clients=()
+
+teardown() {
+	browser_stop
+	[ "${#clients[@]}" -eq 0 ] || kill "${clients[@]}" || true
+	cluster_stop
+}
+
+# Start COMMAND under that host name, so that the picture does not name this machine.
+start_on() { # HOST COMMAND [ARG...]
+	# shellcheck disable=SC2016 # For that shell.
+	unshare --map-root-user --uts sh -c 'hostname "$0" && exec "$@"' "$@" 3>&- &
+	clients+=("$!")
+}
+
+shows() { # SELECTOR TEXT
+	is_true "document.querySelector('$1').innerText.includes('$2')"
+}
+
+@test "picture: three members with a job, a queue and a lock" {
+	local width=1160 height
+	cd "$BATS_TEST_TMPDIR"
+	cluster_start 3 "$STEADY"
+	start_on host2 raft-once --every=1d backup -- true
+	wait "$!"
+	clients=()
+	seq 12 | raft-append -k jobs --print=none
+	start_on host2 raft-each -k jobs -g workers -- sleep 3000
+	start_on host3 raft-each -k jobs -g workers -- sleep 3000
+	start_on host1 raft-lock deploy -- sleep 3000
+
+	browser_start
+	browser Emulation.setDeviceMetricsOverride \
+		"{\"width\":$width,\"height\":800,\"deviceScaleFactor\":1,\"mobile\":false}"
+	browser Emulation.setScrollbarsHidden '{"hidden":true}'
+	browse "$(url_of "$(leader_id)")/"
+	wait_for shows h1 healthy
+	wait_for shows '#jobs' host2
+	wait_for shows '#queues' host2
+	wait_for shows '#queues' host3
+	wait_for shows '#locks' host1
+
+	height=$(in_page 'Math.floor(document.querySelector("#locks").getBoundingClientRect().bottom)')
+	browser Page.captureScreenshot \
+		"{\"clip\":{\"x\":0,\"y\":0,\"width\":$width,\"height\":$height,\"scale\":1}}" |
+		jq -r .data | base64 -d >picture.png
+	[ -s picture.png ]
+	cp picture.png "$PICTURE"
+}
