@@ -17,7 +17,7 @@ BATS := $(wildcard tests/programs/*.bats tests/programs/library/*.bats)
 MAIN_BATS = $(patsubst %,tests/programs/%.bats,raft-append raft-append-keys raft-append-text \
 	raft-backup raft-bench raft-cluster raft-dump raft-dump-follow raft-each raft-forget \
 	raft-lock raft-member raft-node raft-node-program raft-once raft-setup raft-ship \
-	raft-snapshot raft-status raft-append-resume invitations commands http keys later cluster-failover cluster-snapshot library \
+	raft-snapshot raft-status raft-append-resume invitations commands http keys later cluster-failover cluster-snapshot library readme \
 	$(addprefix library/,arguments calls errors lock member python queue worker))
 MAIN_UNIT_BIN = $(filter-out %/test_outbound_lost,$(UNIT_BIN))
 # The commits of the releases, oldest first.

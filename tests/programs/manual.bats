@@ -14,7 +14,7 @@ words() { # PAGE...
 
 @test "manual: it stays short enough to read" {
 	[ "$(words man/raftkit.7)" -le 2000 ]
-	[ "$(wc -l <README.md)" -le 100 ]
+	[ "$(wc -l <README.md)" -le 175 ]
 	[ "$(wc -w <tests/bench/README.md)" -le 1800 ]
 }
 

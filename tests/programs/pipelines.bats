@@ -9,47 +9,6 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
-# The commands of README's Nth block, as printed.
-readme() { # N
-	awk -v wanted="$1" '
-		!/^(    |\t)/ { in_block = 0; next }
-		!in_block { in_block = 1; n++ }
-		n == wanted { print substr($0, 5) }' "$BATS_TEST_DIRNAME/../../README.md"
-}
-
-@test "pipelines: README's session with one member prints what it shows" {
-	local address
-	[ "$(readme 1 | sed 's/ *#.*//')" = $'make demo\nmake check' ] # Which CI runs.
-	address=127.0.0.1:$(free_port)
-	readme 2 | sed "s/127.0.0.1:7400/$address/; s/--id=1/& -l $address/" >session
-	# The status is that of a terminal. Each command's output ends with a newline.
-	sed -n 's/^\$ //p' session | sed 's/^curl .*/& \&\& echo/' >commands
-	echo wait >>commands
-	RAFT_ENDPOINTS=$address script -qec 'stty cols 80 -onlcr; bash -e commands' /dev/null \
-		</dev/null >printed
-	diff -b <(grep -v '^\$ ' session) printed
-	gzip -dc backup.snap.gz | raft-snapshot extract - | grep -c '"data":"1000"'
-}
-
-@test "pipelines: README's locks, jobs and queues work as printed" {
-	unset RAFT_CLUSTER_DIR
-	readme 3 >tour
-	grep -q kill tour
-	run -0 --separate-stderr bash -e tour
-	RAFT_CLUSTER_DIR=$PWD/raft-cluster
-	[ "$(grep -c '^[0-9]*$' <<<"$output")" -eq 3 ]
-	[ "$(grep 'done: ' <<<"$output")" = $'done: 1\ndone: 2\ndone: 3' ]
-	[[ $output == $'on one host at a time\non one host a day\n'* ]]
-	run ! raft-status -t 1s
-}
-
-@test "pipelines: README begins a cluster of three hosts as the manual does" {
-	local man=$BATS_TEST_DIRNAME/../../man
-	readme 5 >commands
-	grep -q 'raft-setup new' commands
-	sed -n '/^host1# raft-setup new/,/^.Ed/{ /^.Ed/!p }' "$man/raft-setup.1" | cmp - commands
-}
-
 @test "pipelines: a hundred thousand lines through a throwaway cluster" {
 	unset RAFT_CLUSTER_DIR
 	# shellcheck disable=SC2016 # For the inner shell.

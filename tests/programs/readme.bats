@@ -1,0 +1,124 @@
+#!/usr/bin/env bats
+#
+# The commands of README, as printed there. Those that build and install are run by
+# .ci/run and tests/system/install.
+
+load helpers
+
+ROOT=$BATS_TEST_DIRNAME/../..
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+teardown() {
+	kill_listed "$BATS_TEST_TMPDIR/pids"
+	[ -n "$BATS_TEST_COMPLETED" ] || tail -n 20 "$BATS_TEST_TMPDIR"/*.log || true
+	cluster_stop
+}
+
+# The indented lines from a heading to the next one.
+examples() { # HEADING
+	sed -n "/^$1\$/,/^## /s/^    //p" "$ROOT/README.md"
+}
+
+# The lines of all sessions: commands after a $, and their output.
+sessions() {
+	awk '/^    \$ / { on = 1 } !/^    / { on = 0 } on { print substr($0, 5) }' "$ROOT/README.md"
+}
+
+# Copy a session, with the indexes in FILE in place of those that raft-append prints.
+with_indexes() { # FILE
+	awk -v file="$1" '/^\$ / { appends = /^\$ raft-append / }
+		appends && /^[0-9]+$/ { getline <file } 1'
+}
+
+# The commands of a column of the first table.
+column() { # NUMBER
+	sed '/^## /q' "$ROOT/README.md" | grep '^| `' | cut -d '|' -f $(($1 + 1)) | cut -d '`' -f 2
+}
+
+# Run the commands of a column in a new directory; those that never end, in the background.
+run_column() ( # NUMBER
+	local name command commands
+	mkdir "$1"
+	cd "$1" || exit
+	printf '%s\n' http://localhost/a http://localhost/b >urls
+	for name in deploy backup fetch; do
+		# shellcheck disable=SC2016 # For that script.
+		printf '%s\n' '#!/bin/sh' 'echo "$0" "$@" >>ran' >"$name"
+		chmod +x "$name"
+	done
+	mapfile -t commands < <(column "$1")
+	for command in "${commands[@]}"; do
+		case $command in
+		*' -f'* | raft-each*)
+			sh -c "exec $command" >>followed 2>>../background.log 3>&- &
+			echo "$!" >>../pids
+			;;
+		*) sh -c "$command" ;;
+		esac
+	done
+)
+
+# A job may run twice if its worker was too slow to keep it.
+ran_the_same() {
+	cmp <(sort -u 1/ran) <(sort -u 2/ran)
+}
+
+@test "readme: the first commands are the two that CI runs" {
+	[ "$(examples '# raftkit' | sed 's/ *#.*//')" = $'make demo\nmake check' ]
+}
+
+@test "readme: each command of the table does what its twin on one host does" {
+	cluster_start 1
+	run_column 1
+	run_column 2
+	[ "$(<1/ran)" = "$(printf './%s\n' deploy backup 'fetch http://localhost/'{a,b})" ]
+	wait_for ran_the_same
+	wait_for grep -qw started 1/followed
+	wait_for grep -qw started 2/followed
+}
+
+@test "readme: the status page is at the URL that raft-status --leader prints" {
+	cluster_start 1
+	curl -sSf -H 'Accept: text/html' -o page "$(raft-status --leader)"
+	grep -q '<h2>Members' page
+}
+
+@test "readme: the sessions print what they show, one after the other in one shell" {
+	local bin=${PATH%%:*} types
+	mkdir -p build/plain
+	ln -s "$bin" build/plain/bin
+	export RAFT_CLUSTER_DIR=$PWD/raft-cluster
+	sessions | sed "s/127.0.0.1:7400/127.0.0.1:$(free_port)/g" >session
+	grep -q 'raft-cluster kill leader' session
+	{
+		# A busy machine adds messages about waiting.
+		echo 'exec 2>messages.log'
+		# shellcheck disable=SC2016 # For that shell.
+		sed -n 's/^\$ //p' session | sed 's/ &$/ \& echo $! >>pids/'
+		echo wait
+	} >commands
+	# On a terminal, as some output differs there.
+	env -u RAFT_CLUSTER_DIR PATH="${PATH#*:}" SHELL=/bin/sh script -qec \
+		'stty cols 80 -onlcr; bash -eo pipefail commands' /dev/null </dev/null >printed.log 3>&-
+	gzip -dc backup.snap.gz | raft-snapshot extract - | grep -c '"data":"1000"'
+
+	# A busy machine may also add an election, whose entry shifts the later indexes.
+	cluster_start 3
+	raft-dump --all --format='%y\n' >types
+	types=$(head -n 5 types | xargs)
+	if [ "$types" != 'configuration data data noop data' ]; then
+		raft-dump --format='%i\n' >indexes
+		with_indexes indexes <session >shifted
+		mv shifted session
+	fi
+	diff <(grep -v '^\$ ' session) printed.log
+}
+
+@test "readme: it begins a cluster of three hosts as the manual does" {
+	examples '## On three hosts' | grep '^host' >commands
+	grep -q 'raft-setup new' commands
+	sed -n '/^host1# raft-setup new/,/^.Ed/{ /^.Ed/!p }' "$ROOT/man/raft-setup.1" | cmp - commands
+}
