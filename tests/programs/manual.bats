@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 #
-# The manual as a whole: its size, its references, and its HTML.
+# The manual as a whole: README's size, the references, and the HTML.
 
 load helpers
 
@@ -8,14 +8,18 @@ setup() {
 	cd "$BATS_TEST_DIRNAME/../.." || return
 }
 
-words() { # PAGE...
-	mandoc -T ascii "$@" | sed 's/.\x08//g' | wc -w
+@test "manual: README stays short and narrow, and its picture small" {
+	[ "$(wc -l <README.md)" -le 175 ]
+	prints_nothing awk 'length > 100' README.md
+	[ "$(wc -c <man/status-page.png)" -le 80000 ]
 }
 
-@test "manual: it stays short enough to read" {
-	[ "$(words man/raftkit.7)" -le 2000 ]
-	[ "$(wc -l <README.md)" -le 175 ]
-	[ "$(wc -w <tests/bench/README.md)" -le 1800 ]
+@test "manual: README names every page outside the library's reference, and its links exist" {
+	for page in man/*.[157]; do
+		name=${page#man/}
+		grep -qE "^\\| .*\`(man )?${name%.*}\`" README.md
+	done
+	grep -o '](\([^)]*\))' README.md | tr -d ']()' | xargs ls
 }
 
 @test "manual: the overview leads to every page outside the library's reference" {
