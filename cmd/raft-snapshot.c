@@ -266,8 +266,12 @@ publish(const struct target *t, const char *temporary, const char *file,
 				 strerror(errno));
 	cmd_done(t->cmd, "the snapshot is saved");
 	printf("%s\n", name);
-	cmd_note(t->cmd, "saved and verified: %s, %" PRIu64 " bytes", id,
-		 t->bytes);
+	cmd_note(t->cmd, "saved and verified: %s, %" PRIu64 " bytes",
+		 file[0] != '\0' ? id : name, t->bytes);
+	/* A pipe has received only the name, which is easy to overlook. */
+	if (file[0] == '\0')
+		cmd_note(t->cmd, "the snapshot is in that file; `raft-snapshot "
+				 "save -' writes it to standard output");
 	return RK_OK;
 }
 
@@ -837,7 +841,7 @@ static const struct cmd_spec spec = {
 		 "Take, save and restore snapshots of a replicated log.\n",
 	.examples = "  raft-snapshot save -o - | gzip >backup.snap.gz\n"
 		    "  raft-snapshot extract x.snap | jq -c .data | tail -n 3\n"
-		    "  raft-snapshot restore x.snap -D data/1 --id=1 "
+		    "  raft-snapshot restore x.snap -D data1 --id=1 "
 		    "--members=1=127.0.0.1:7401\n",
 };
 

@@ -138,6 +138,15 @@ has_uncommitted() { # URL
 		jq -r 'select(.type == "data" and .repeat == null) | .data' | cmp - <(seq 1000)
 }
 
+@test "raft-snapshot: save without a file says where the snapshot is" {
+	cluster_start 1
+	run -0 --separate-stderr raft-snapshot save
+	[ -s "$output" ]
+	[[ $stderr == *"saved and verified: $output, "*"save -' writes it to standard output" ]]
+	run -0 --separate-stderr raft-snapshot save x.snap
+	[[ $stderr != *'standard output'* ]]
+}
+
 @test "raft-snapshot: save to a file, and to standard output, is the same" {
 	cluster_start 1
 	seq 1000 | raft-append --print=none
