@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "dump/head.h"
@@ -522,11 +523,17 @@ static enum rk_code
 verify(const struct cmd *c, const char *dir, struct rk_error *err)
 {
 	struct rk_checked found;
+	struct stat st;
 	uint64_t half;
 	enum rk_code rc;
 
 	if (dir == NULL)
 		cmd_usage(c, "--check needs a data directory");
+	if (stat(dir, &st) == 0 && !S_ISDIR(st.st_mode))
+		return cmd_error(err, RK_FAILED,
+				 "to check a saved snapshot: raft-snapshot "
+				 "inspect --verify FILE",
+				 "%s: not a data directory", dir);
 	cmd_progress_reads(c, "checking", dir, cmd_reads_most(dir, true));
 	rc = rk_check_erased(dir, &found, &half, err);
 	if (rc)
@@ -753,7 +760,7 @@ static const struct cmd_spec spec = {
 		"snapshot. Files are never changed.\n",
 	.examples = "  raft-dump -J -n 10 | jq -r '[.index,.data]|@tsv'\n"
 		    "  raft-dump -f -J | jq --unbuffered .data\n"
-		    "  raft-dump --verify /var/lib/raft\n",
+		    "  raft-dump --verify /var/lib/raftkit/1\n",
 };
 
 static void

@@ -11,6 +11,8 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -541,13 +543,23 @@ enum rk_code
 reader_open(const char *path, bool checks_all, struct reader **reader,
 	    struct rk_error *err)
 {
+	struct stat status, link;
+	char target[PATH_MAX];
 	struct reader *r;
-	struct stat status;
 	enum rk_code rc;
 
 	if (stat(path, &status) < 0)
 		return error_set(err, errno == ENOENT ? RK_ABSENT : RK_FAILED,
 				 "%s: %s", path, strerror(errno));
+	if (S_ISFIFO(status.st_mode)) {
+		error_set(err, RK_FAILED, "%s: a pipe, not a file", path);
+		return error_hint(err, "raft-snapshot extract reads a saved "
+				       "snapshot from a pipe");
+	}
+	/* file_open() follows no link, but the caller has chosen this one. */
+	if (S_ISREG(status.st_mode) && lstat(path, &link) == 0 &&
+	    S_ISLNK(link.st_mode) && realpath(path, target) != NULL)
+		path = target;
 	r = mem_alloc(1, sizeof *r);
 	source_init(&r->source, path);
 	r->checks_all = checks_all;

@@ -286,3 +286,21 @@ bytes 796" ]
 	[[ $output != *█* ]]
 	script -qec "raft-dump --stats '$dir/1'" /dev/null </dev/null | grep -q █
 }
+
+@test "raft-dump: a file is read through a symbolic link, and a pipe is refused" {
+	cluster_start 1
+	raft-append hello
+	raft-snapshot -q save b.snap
+	ln -s b.snap latest.snap
+	[ "$(raft-dump --raw latest.snap)" = hello ]
+	raft-dump --meta -J latest.snap | holds '.kind == "snapshot"'
+	raft-dump --diff latest.snap b.snap
+	run -1 --separate-stderr raft-dump <(cat b.snap)
+	[[ $stderr == *': a pipe, not a file'*'raft-snapshot extract'* ]]
+}
+
+@test "raft-dump: --verify of a file names the command that checks a snapshot" {
+	touch b.snap
+	run -1 --separate-stderr raft-dump --verify b.snap
+	[[ $stderr == *'b.snap: not a data directory'*'raft-snapshot inspect --verify'* ]]
+}
