@@ -33,6 +33,8 @@ marks(const struct rk_entry *entry)
 static void
 add_to_table(struct table *t, const struct rk_entry *entry, const char *key)
 {
+	static const char *const optional[] = {"TERM", "SIZE", "AUTHOR", "TIME",
+					       NULL};
 	/* Escape only what can fit; a character has up to four bytes. */
 	size_t most = 4 * t->terminal_width;
 	char type[48], time[CMD_TIME_BYTES], author[RK_AUTHOR_BYTES + 1];
@@ -41,6 +43,7 @@ add_to_table(struct table *t, const struct rk_entry *entry, const char *key)
 		 marks(entry));
 	cmd_format_time(time, entry->time_ms);
 	rk_entry_author(entry, author);
+	t->optional = optional;
 	table_number(t, NULL, "INDEX", 1, entry->index);
 	table_number(t, NULL, "TERM", 1, entry->term);
 	table_text(t, NULL, "TYPE", -1, type);

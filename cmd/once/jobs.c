@@ -269,7 +269,11 @@ add_row(struct table *t, const struct job *job)
 int
 jobs_list(const struct cmd *c)
 {
-	struct table t = {.is_json = c->json};
+	static const char *const optional[] = {"SUCCEEDED", "EVERY", "STATUS",
+					       "DUE",       "HOST",  NULL};
+	struct table t = {.is_json = c->json,
+			  .terminal_width = cmd_terminal_width(),
+			  .optional = optional};
 	struct rk_error err;
 	struct jobs j;
 	enum rk_code rc = load(c, &j, &err);

@@ -267,15 +267,19 @@ size_t
 cmd_print_cut(FILE *to, const char *text, size_t width)
 {
 	const unsigned char *p = (const unsigned char *)text;
-	size_t len = strlen(text), used = 0, at = 0, size;
+	size_t len = strlen(text), used = 0, at = 0, kept = 0, size;
 	uint32_t code;
 
 	while (at < len && (size = utf8_decode(p + at, len - at, &code)) > 0 &&
 	       used + character_width(code) <= width) {
 		used += character_width(code);
 		at += size;
+		if (used < width)
+			kept = at;
 	}
-	fwrite(text, 1, at, to);
+	fwrite(text, 1, at < len ? kept : len, to);
+	if (at < len)
+		fputs("…", to);
 	return used;
 }
 

@@ -27,6 +27,8 @@ begin_field(struct table *t, const char *name)
 static void
 widen(struct table *t, struct table_column *column, size_t width)
 {
+	if (width > column->widest)
+		column->widest = width;
 	if (t->terminal_width > 0 && width > CUT_COLUMN_WIDTH)
 		width = CUT_COLUMN_WIDTH;
 	if (width <= column->width)
@@ -122,6 +124,33 @@ table_end_row(struct table *t)
 	t->row_count++;
 }
 
+/* Whether the last column fits on the terminal, or has half of its width. */
+static bool
+fits(const struct table *t)
+{
+	const struct table_column *c = &t->columns[t->column_count - 1];
+	size_t half = t->terminal_width / 2;
+	size_t width = c->widest < half ? c->widest : half;
+
+	for (c = t->columns; c + 1 < t->columns + t->column_count; c++)
+		width += c->width > 0 && !c->is_hidden ? c->width + 1 : 0;
+	return width <= t->terminal_width;
+}
+
+static void
+hide_columns(struct table *t)
+{
+	const char *const *heading;
+	struct table_column *c;
+
+	for (heading = t->optional; *heading != NULL && !fits(t); heading++) {
+		for (c = t->columns; strcmp(c->heading, *heading) != 0; c++)
+			continue;
+		t->has_headings &= c->is_hidden;
+		c->is_hidden = true;
+	}
+}
+
 /* Print the row that begins at `cell`, or the headings if that is NULL. Returns
  * the first cell of the next row. */
 static const char *
@@ -130,10 +159,14 @@ print_row(const struct table *t, const char *cell)
 	const size_t edge =
 		t->terminal_width != 0 ? t->terminal_width : SIZE_MAX;
 	const struct table_column *c;
-	size_t at = 0, start = 0, from;
+	size_t at = 0, start = 0, from, len;
 	bool is_highlighted = cell != NULL && *cell == HIGHLIGHT_MARK;
 	const char *text;
+	char *row;
+	FILE *to = open_memstream(&row, &len);
 
+	if (to == NULL)
+		abort();
 	if (is_highlighted) {
 		fputs(TABLE_HIGHLIGHT, stdout);
 		cell++;
@@ -142,17 +175,21 @@ print_row(const struct table *t, const char *cell)
 		text = cell != NULL ? cell : c->heading;
 		if (cell != NULL)
 			cell += strlen(cell) + 1;
-		if (c->width == 0)
+		if (c->width == 0 || c->is_hidden)
 			continue;
 		from = c->is_right ? start + c->width - strlen(text) : start;
 		if (at > 0 && from <= at)
 			from = at + 1;
 		start += c->width + 1;
-		if (text[0] == '\0' || from >= edge)
+		if (text[0] == '\0')
 			continue;
-		printf("%*s", (int)(from - at), "");
-		at = from + cmd_print_cut(stdout, text, edge - from);
+		fprintf(to, "%*s", (int)(from - at), "");
+		at = from + cmd_print_cut(to, text, SIZE_MAX);
 	}
+	if (fclose(to) != 0)
+		abort();
+	cmd_print_cut(stdout, row, edge);
+	free(row);
 	puts(is_highlighted ? TABLE_PLAIN : "");
 	return cell;
 }
@@ -166,6 +203,8 @@ table_flush(struct table *t)
 		return;
 	if (fclose(t->cells) != 0)
 		abort();
+	if (t->terminal_width > 0 && t->optional != NULL)
+		hide_columns(t);
 	if (!t->has_headings)
 		print_row(t, NULL);
 	t->has_headings = true;

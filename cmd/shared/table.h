@@ -23,15 +23,20 @@
 #define TABLE_HIGHLIGHT "\033[1;31m"
 #define TABLE_PLAIN     "\033[m"
 
-/* The caller sets the first three fields, and zeroes the rest. */
+/* The caller sets the first four fields, and zeroes the rest. */
 struct table {
 	bool is_json;
 	bool has_colour;
 	size_t terminal_width; /* Cut rows to this width; 0: do not. */
+	/* Headings, ended by NULL. These columns are hidden, in this order,
+	 * until the last column fits or has half of `terminal_width`. */
+	const char *const *optional;
 	struct table_column {
 		const char *heading;
 		size_t width;
+		size_t widest; /* Of its cells, which may exceed `width`. */
 		bool is_right;
+		bool is_hidden;
 	} columns[TABLE_COLUMNS];
 	size_t column_count;
 	size_t field_count; /* In the current row. */

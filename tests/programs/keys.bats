@@ -330,11 +330,11 @@ has_all() { # ID
 			tr -d '\r' | sed -E 's/[-0-9]{10}T[:.0-9]{12}Z/(time)/; s/TIME {20}/(time)/'
 	}
 	[ "$(on_terminal | head -n 1)" = 'INDEX TERM TYPE (time) SIZE DATA' ]
-	raft-append -K= jobs=1 "鍵=$(seq -s '' 200)"
+	raft-append -K= jobs=1 鍵=123456789
 	diff - <(on_terminal | cut -c 12-) <<-'END'
 		TYPE (time) SIZE KEY  DATA
 		data (time)    5      plain
 		data (time)    1 jobs 1
-		data (time)  492 鍵   123456789
+		data (time)    9 鍵   123456789
 	END
 }

@@ -156,3 +156,20 @@ prints() { # WORDS ARG...
 	run -0 raft-each -k conf -g g --drain --batch=2 -- "${job[@]}"
 	[ "$output" = $':a2 b1\nbob:b2 b3' ]
 }
+
+@test "raft-dump: on a terminal long data get half of the width, and a cut is marked" {
+	on_terminal() { # COLUMNS
+		script -qec "stty cols $1 -onlcr; raft-dump -n 1" /dev/null </dev/null
+	}
+	as bob "$(printf %0100d 0)"
+	run -0 on_terminal 200
+	[[ ${lines[0]} =~ ^INDEX\ TERM\ TYPE\ TIME\ +AUTHOR\ SIZE\ DATA$ ]]
+	[[ ${lines[1]} =~ \ 0{100}$ ]]
+	run -0 on_terminal 80
+	[[ ${lines[0]} =~ ^INDEX\ TYPE\ TIME\ +DATA$ ]]
+	[[ ${lines[1]} =~ ^.{36}0{43}…$ ]]
+	run -0 on_terminal 40
+	[[ ${lines[1]} =~ ^.{11}0{28}…$ ]]
+	# A pipe gets everything.
+	raft-dump -n 1 | grep -E ' 100 0{100}$'
+}

@@ -434,6 +434,10 @@ is_past() { # MS
 	[[ ${lines[0]} =~ ^JOB\ +STATE\ +HOST\ +STATUS\ +BEGAN\ +EVERY\ +SUCCEEDED\ +DUE$ ]]
 	[[ ${lines[3]} =~ ^late\ +done\ +web1\ +0\ .*\ 1d\ .*\ overdue$ ]]
 	[[ $output != *$'\e'* ]]
+	# A terminal gets fewer columns, so that no row wraps.
+	run -0 script -qec 'stty cols 80 -onlcr; raft-once --list' /dev/null </dev/null
+	[[ ${lines[3]} =~ ^late\ +done\ .*\ overdue$ ]]
+	fails grep -E '.{81}' <<<"$output"
 	raft-once --list -J | jq -c '[.name, .state, .status, .every_ms, .overdue]' >got
 	diff got - <<-'END'
 		["bad","failed",4,86400000,false]
