@@ -356,7 +356,7 @@ static const char usual[] = "data-dir id listen members join tls require-tls "
 
 static const char examples[] =
 	"  raft-node serve --dev\n"
-	"  raft-node serve -D data/1 --id=1 \\\n"
+	"  raft-node serve -D data1 --id=1 \\\n"
 	"    --members=1=127.0.0.1:7401,2=127.0.0.1:7402,3=127.0.0.1:7403\n";
 
 static const struct cmd_command commands[] = {
@@ -554,7 +554,9 @@ parse_option(struct config *c, int option)
 	}
 	value = field(c, i);
 	if (*value != getenv("RAFT_DATA_DIR"))
-		warn_ignored(c, "option", own[i].row.name, *value, optarg);
+		warn_ignored(c, "option",
+			     value == &c->cluster ? "members" : own[i].row.name,
+			     *value, optarg);
 	*value = optarg;
 }
 
@@ -577,6 +579,7 @@ parse_flag(const char *text, bool *is_on)
 static bool
 load_option(void *user, const char *name, const char *value)
 {
+	const char *row = strcmp(name, "members") == 0 ? "cluster" : name;
 	struct config *c = user;
 	struct rk_error ignored;
 	bool is_on = false;
@@ -590,9 +593,7 @@ load_option(void *user, const char *name, const char *value)
 		       rk_settings_set(c->settings, "key", value, c->file,
 				       &ignored) == RK_OK;
 	}
-	if (strcmp(name, "members") == 0)
-		name = "cluster";
-	for (i = 0; i < FILE_OPTIONS && strcmp(name, own[i].row.name) != 0;)
+	for (i = 0; i < FILE_OPTIONS && strcmp(row, own[i].row.name) != 0;)
 		i++;
 	if (i == FILE_OPTIONS ||
 	    (own[i].row.value == NULL && !parse_flag(value, &is_on)))
@@ -722,7 +723,7 @@ serve(struct config *c, struct rk_program program)
 
 	if (c->join != NULL && (c->cluster != NULL || c->dev))
 		cmd_usage(&c->cmd,
-			  "--join cannot be used with --cluster or --dev");
+			  "--join cannot be used with --members or --dev");
 	if (c->dev) {
 		scratch_create(&c->cmd, temporary);
 		snprintf(dev_dir, sizeof dev_dir, "%s/data", temporary);

@@ -418,9 +418,9 @@ bootstrap_use_list(struct node *n, const struct addresses *list)
 {
 	n->members->listed = *list;
 	trace_line(n->trace, TRACE_WARNING,
-		   "--cluster differs from the list that %s began with: the "
-		   "log determines the members, and these addresses are tried "
-		   "to find them",
+		   "--members or --cluster differs from the list that %s began "
+		   "with: the log determines the members, and these addresses "
+		   "are tried to find them",
 		   n->dir);
 }
 

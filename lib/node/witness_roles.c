@@ -120,7 +120,7 @@ roles_trouble(const struct node *n)
 	if (witnesses == 1 &&
 	    core_configuration(n->core)->configuration.voters.count < 3)
 		return "a witness needs two data members: empty all "
-		       "directories and list three members in --cluster";
+		       "directories and list three members in --members";
 	return NULL;
 }
 

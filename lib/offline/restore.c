@@ -434,10 +434,10 @@ rk_restore(struct rk_saved *handle, const struct rk_restore *restore,
 	struct rk_error own; /* Also set on success, by absent files. */
 
 	if (members_parse(restore->cluster, &t.members, &t.addresses, err))
-		return error_wrap(err, "--cluster");
+		return error_wrap(err, "--members");
 	if (addresses_find(&t.addresses, restore->id) == NULL)
 		return error_set(err, RK_USAGE,
-				 "--cluster does not name member %" PRIu64,
+				 "--members does not name member %" PRIu64,
 				 restore->id);
 	cluster_id_origin(&s->header, t.identity.origin);
 	cluster_id_derive(name, &t.members, &t.addresses, t.identity.origin,

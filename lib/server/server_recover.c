@@ -7,6 +7,7 @@
  * help of others (repair/repair.h). */
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -82,11 +83,12 @@ check_new_cluster(const struct recovery *r, size_t count, struct rk_error *err)
 	error_set(err, RK_USAGE,
 		  "--new-cluster is for a member that begins a cluster alone, "
 		  "without %s",
-		  member->join != NULL ? "--join" : "others in --cluster");
+		  member->join != NULL ? "--join"
+				       : "others in --cluster or --members");
 	return error_hint(err, "%s",
 			  member->join != NULL
 				  ? "--join never begins one"
-				  : "those of --cluster begin one by "
+				  : "those of --members begin one by "
 				    "themselves, once all are up");
 }
 
@@ -184,7 +186,7 @@ check_first_members(const struct node *n, const struct recovery *r,
 	    identity_read(n->dir, &there, &ignored) != RK_ABSENT)
 		return RK_OK;
 	error_set(err, RK_USAGE, "a witness needs two data members");
-	return error_hint(err, "list all three in --cluster, or use --join");
+	return error_hint(err, "list all three in --members, or use --join");
 }
 
 /* Find the first members: those of --cluster, or only this one. */
@@ -199,10 +201,10 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 
 	if (m->cluster != NULL) {
 		if (members_parse(m->cluster, &r->initial, &addresses, err))
-			return error_wrap(err, "--cluster");
+			return error_wrap(err, "--members or --cluster");
 		if (addresses_find(&addresses, m->id) == NULL)
 			return error_set(err, RK_USAGE,
-					 "--cluster does not name member "
+					 "--members does not name member "
 					 "%" PRIu64 ", which this is",
 					 m->id);
 		if (check_new_cluster(r, r->initial.voters.count, err))
@@ -253,7 +255,7 @@ check_list(const struct node *n, const struct recovery *r, struct rk_error *err)
 		 * this one. */
 		return RK_OK;
 	error_set(err, RK_USAGE,
-		  "%s began with another --cluster, and its log does not say "
+		  "%s began with other --members, and its log does not say "
 		  "yet who the members are",
 		  n->dir);
 	return error_hint(err, "start it with the first list");
@@ -522,6 +524,7 @@ static void
 start_core(struct node *n, struct recovery *r)
 {
 	rk_index last = r->log.compacted.index + r->log.count;
+	char entries[64] = "no entries";
 	struct core_start start = {
 		.hard_state = r->log.hard_state,
 		.snapshot = r->snapshot.meta,
@@ -556,11 +559,13 @@ start_core(struct node *n, struct recovery *r)
 	/* A former leader may crash again, so it lets the others go first. */
 	if (start.hard_state.vote != n->identity.node)
 		campaign_soon(n);
+	if (last > r->log.compacted.index)
+		snprintf(entries, sizeof entries,
+			 "entries %" PRIu64 " to %" PRIu64,
+			 r->log.compacted.index + 1, last);
 	trace_line(n->trace, TRACE_INFO,
-		   "log has entries %" PRIu64 " to %" PRIu64
-		   "; committed up to %" PRIu64 "; term %" PRIu64,
-		   r->log.compacted.index + 1, last, start.commit,
-		   start.hard_state.term);
+		   "log has %s; committed up to %" PRIu64 "; term %" PRIu64,
+		   entries, start.commit, start.hard_state.term);
 	trace_line(n->trace, TRACE_INFO,
 		   "snapshot at %" PRIu64 ", %" PRIu64 " bytes; machine: %s",
 		   start.snapshot.last.index, r->snapshot.bytes,

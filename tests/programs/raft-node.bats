@@ -166,3 +166,23 @@ catches_both() { # PID
 	[ "$status" -ne 77 ] || skip 'overlayfs cannot be mounted here'
 	[ "$status" -eq 0 ]
 }
+
+@test "raft-node: messages about the list of members say --members" {
+	cd "$BATS_TEST_TMPDIR"
+	run -2 raft-node serve -D d --id=2 --members=1=127.0.0.1:1 -l 127.0.0.1:0
+	[[ $output == *'--members does not name member 2'* ]]
+	run -2 raft-node serve -D d --id=1 --members=1=127.0.0.1:1 --join=127.0.0.1:2
+	[[ $output == *'--join cannot be used with --members'* ]]
+	echo 'members = 1=a:1' >config
+	run -0 raft-node serve --config=config --members=1=b:1 --members=1=c:1 --print-config
+	[[ $output == *"option: \`members = 1=b:1' is ignored"* ]]
+	[[ $output == *"config: \`members = 1=a:1' is ignored"* ]]
+}
+
+@test "raft-node: a new member traces that its log has no entries" {
+	cluster_start 1
+	grep 'log has no entries; committed up to 0' "$RAFT_CLUSTER_DIR/1.trace"
+	raft-append hello
+	raft-cluster restart 1
+	wait_for grep -E 'log has entries 1 to [1-9]' "$RAFT_CLUSTER_DIR/1.trace"
+}

@@ -86,7 +86,7 @@ entry_that_may_go_again_does_not_say_who_the_members_are(void **state)
 
 	(void)state;
 	assert_int_equal(start_without_list(0, &err), RK_USAGE);
-	assert_non_null(strstr(err.text, "began with another --cluster"));
+	assert_non_null(strstr(err.text, "began with other --members"));
 }
 
 /* A socket that refuses connections, and its address. */
