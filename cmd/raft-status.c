@@ -7,7 +7,6 @@
 
 #include "records/problem_field.h"
 #include "shared/cmd.h"
-#include "shared/hints.h"
 #include "shared/progress.h"
 #include "status/table.h"
 #include "status/watch.h"
@@ -385,15 +384,6 @@ is_leader(struct status *st)
 }
 
 static void
-refuse_argument(const struct cmd *c, const char *word)
-{
-	const char *hint = hints_find(c->spec->name, word);
-
-	cmd_usage(c, "unexpected argument '%s'%s%s", word,
-		  hint != NULL ? "; " : "", hint != NULL ? hint : "");
-}
-
-static void
 parse(struct status *st, int argc, char **argv)
 {
 	int option, i;
@@ -420,7 +410,7 @@ parse(struct status *st, int argc, char **argv)
 		}
 	}
 	if (argv[optind] != NULL)
-		refuse_argument(&st->cmd, argv[optind]);
+		cmd_usage(&st->cmd, "unexpected argument '%s'", argv[optind]);
 	if (st->metrics != NULL && st->metrics[0] == '\0')
 		cmd_usage(&st->cmd, "--metrics: the directory is missing");
 	if (st->metrics != NULL && st->mode != OPTION_WORK) {
