@@ -280,7 +280,9 @@ start_members() { # IDS
 }
 
 report_failed_start() {
-	sed '/^Usage: /,/^Try /d' "$dir/$failed.trace" | tail -n 3 >&2
+	# The last message may be long, as after a wrong option.
+	length=$(tac "$dir/$failed.trace" | sed '/^raft-node: /q' | wc -l)
+	tail -n $((length > 3 ? length : 3)) "$dir/$failed.trace" >&2
 	if [ "$is_temporary" ]; then
 		fail 1 "member $failed did not start"
 	fi
