@@ -111,7 +111,8 @@ for word; do
 	-q | --quiet) quiet=yes ;;
 	-h | --help | --help=all) print_help ;;
 	-V | --version) print_version ;;
-	--address* | --authority* | --for* | --scope* | --keys*)
+	--address | --authority | --for | --scope | --keys | \
+		--address= | --authority= | --for= | --scope= | --keys=)
 		usage_error "option ${word%=} needs a value after ="
 		;;
 	-?*) unknown_option "$word" ;;

@@ -13,6 +13,8 @@ refuses() { # TEXT ARG...
 	refuses 'a command is needed'
 	refuses 'unknown option --adress' new --adress=host1
 	refuses 'option --address needs a value' new --address
+	refuses 'option --for needs a value' new --for=
+	refuses 'unknown option --force' reset --force
 	refuses '--witness is for: join' new --witness
 	refuses 'join: wrong number of arguments' join
 }
