@@ -760,6 +760,7 @@ static const struct cmd_spec spec = {
 		"snapshot. Files are never changed.\n",
 	.examples = "  raft-dump -J -n 10 | jq -r '[.index,.data]|@tsv'\n"
 		    "  raft-dump -f -J | jq --unbuffered .data\n"
+		    "  raft-dump -i 7:20 --raw\n"
 		    "  raft-dump --verify /var/lib/raftkit/1\n",
 };
 

@@ -202,6 +202,7 @@ static const struct cmd_spec spec = {
 		 "Exits 0 if healthy, 1 if degraded, 5 without a quorum.\n",
 	.examples = "  raft-status --work\n"
 		    "  raft-status --wait-for=healthy -t 60s\n"
+		    "  raft-status -J | jq .\n"
 		    "  raft-status --leader\n",
 };
 
