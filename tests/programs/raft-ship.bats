@@ -199,6 +199,19 @@ forbid_reading() {
 	has_shipped '1 2'
 }
 
+@test "raft-ship: it takes the certificates of a client" {
+	local tls
+	cluster_stop
+	export RAFT_CLUSTER_DIR=$PWD/other
+	SAFE=1 cluster_start 1
+	tls=$RAFT_TLS
+	echo 1 >app.log
+	RAFT_TLS='' ship --tls "$tls"
+	echo 2 >>app.log
+	RAFT_TLS='' ship --cacert="$tls/ca.pem" --cert="$tls/cert.pem" --tls-key="$tls/key.pem"
+	has_shipped '1 2'
+}
+
 @test "raft-ship: it refuses another cluster until --cluster-id names that" {
 	echo 1 >app.log
 	ship
