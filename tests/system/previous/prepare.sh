@@ -20,6 +20,9 @@ for part in lib share/raftkit share/bash-completion share/fish share/zsh; do
 	rm -r "$tree/cmd/files/$part"
 	cp -R "cmd/files/$part" "$tree/cmd/files/$part"
 done
+# The Python module, and the tests that compare versions, take the version from this line.
+sed -i "s/^#define RK_VERSION_NUMBER .*/$(grep '^#define RK_VERSION_NUMBER ' lib/include/raftkit.h)/" \
+	"$tree/lib/include/raftkit.h"
 # A test demands that this page lists exactly the metrics of a member.
 cp man/raftkit-metrics.7 "$tree/man"
 # It runs two copies of --resume at once, and would wait for ever; see changed.txt.
