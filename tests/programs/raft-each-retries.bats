@@ -154,6 +154,31 @@ start_busy_worker() {
 	queue '.failed <= 2'
 }
 
+# A worker postpones a job, and then records that its range is done. If it dies between
+# the two, the job runs as a further try, and again as part of that range.
+# bats test_tags=full
+@test "waiting: wherever its worker is killed, a postponed job succeeds once or twice" {
+	local n status=137 runs
+	local options=(-k jobs --ttl=3s --tries=2 --backoff=1ms --drain --
+		sh -c '! mkdir "failed-$0" 2>/dev/null && echo "$RAFT_IF" >>"runs-$0"')
+	needs_strace
+	add job
+	for ((n = 1; status == 137; n++)); do
+		status=0
+		ASAN_OPTIONS=detect_leaks=0 strace -qqq -o /dev/null -e trace=sendto -e signal=none \
+			-e inject="sendto:signal=KILL:when=$n" \
+			raft-each -g "g$n" "${options[@]}" "$n" || status=$?
+	done
+	[ "$status" -eq 0 ]
+	[ "$n" -gt 8 ]
+	seq $((n - 1)) | xargs -P 16 -I{} raft-each -g g{} "${options[@]}" {}
+	while ((--n > 0)); do
+		runs=$(wc -l <"runs-$n")
+		[[ $runs == [12] ]]
+	done
+	[ -z "$(keys_of_jobs)" ]
+}
+
 @test "waiting: jobs that are due take turns" {
 	seq 12 | add
 	start_worker --tries=1000 --backoff=1ms,1ms -- sh -c 'awk 1 >>out; sleep 0.2; exit 1' 2>/dev/null

@@ -224,6 +224,44 @@ check_order(struct judge *j, const struct event *e)
 	}
 }
 
+/* Whether its worker has started no command after `run`. */
+static bool
+is_last_run(const struct judge *j, const struct run *run)
+{
+	const struct run *r;
+
+	for (r = run; r < j->runs + j->run_count; r++) {
+		if (r->begin.work == run->begin.work &&
+		    r->begin.fence == run->begin.fence &&
+		    r->begin.run != run->begin.run)
+			return false;
+	}
+	return true;
+}
+
+/* A worker hands a failed job to the cluster before it gives up the range. If
+ * it is lost between the two, the next worker may run the job twice: as one
+ * that was put back, and as part of that range. */
+static bool
+may_come_with_lost_range(const struct judge *j, const struct event *e)
+{
+	const struct run *r;
+	unsigned successes = 0;
+	bool was_left = false;
+
+	for (r = j->runs; r < j->runs + j->run_count; r++) {
+		if (r->begin.work != e->work || r->begin.job != e->job ||
+		    !r->has_ended)
+			continue;
+		if (r->begin.fence == e->fence)
+			successes += r->status == 0;
+		else
+			was_left |= r->status != 0 && is_last_run(j, r);
+	}
+	return successes == 1 && was_left &&
+	       find_in_log(j, EVENT_BACK, e, UINT64_MAX) != NULL;
+}
+
 static void
 check_others(struct judge *j, const struct event *e)
 {
@@ -241,7 +279,8 @@ check_others(struct judge *j, const struct event *e)
 		if (r->begin.fence != e->fence)
 			hold_of(j, &r->begin)->is_over = true;
 		else if (w->kind != WORK_EACH ||
-			 (r->has_ended && r->status == 0))
+			 (r->has_ended && r->status == 0 &&
+			  !may_come_with_lost_range(j, e)))
 			report(j, VIOLATION_REPEATED, e,
 			       "job %" PRIu64 " was run by the same one before",
 			       e->job);

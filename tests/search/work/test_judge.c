@@ -531,6 +531,43 @@ job_that_a_worker_does_twice_is_found(void **state)
 	expect(*state, VIOLATION_REPEATED);
 }
 
+/* Job 1 fails at the worker 10, which postpones it. */
+static void
+postpone(struct fixture *f)
+{
+	f->works[EACH - 1].postpones = true;
+	add_jobs(f, 1, 2);
+	run(f, EACH, 10, 1, 1);
+	add(f,
+	    (struct event){
+		    .what = EVENT_BACK, .work = EACH, .job = 1, .fence = 11});
+}
+
+static void
+job_that_a_lost_worker_has_postponed_may_run_twice_but_no_more(void **state)
+{
+	struct fixture *f = *state;
+
+	postpone(f);
+	run(f, EACH, 20, 1, 0);
+	run(f, EACH, 20, 1, 0);
+	assert_int_equal(count_found(f, VIOLATION_REPEATED), 0);
+	run(f, EACH, 20, 1, 0);
+	assert_int_not_equal(count_found(f, VIOLATION_REPEATED), 0);
+}
+
+static void
+job_done_twice_is_found_if_its_first_worker_went_on(void **state)
+{
+	struct fixture *f = *state;
+
+	postpone(f);
+	run(f, EACH, 10, 2, 0);
+	run(f, EACH, 20, 1, 0);
+	run(f, EACH, 20, 1, 0);
+	assert_int_equal(count_found(f, VIOLATION_REPEATED), 1);
+}
+
 static void
 job_that_a_worker_leaves_for_later_is_found(void **state)
 {
@@ -836,6 +873,8 @@ main(void)
 		TEST(job_is_left_to_another_host_only_after_a_failure),
 		TEST(delayed_job_that_comes_early_is_found),
 		TEST(job_that_a_worker_does_twice_is_found),
+		TEST(job_that_a_lost_worker_has_postponed_may_run_twice_but_no_more),
+		TEST(job_done_twice_is_found_if_its_first_worker_went_on),
 		TEST(job_that_a_worker_leaves_for_later_is_found),
 		TEST(jobs_of_a_lost_worker_may_come_later),
 		TEST(host_without_the_newest_entry_is_found),
