@@ -11,13 +11,17 @@ set -eu
 PATH=$1:$PATH
 n=0 kept=
 
+# $RAFT_TLS has the signer's own certificate. A signer whose clock is ahead
+# replaces that with one which the other members do not accept yet.
+[ -z "${RAFT_TLS-}" ] || RAFT_TLS=$RAFT_TLS/deleter
+
 put() {
 	raft-append -t1m --print=index -k "version/$n" "$@" 2>/dev/null
 }
 
 delete() {
 	status=0
-	raft-append -t1s --delete -k "version/$n" --if="$old" 2>/dev/null ||
+	said=$(raft-append -t1s --delete -k "version/$n" --if="$old" 2>&1 >/dev/null) ||
 		status=$?
 }
 
@@ -38,13 +42,13 @@ until [ -e "$2/healed" ]; do
 		continue
 	} ;;
 	4 | 5 | 6) put new >/dev/null || continue ;;
-	*) fail "status $status" ;;
+	*) fail "status $status: $said" ;;
 	esac
 	kept="$kept $n"
 	delete
 	case $status in
 	4 | 5 | 6 | 7) ;;
-	*) fail "status $status for an outdated version" ;;
+	*) fail "status $status for an outdated version: $said" ;;
 	esac
 done
 until all=$(raft-dump -t1m -q --latest -k 'version/*' --format='%k=%d;'); do

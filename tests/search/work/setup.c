@@ -19,21 +19,30 @@
 	"--save=hush save %f\n--load=hush load %f\n--\nperl\n"                 \
 	"cmd/files/share/doc/raftkit/examples/machine/kv.pl\nhush"
 
+static bool
+make_certificate(const struct site *site, const char *name, const char *options)
+{
+	char command[512];
+
+	snprintf(
+		command, sizeof command,
+		"%s/raft-cert client -q --scope=append %s %s/tls %s >/dev/null",
+		site->programs, options, site->dir, name);
+	return system(command) == 0;
+}
+
 /* A worker without -k needs all keys. */
 static bool
-make_certificate(const struct site *site, const struct work *w)
+certify_work(const struct site *site, const struct work *w)
 {
-	char command[512], keys[64] = "";
+	char name[24], keys[64] = "";
 
 	if (!w->is_for_all)
 		snprintf(keys, sizeof keys,
 			 "'--keys=jobs/*,w%" PRIu64 "*,wrote/%" PRIu64 "'",
 			 w->number, w->number);
-	snprintf(command, sizeof command,
-		 "%s/raft-cert client -q --scope=append %s %s/tls w%" PRIu64
-		 " >/dev/null",
-		 site->programs, keys, site->dir, w->number);
-	return system(command) == 0;
+	snprintf(name, sizeof name, "w%" PRIu64, w->number);
+	return make_certificate(site, name, keys);
 }
 
 static void
@@ -96,10 +105,10 @@ setup_open(struct cluster *c, struct site *site)
 		c->quick = c->patient;
 	list_endpoints(c, site);
 	for (w = site->works; c->is_safe && w < site->works + WORKS; w++) {
-		if (!make_certificate(site, w))
+		if (!certify_work(site, w))
 			return false;
 	}
-	return true;
+	return !c->is_safe || make_certificate(site, "deleter", "");
 }
 
 /* Nothing depends on the success: a busy machine may elect another anyway. */
