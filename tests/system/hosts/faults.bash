@@ -78,7 +78,7 @@ fault_loss() {
 # Rate and queue are times, too: they decide whether a probe is late.
 fault_narrow() {
 	narrow 1 $((64 / SCALE)) $((1000 * SCALE))
-	tolerance_is unsure "$UNREACHED|$(of_member 'stalled|behind|catching up')"
+	tolerance_is unsure "$UNREACHED|$(of_member 'stalled|behind|lagging|catching up')"
 }
 
 # The packets of all open connections vanish. New connections work at once.

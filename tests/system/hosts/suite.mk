@@ -12,7 +12,8 @@ FAULTS = $(shell sed -n 's/^fault_\([a-z-]*\)().*/\1/p' tests/system/hosts/fault
 ROLES = leader follower w-leader w-follower witness
 STAY = $(if $(SOME),30,85)
 SCALE = 1
-AT_ONCE = 20
+# With more cells for each core, a verdict takes longer than a restarting member is down.
+AT_ONCE = $(shell echo $$(($$(nproc) * 5)))
 HOSTS_RESULTS = $(abspath $B)/hosts
 
 # A witness has no state machine. No seed repeats a loss of packets, so a sample has none.
