@@ -53,7 +53,8 @@ print_version() {
 	exit
 }
 
-# raft-backup and raft-ship call this first. For --complete, it prints the OPTIONS or the kind of OPERAND.
+# raft-backup and raft-ship call this first. For --complete, it prints the OPTIONS or the
+# kind of OPERAND.
 start_script() { # OPTIONS OPERAND ARG...
 	completions=$1 operand=$2
 	shift 2
