@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "entry/line.h"
 #include "fake_server.h"
@@ -21,6 +22,7 @@ struct member {
 	const char *garbage;  /* Sent instead... */
 	bool is_stranger;     /* ...by somebody else, such as a proxy. */
 	unsigned ends_after;  /* So many reads; 0: never. */
+	unsigned quiet_ms;    /* The next followed log breaks after so long. */
 	unsigned reads;
 	rk_index growth; /* Entries that are appended after each read. */
 	char path[512];  /* Of the last. */
@@ -54,6 +56,17 @@ put_lines(rk_index from, rk_index to, struct bytes *out)
 	}
 }
 
+/* A released member may send no position, and so no data on a quiet log. */
+static enum fake_action
+break_quietly(struct member *m, const struct fake_request *r)
+{
+	dprintf(r->fd, "HTTP/1.1 200 OK\r\nRaft-Node: 1\r\n"
+		       "Transfer-Encoding: chunked\r\n\r\n");
+	usleep(m->quiet_ms * 1000);
+	m->quiet_ms = 0;
+	return FAKE_CUT;
+}
+
 static enum fake_action
 serve(void *user, const struct fake_request *r, struct bytes *out)
 {
@@ -64,6 +77,8 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 	bool breaks;
 
 	m->reads++;
+	if (m->quiet_ms > 0 && query(r->path, "follow=") == 1)
+		return break_quietly(m, r);
 	if (m->ends_after > 0 && m->reads > m->ends_after)
 		return FAKE_CUT;
 	snprintf(m->path, sizeof m->path, "%s", r->path);
@@ -298,6 +313,23 @@ follower_ends_where_it_is_told(void **state)
 }
 
 static void
+follower_reconnects_after_a_silence_longer_than_its_timeout(void **state)
+{
+	struct seen seen = {.stop_after = 0};
+	const struct rk_read what = {.from = 1, .to = 4, .follow = true};
+	struct rk_error err;
+	struct member m;
+	struct rk_client *c = start(&m, 1, 4);
+
+	(void)state;
+	m.quiet_ms = 2500;
+	assert_int_equal(read_log(c, &what, &seen, &err), RK_OK);
+	assert_int_equal(m.quiet_ms, 0);
+	assert_int_equal(seen.count, 4);
+	stop(&m, c);
+}
+
+static void
 caller_may_stop(void **state)
 {
 	struct seen seen = {.stop_after = 2};
@@ -384,6 +416,8 @@ main(void)
 		cmocka_unit_test(range_is_asked_for_as_it_is),
 		cmocka_unit_test(last_counts_what_is_selected),
 		cmocka_unit_test(follower_ends_where_it_is_told),
+		cmocka_unit_test(
+			follower_reconnects_after_a_silence_longer_than_its_timeout),
 		cmocka_unit_test(caller_may_stop),
 		cmocka_unit_test(compacted_start_is_absent),
 		cmocka_unit_test(what_is_no_entry_is_an_error),
