@@ -16,6 +16,7 @@ of_member() { # REGEX
 	printf '%s' "(member|witness) 1\\b[^;]*($1)"
 }
 
+BEHIND='behind|lagging'
 NO_ANSWER='refused|timed out|no answer|no route|unreachable|reset|closed'
 UNREACHED="cannot reach member 1|$(of_member "$NO_ANSWER")"
 
@@ -72,13 +73,13 @@ fault_loss() {
 	narrow 1 100000 100 0 30
 	# Chance decides when such a leader is replaced: see raftkit-limits(7).
 	[ "$LEADER" -ne 1 ] || RESUMED=$((45 * SCALE)) NOTICED=$((60 * SCALE))
-	tolerance_is unsure "$UNREACHED|$(of_member 'stalled|behind|cannot reach')"
+	tolerance_is unsure "$UNREACHED|$(of_member "stalled|$BEHIND|cannot reach")"
 }
 
 # Rate and queue are times, too: they decide whether a probe is late.
 fault_narrow() {
 	narrow 1 $((64 / SCALE)) $((1000 * SCALE))
-	tolerance_is unsure "$UNREACHED|$(of_member 'stalled|behind|lagging|catching up')"
+	tolerance_is unsure "$UNREACHED|$(of_member "stalled|$BEHIND|catching up")"
 }
 
 # The packets of all open connections vanish. New connections work at once.
@@ -187,7 +188,7 @@ fault_read-only() {
 
 fault_slow() {
 	delay_syncs 1s
-	tolerance_is unsure "$(of_member 'disk|behind')"
+	tolerance_is unsure "$(of_member "disk|$BEHIND")"
 }
 
 # ---- process ----
