@@ -25,12 +25,6 @@ sed -i "s/^#define RK_VERSION_NUMBER .*/$(grep '^#define RK_VERSION_NUMBER ' lib
 	"$tree/lib/include/raftkit.h"
 # A test demands that this page lists exactly the metrics of a member.
 cp man/raftkit-metrics.7 "$tree/man"
-# It runs two copies of --resume at once, and would wait for ever; see changed.txt.
-sed -i '/^@test .*repeats no line that a second run has appended/a false' \
-	"$tree/tests/programs/long-pipelines.bats"
-# A cluster that can write nothing was called degraded. Many tests wait for that state.
-sed -i 's/degraded: \(members 1, 2, 3: disk full; \)/no-quorum: \1.*/' \
-	"$tree/tests/programs/cluster-full.bats"
 cp -R "$build/bin" "$build/raftkit.pc" "$build/needed.so" "$there"
 cp -P "$build"/lib/libraftkit.* "$there/lib"
 cp "$build/tests/core-drive" "$there/tests" # It contains the core.

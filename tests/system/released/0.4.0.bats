@@ -110,10 +110,6 @@ drain() { # GROUP STATUS [OPTION...]
 }
 
 @test "0.4.0: a C program for its new functions runs" {
-	local lib
-	lib=$(dirname "$(command -v raft-node)")/../lib
-	${RAFTKIT_CC:-cc} -o program "$BATS_TEST_DIRNAME/program-0.4.0.c" \
-		-I"$BATS_TEST_DIRNAME/../../../lib/include" -L"$lib" -Wl,-rpath,"$lib" -lraftkit
 	serve_alone alone
-	ASAN_OPTIONS=detect_leaks=0 timeout 120 ./program
+	run_c program-0.4.0.c
 }

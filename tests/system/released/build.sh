@@ -21,7 +21,8 @@ if [ ! -e "$tree/done" ]; then
 	}
 	sh tests/tools/deps.sh released >&2
 	rm -rf "$tree"
-	mkdir -p "$tree"
+	mkdir -p "$tree/tests/system/released"
+	touch "$tree/tests/system/released/releases.txt" # tests.mk reads it.
 	git -c safe.directory='*' archive "$commit" Makefile lib cmd tests/tests.mk |
 		tar -x -C "$tree"
 	# Nothing of the make that runs this test; quick to build, not to run.

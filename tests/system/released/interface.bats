@@ -4,8 +4,8 @@
 # line, and each must still be true; there may be more. Of replies, only the names of the
 # fields are compared. exits.txt has exit statuses. interface-5.txt and exits-5.txt have
 # those of a cluster with a witness, jobs, a queue and locks. interface-6.txt and
-# exits-6.txt have what ab0cb360 added, and the files with 0.4.0 in their names what that
-# release added. python.bats checks the facts about Python.
+# exits-6.txt have what ab0cb360 added, and the files with a version in their names what
+# that release added. python.bats checks the facts about Python.
 
 load ../../programs/helpers
 load facts
@@ -42,9 +42,11 @@ options_of() { # PROGRAM
 		raft-setup --complete - | sed 's/^/option raft-setup /'
 		raft-setup --complete '' | sed 's/^/command raft-setup /'
 		raft-setup --complete authority '' | sed 's/^/command raft-setup authority /'
+		raft-ship --complete - | sed 's/^/option raft-ship /'
 	} >>facts
 	has_all 'option|command|setting' interface-6.txt <facts
 	has_all 'option|setting' interface-0.4.0.txt <facts
+	has_all option interface-0.5.0.txt <facts
 }
 
 @test "interface: all alerts, units and shared files have their names" {
@@ -53,6 +55,7 @@ options_of() { # PROGRAM
 	find "$files" ! -type d -printf 'file %P\n' >>facts
 	has_all 'alert|file' interface-6.txt <facts
 	has_all alert interface-0.4.0.txt <facts
+	has_all alert interface-0.5.0.txt <facts
 }
 
 # Ask the leader, which has certificates.
@@ -272,6 +275,10 @@ say_routes_of_0_4_0() {
 		sed -E 's/^\{"next":[0-9]+\}$/line positions=1 {"next":N}/; q'
 }
 
+say_problems() {
+	sed -nE 's/^raftkit_problem\{kind="(.*)",level="(.*)"\} .*/problem \1 \2/p'
+}
+
 @test "interface: all that 0.4.0 has added is there" {
 	SAFE=1 cluster_start 3 "$STEADY"
 	raft-status --wait=healthy
@@ -287,9 +294,25 @@ say_routes_of_0_4_0() {
 		say_routes_of_0_4_0
 		raft-append -J <<<'{}' 2>&1 | jq -r '"json raft-append -J <<<{} 2>1: \(keys[])"'
 		ask GET /metrics | tee metrics | cat - raftkit-work-*.prom | say_metric_names
-		sed -nE 's/^raftkit_problem\{kind="(.*)",level="(.*)"\} .*/problem \1 \2/p' metrics
+		say_problems <metrics
 	} >facts
 	has_all 'route|field|line|json|metric|problem' interface-0.4.0.txt <facts
+}
+
+@test "interface: all that 0.5.0 has added is there" {
+	local -x job
+	local worker
+	cluster_start 1
+	echo line >file
+	job=$(raft-append -k q x)
+	timeout 120 raft-each -q -g g -k q --tries=2 --backoff=1h -- false 3>&- &
+	worker=$!
+	wait_for raft-each -g g --waiting "$job"
+	kill "$worker"
+	wait "$worker" || true
+	exit_as_they_did exits-0.5.0.txt
+	curl -sS "$(url_of 1)/metrics" | say_problems >facts
+	has_all problem interface-0.5.0.txt <facts
 }
 
 @test "interface: each release has its options and a description of its library" {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 
-# Programs for the Python module of 0.3.0 and of 0.4.0 run with this one.
+# Programs for the Python module of each release since 0.3.0 run with this one.
 
 load sample
 load facts
@@ -29,4 +29,10 @@ run_python() { # FILE
 	unpack 0.4.0
 	serve_alone alone
 	run_python program-0.4.0.py
+}
+
+@test "python: a program for the module of 0.5.0 runs" {
+	unpack 0.5.0
+	serve_alone alone
+	run_python program-0.5.0.py
 }
