@@ -41,7 +41,8 @@ static const struct {
 	[WITH_458E4B4] = {"458e4b4", 30},
 	[WITH_3A34355C] = {"3a34355c", 25},
 	[WITH_AB0CB360] = {"ab0cb360", 25},
-	[WITH_6031D54F] = {"6031d54f", 35},
+	[WITH_6031D54F] = {"6031d54f", 25},
+	[WITH_E08E1149] = {"e08e1149", 35},
 	[WITH_NARROW] = {"narrow", 70},
 };
 _Static_assert(LEN(circumstances) == WITH_COUNT, "name every circumstance");
@@ -69,6 +70,9 @@ static const char *const conflicts[][2] = {
 	{"9a102be", "ab0cb360"},
 	{"9a102be", "6031d54f"},
 	{"458e4b4", "6031d54f"},
+	{"9a102be", "e08e1149"},
+	{"458e4b4", "e08e1149"},
+	{"3a34355c", "e08e1149"},
 	/* A leader before 0.4.0 needs fast links. */
 	{"narrow", "9a102be"},
 	{"narrow", "458e4b4"},
@@ -155,7 +159,7 @@ count_releases(const struct plan *p)
 {
 	return (uint64_t)p->with[WITH_9A102BE] + p->with[WITH_458E4B4] +
 	       p->with[WITH_3A34355C] + p->with[WITH_AB0CB360] +
-	       p->with[WITH_6031D54F];
+	       p->with[WITH_6031D54F] + p->with[WITH_E08E1149];
 }
 
 /* All but the nemeses and the circumstances. */
@@ -335,7 +339,7 @@ plan_cluster(const struct plan *p, struct cluster *c, char words[512])
 	c->is_narrow = p->with[WITH_NARROW];
 	c->is_verbose = p->is_verbose;
 	c->members[p->members - 1].is_witness = p->with[WITH_WITNESS];
-	for (i = WITH_9A102BE; i <= WITH_6031D54F; i++) {
+	for (i = WITH_9A102BE; i <= WITH_E08E1149; i++) {
 		if (p->with[i])
 			m++->release = circumstances[i].name;
 	}
