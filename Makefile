@@ -62,10 +62,10 @@ KIND := $(notdir $(CC))-$(KIND)
 endif
 B ?= build/$(KIND)
 
-DEPS = libcurl jansson gnutls libzstd
+DEPS = libcurl jansson gnutls libzstd zlib
 DEPS_LEAST = libcurl >= 7.81 jansson >= 2.13 gnutls >= 3.7 libzstd >= 1.4
 DEPS_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(DEPS) 2>/dev/null)
-DEPS_LIBS := $(shell $(PKG_CONFIG) --libs $(DEPS) 2>/dev/null)
+DEPS_LIBS := $(shell $(PKG_CONFIG) --libs $(filter-out zlib,$(DEPS)) 2>/dev/null)
 # The others are loaded when they are used; see lib/base/lazy.h.
 LINKED_LIBS := $(shell $(PKG_CONFIG) --libs jansson 2>/dev/null) -ldl
 # As root, git refuses the clone of another user, whose Makefile already runs.
@@ -113,6 +113,7 @@ OUR_CFLAGS += -Werror
 endif
 # Only raft-bench calls GnuTLS itself; --as-needed keeps it out of the others.
 GNUTLS_LIBS := $(shell $(PKG_CONFIG) --libs gnutls 2>/dev/null)
+SHIP_LIBS := $(shell $(PKG_CONFIG) --libs libzstd zlib 2>/dev/null)
 PROGRAM_LDFLAGS = -pie -L$B/lib -lraftkit $(GNUTLS_LIBS) -Wl,-z,nodlopen \
 	$(if $(RPATH),-Wl$(comma)-rpath$(comma)'$(RPATH)')
 
@@ -122,7 +123,7 @@ CMD_SRC := $(wildcard cmd/raft-*.c)
 CMD_BIN := $(CMD_SRC:cmd/%.c=$B/bin/%)
 CMD_OBJ := $(patsubst %.c,$B/%.o,$(filter-out $(CMD_SRC),\
 	$(wildcard cmd/*.c cmd/*/*.c lib/records/*.c)) \
-	lib/base/journal.c lib/base/thread.c)
+	$(patsubst %,lib/base/%.c,crc32c hash journal mem path thread))
 CMD_SH := $(patsubst cmd/%.sh,$B/bin/%,$(wildcard cmd/raft-*.sh))
 MAN := $(wildcard man/*.[1-9])
 SO = $B/lib/libraftkit.so.0
@@ -197,6 +198,7 @@ $(CMD_A): $(CMD_OBJ)
 	$(call begin,AR)
 	$Qrm -f $@ && ar rcs $@ $^
 
+$B/bin/raft-ship: PROGRAM_LDFLAGS += $(SHIP_LIBS)
 $B/bin/%: $B/cmd/%.o $(CMD_A) $(SO)
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $< $(CMD_A) $(PROGRAM_LDFLAGS)

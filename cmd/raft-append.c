@@ -8,12 +8,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "append/batch.h"
 #include "append/input.h"
 #include "append/resume.h"
 #include "append/text.h"
 #include "raftkit_machine.h"
 #include "records/date.h"
+#include "shared/batch.h"
 #include "shared/cmd.h"
 #include "shared/hints.h"
 #include "shared/progress.h"

@@ -2,7 +2,7 @@
 #
 # A suite that needs more than this has a directory with a suite.mk of its own.
 
-PRELOADED = $B/tests/unwatched.so $B/tests/skewed.so $B/tests/metered.so
+PRELOADED = $B/tests/unwatched.so $B/tests/skewed.so $B/tests/metered.so $B/tests/halted.so
 TOOL_SRC := $(filter-out $(PRELOADED:$B/tests/%.so=tests/tools/%.c),$(wildcard tests/tools/*.c))
 TOOL_BIN := $(TOOL_SRC:tests/tools/%.c=$B/tests/%) $(PRELOADED)
 DRIVE_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/tools/drive/*.c))

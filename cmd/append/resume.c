@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "append/expired.h"
 #include "append/text.h"
+#include "shared/expired.h"
 
 /* ---- hashes of the input ---- */
 
@@ -101,18 +101,6 @@ resume_save(struct resume *r, struct rk_error *err)
 	return err->code;
 }
 
-/* The session for the entries after the first `before`. Every run that
- * continues a file there finds the same one. */
-static void
-name_successor(const struct resume_file *f, uint64_t before, char id[17])
-{
-	const struct rk_data name = {f->session, strlen(f->session)};
-
-	snprintf(id, 17, "%016" PRIx64,
-		 (hash_add(RESUME_EMPTY_HASH + f->replaced, &name) ^ before) *
-			 HASH_PRIME);
-}
-
 /* Set the session and the first number of the next batch. */
 static void
 number(struct resume *r, struct rk_batch *batch)
@@ -123,7 +111,8 @@ number(struct resume *r, struct rk_batch *batch)
 	batch->first_seq = f->acknowledged + 1 - f->before;
 	if (f->path == NULL || (f->before == 0 && f->replaced == 0))
 		return;
-	name_successor(f, f->before, r->successor);
+	expired_name_successor(f->session, f->replaced, f->before,
+			       r->successor);
 	batch->session = r->successor;
 }
 
@@ -159,7 +148,8 @@ may_succeed(const struct resume *r, struct rk_client *client,
 
 	if (f->acknowledged == f->before || f->path == NULL)
 		return f->acknowledged > f->before && r->is_own;
-	name_successor(f, f->acknowledged, successor);
+	expired_name_successor(f->session, f->replaced, f->acknowledged,
+			       successor);
 	return expired_ends_at(client, batch->session,
 			       f->acknowledged - f->before, successor);
 }

@@ -44,6 +44,8 @@ struct cmd_spec {
 	int failure;
 	/* What follows the first argument is a command with its own options. */
 	bool runs_command;
+	/* It may need no cluster, and calls cmd_check_key_file() itself. */
+	bool connects_late;
 };
 
 /* The largest id, index, or sequence number. */

@@ -678,18 +678,18 @@ refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 /* ---- handling options ---- */
 
 /* Suggest -k if the program has that option, and --key names no file. */
-static void
-check_key_file(const struct cmd *c, const struct option_set *o)
+void
+cmd_check_key_file(const struct cmd *c)
 {
+	const char *path = c->tls.key;
 	char word[256];
 
-	if (strchr(o->letters, 'k') != NULL && optarg[0] != '\0' &&
-	    access(optarg, F_OK) < 0)
+	if (path != NULL && path[0] != '\0' && access(path, F_OK) < 0)
 		cmd_usage(c,
 			  "--key=%s: %s; --key names a TLS private key; for "
 			  "the key of an entry, use -k %s",
-			  optarg, strerror(errno),
-			  rk_shell_word(optarg, word, sizeof word));
+			  path, strerror(errno),
+			  rk_shell_word(path, word, sizeof word));
 }
 
 /* Returns false if the option is one of the program's own. */
@@ -704,8 +704,9 @@ handle_common(struct cmd *c, const struct option_set *o, int option)
 		return false;
 	if (commons[i].at != 0) {
 		store(c, i, optarg);
-		if (option == OPTION_KEY)
-			check_key_file(c, o);
+		if (option == OPTION_KEY && strchr(o->letters, 'k') != NULL &&
+		    !c->spec->connects_late)
+			cmd_check_key_file(c);
 	} else if (option == 't') {
 		c->client.timeout_ms = cmd_duration_ms(c, "--timeout", optarg);
 		c->has_timeout = true;

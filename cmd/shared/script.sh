@@ -53,7 +53,7 @@ print_version() {
 	exit
 }
 
-# raft-backup and raft-ship call this first. For --complete, it prints the OPTIONS or the
+# raft-backup calls this first. For --complete, it prints the OPTIONS or the
 # kind of OPERAND.
 start_script() { # OPTIONS OPERAND ARG...
 	completions=$1 operand=$2

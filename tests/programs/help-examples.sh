@@ -50,7 +50,7 @@ make_host() {
 
 make_files() {
 	local command
-	seq 3 | tee load.txt jobs.txt notes >/var/log/syslog
+	seq 3 | tee load.txt jobs.txt notes app-1.log >/var/log/syslog
 	printf 'report:\n' >Makefile
 	printf '#!/bin/sh\ncat >/dev/null\ntouch /srv/called\n' >/srv/command
 	for command in deploy.sh install-cfg job migrate serve set-backends \
@@ -157,6 +157,7 @@ proof_of() { # EXAMPLE
 	case $1 in
 	*'raft-node serve'*) echo is_serving ;;
 	*'raft-dump -f'*) echo is_following ;;
+	*'raft-ship -f'*) echo raft-dump --latest -k app ;;
 	*raft-each*--failed*) ;;
 	*raft-each*gzip*) echo test -e notes.gz ;;
 	*raft-each*) echo test -e /srv/called ;;

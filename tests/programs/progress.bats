@@ -50,6 +50,17 @@ left_over() {
 	kill "$terminal"
 }
 
+@test "progress: raft-ship shows how much of a log is in" {
+	cluster_start 1
+	seq 100000 >input
+	raft-cluster pause all
+	on_terminal 'raft-ship --state=state input'
+	wait_for grep -aE 'shipping: 0%, .* of 575' screen
+	raft-cluster resume all
+	wait "$terminal"
+	fails left_over
+}
+
 @test "progress: a cluster that ends slowly says which member is awaited" {
 	mkdir c
 	echo 1 http://127.0.0.1:7400 >c/members

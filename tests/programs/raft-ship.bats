@@ -1,38 +1,7 @@
 #!/usr/bin/env bats
-# raft-ship with files that the test rotates. ship-logrotate.bats has the real programs.
+# raft-ship with files that the test rotates. The files ship-*.bats have more.
 
-load helpers
-
-setup() {
-	cd "$BATS_TEST_TMPDIR" || return
-	cluster_start 1
-}
-
-ship() { # [OPTION...]
-	raft-ship -k app --state=state "$@" "${LOG:-app.log}"
-}
-
-has_shipped() { # TEXT
-	[ "$(raft-dump -k app --raw | xargs)" = "$1" ]
-}
-
-# Rotate as logrotate does with `create'. Times of files differ only after some milliseconds.
-rotate() {
-	local n
-	for n in 3 2 1; do
-		[ ! -e "app.log.$n" ] || mv "app.log.$n" "app.log.$((n + 1))"
-	done
-	mv app.log app.log.1
-	sleep 0.02
-	: >app.log
-}
-
-# Have the programs that read files or ask the cluster fail.
-forbid_reading() {
-	mkdir bin
-	ln -s /bin/false bin/dd
-	RAFT_ENDPOINTS=unix:nobody PATH=$PWD/bin:$PATH "$@"
-}
+load ship
 
 @test "raft-ship: it appends what is new in a file and its rotated files, oldest first" {
 	local n
@@ -51,12 +20,15 @@ forbid_reading() {
 	has_shipped '1 2 3 4 5 6'
 }
 
+# bats test_tags=full
 @test "raft-ship: a run with nothing new reads no log file and makes no request" {
 	echo 1 >app.log
 	rotate
 	printf '2\nhalf' >app.log
 	ship
-	forbid_reading ship
+	needs_strace
+	ASAN_OPTIONS=detect_leaks=0 strace -o calls raft-ship -k app --state=state app.log
+	fails grep -E '^(open.*/app\.log(\.1)?"|connect|write|rename)' calls
 }
 
 @test "raft-ship: a line without a newline waits for its end, or for a newer file" {
@@ -76,15 +48,15 @@ forbid_reading() {
 	has_shipped '1 two three 4'
 }
 
-@test "raft-ship: it says once that a file was compressed too early, and goes on" {
+@test "raft-ship: it says once that it cannot read a compression, and goes on" {
 	echo 1 >app.log
 	ship
 	echo lost >>app.log
 	rotate
-	gzip app.log.1
+	xz app.log.1
 	echo 2 >app.log
 	run -3 ship
-	[[ $output == *'lines may be missing'*delaycompress* ]]
+	[[ $output == *'lines may be missing'*app.log.1.xz*delaycompress* ]]
 	ship
 	has_shipped '1 2'
 }
@@ -97,7 +69,7 @@ forbid_reading() {
 		rotate
 		rm -f app.log.2
 		ship
-		[ "$(find state -type f | wc -l)" -le 8 ]
+		[ "$(grep -c ^path state/*/state)" -le 5 ]
 	done
 	has_shipped '1 2 3 4 5 6'
 }
@@ -116,17 +88,189 @@ forbid_reading() {
 	has_shipped '1 2 3 4'
 }
 
-@test "raft-ship: it names copytruncate, and ships no copy" {
+@test "raft-ship: a finished file may be compressed with anything" {
+	echo 1 >app.log
+	rotate
+	echo 2 >app.log
+	ship
+	xz app.log.1
+	ship_silently
+}
+
+@test "raft-ship: it says once that a file was truncated or moved away, and goes on" {
+	echo 1 | tee other.log >app.log
+	touch -d '1 second' app.log
+	ship
+	echo other >>other.log
+	echo 2 >app.log
+	run -3 ship
+	[[ $output == *'lines may be missing'*/app.log* ]]
+	mkdir old
+	mv app.log old
+	echo 3 >app.log
+	run -3 ship
+	ship_silently
+	has_shipped '1 2 3'
+}
+
+@test "raft-ship: a copy that is shorter than what was shipped repeats nothing" {
+	local count
+	for count in 0 2 5000; do
+		rm -f app.log.1
+		seq "$count" | tee -a all >>app.log
+		cp app.log copy
+		echo "late $count" | tee -a all >>app.log
+		ship
+		mv copy app.log.1
+		: >app.log
+		ship_silently
+	done
+	raft-dump --raw | cmp - all
+}
+
+@test "raft-ship: a copy that stays is reported once, and never shipped" {
 	echo 1 >app.log
 	ship
-	cp app.log app.log.1
-	run -3 ship
-	[[ $output == *'app.log.1 is not shipped'*copytruncate* ]]
-	printf '2\n3\n' >app.log
-	run -3 ship
-	[[ $output == *'app.log was truncated'*copytruncate* ]]
+	cp app.log app.log.20270101
+	ship_silently
+	run -3 skewed 1 raft-ship -k app --state=state app.log
+	[[ $output == *'app.log.20270101 is not shipped: it is a copy'* ]]
+	rotate
+	echo 2 >app.log
+	ship_silently
+	rm app.log.1
+	ship_silently
+	has_shipped '1 2'
+}
+
+@test "raft-ship: a new rotated file may equal the beginning of an earlier one" {
+	seq 2 >app.log
 	ship
-	has_shipped '1 2 3'
+	rotate
+	seq 1 >app.log
+	rotate
+	echo 3 >app.log
+	ship_silently
+	has_shipped '1 2 1 3'
+}
+
+@test "raft-ship: each file of a log may have the same line" {
+	for _ in {1..4}; do
+		echo ok >>app.log
+		ship_silently
+		rotate
+		gzip -f app.log.1
+	done
+	has_shipped 'ok ok ok ok'
+}
+
+@test "raft-ship: it finds the files of several rotations under each kind of name" {
+	local form n=0 name
+	for form in app.log.%s app.log-2027010%s app.%s.log app-2027-01-0%sT10-00-00.000.log \
+		app-%s.log saved_%s; do
+		echo $((++n)) >>app.log
+		ship_silently
+		for name in "${form/\%s/1}" "${form/\%s/2}" "${form/\%s/3}"; do
+			sleep 0.02
+			echo $((++n)) >>app.log
+			mv app.log "$name"
+			gzip "$name"
+		done
+	done
+	ship_silently
+	has_shipped "$(seq -s ' ' "$n")"
+}
+
+@test "raft-ship: other logs with similar names are not shipped" {
+	echo 1 >app.log
+	ship
+	rotate
+	echo other | tee app-2.log app-8080.log app-10.0.0.1.log app-error.log >app.log.lock
+	ship_silently
+	has_shipped 1
+}
+
+@test "raft-ship: archives from before the first run stay skipped under new names" {
+	echo old | gzip >app.log.2.gz
+	echo older >app-2026-01-01.log
+	echo 1 >app.log
+	ship
+	mv app.log.2.gz app.log.3.gz
+	gunzip app.log.3.gz
+	gzip app-2026-01-01.log
+	rotate
+	echo 2 >app.log
+	ship_silently
+	has_shipped '1 2'
+}
+
+@test "raft-ship: a damaged archive is reported, and none of its bytes is shipped" {
+	touch app.log
+	ship
+	seq 100000 | gzip | head -c -8 >app.log.1.gz
+	echo 1 >app.log
+	run -3 skewed 1 raft-ship -k app --state=state app.log
+	[[ $output == *'app.log.1.gz: it cannot be decompressed'* ]]
+	ship_silently
+	has_shipped 1
+}
+
+@test "raft-ship: any bytes stay data, without a message" {
+	printf '\0a\r\n\xff\n\n\0\0b\n' >app.log
+	ship_silently
+	raft-dump --raw | cmp - app.log
+}
+
+@test "raft-ship: all spellings of a path share a state" {
+	mkdir logs
+	ln -s logs link
+	for LOG in link/app.log logs/app.log ./logs//app.log "$PWD/logs/../link/app.log"; do
+		echo x >>logs/app.log
+		ship_silently
+	done
+	has_shipped 'x x x x'
+}
+
+@test "raft-ship: FILE may be a link that is turned to each new file" {
+	local n
+	mkdir logs
+	for n in 1 2 3 4; do
+		sleep 0.02
+		echo "$n" >"logs/$n.log"
+		ln -sf "logs/$n.log" app.log
+		[[ $n == [23] ]] || ship_silently
+	done
+	has_shipped '1 2 3 4'
+}
+
+@test "raft-ship: a second key with the same state gets a warning" {
+	echo 1 >app.log
+	ship
+	run -0 raft-ship -k second --state=state app.log
+	[[ $output == *"with the key 'app'"*'another --state' ]]
+}
+
+@test "raft-ship: a damaged state is named, and the advice works" {
+	echo 1 >app.log
+	ship
+	sed -i '1s/state 1/state 2/' state/*/state
+	run -9 ship
+	[[ $output == *'unknown version 2'* ]]
+	sed -i '1s/state 2/state 1/; s/^0 0 2 /0 0 1 /' state/*/state
+	run -9 ship
+	[[ $output == *'/state is damaged'* ]]
+	eval "${output##*: }"
+	ship
+	has_shipped '1 1'
+}
+
+# bats test_tags=full
+@test "raft-ship: it syncs the log, then saves the batch, and then sends it" {
+	needs_strace
+	ship
+	echo 1 >app.log
+	ASAN_OPTIONS=detect_leaks=0 strace -y -o calls raft-ship -k app --state=state app.log
+	[[ $(<calls) == *'fdatasync('*'/app.log>'*'fsync('*'/new>'*rename*'fsync('*'"POST '* ]]
 }
 
 @test "raft-ship: a line above the limit is split, with one warning" {
@@ -147,32 +291,16 @@ forbid_reading() {
 	raft-dump --raw | cmp - <(seq -f %0999.0f 20000 && echo last)
 }
 
-@test "raft-ship: after an hour without lines it begins a new session" {
-	printf '1\n2' >app.log
-	ship
-	touch -d '2 hours ago' state/*/*.note
-	echo >>app.log
-	ship
-	echo 3 >>app.log
-	ship
-	raft-dump -J | holds -s '.[0].session != .[1].session and .[1].session == .[2].session'
-	has_shipped '1 2 3'
-}
-
-@test "raft-ship: a locale with a decimal comma changes nothing" {
-	mkdir locales
-	printf '%s\n' LC_NUMERIC 'decimal_point ","' 'thousands_sep ""' 'grouping -1' \
-		'END LC_NUMERIC' >comma
-	printf '%s\n' '<code_set_name> ASCII' CHARMAP '<U002C> \x2c' 'END CHARMAP' >charmap
-	localedef -c -i ./comma -f ./charmap locales/comma 2>/dev/null || true
+@test "raft-ship: a host that is put back to a snapshot ships its new lines" {
 	echo 1 >app.log
-	unset LC_ALL
-	[[ $(LOCPATH=$PWD/locales LC_NUMERIC=comma stat -c %.9Y app.log) == *,* ]] ||
-		skip 'localedef cannot make a locale'
-	LOCPATH=$PWD/locales LC_NUMERIC=comma ship
+	ship
+	cp -a state snapshot
 	echo 2 >>app.log
 	ship
-	has_shipped '1 2'
+	cp -a snapshot/. state
+	printf '1\n3\n' >app.log
+	ship
+	has_shipped '1 2 3'
 }
 
 @test "raft-ship: a file may come later, have an odd name, and share the state" {

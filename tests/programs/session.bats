@@ -2,6 +2,7 @@
 # An entry with a number in a session is applied once, whatever happens.
 
 load helpers
+load sessions
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
@@ -67,34 +68,6 @@ answers_again() { # URL INDEX
 	curl -sS -D headers -H 'Idempotency-Key: s/1' --data-binary one \
 		"$1/v1/log" >body
 	replayed && [ "$(index)" = "$2" ]
-}
-
-# Begin COUNT sessions, each with one entry: requests queue on a few
-# connections, or it would take minutes.
-begin_sessions() { # COUNT
-	local url job
-	url=$(raft-status --leader)
-	for job in 0 1 2 3 4 5 6 7; do
-		seq "$job" 8 $(($1 - 1)) | awk '{
-			printf "POST /v1/log HTTP/1.1\r\nHost: localhost\r\n" \
-				"Idempotency-Key: many-%d/1\r\n" \
-				"Content-Length: 1\r\n\r\nx", $1
-		} END {
-			printf "GET /livez HTTP/1.1\r\nHost: localhost\r\n" \
-				"Connection: close\r\n\r\n"
-		}' >"requests.$job"
-		send_all "$url" "requests.$job" &
-	done
-	wait
-}
-
-send_all() { # URL FILE
-	local address=${1#http://}
-	exec 5<>"/dev/tcp/${address%:*}/${address#*:}"
-	cat "$2" >&5 &
-	cat <&5 >"$2.replies"
-	wait $!
-	exec 5>&-
 }
 
 @test "C1: a retry after a lost answer has the same answer, wherever" {

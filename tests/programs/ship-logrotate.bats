@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
-# raft-ship beside the real logrotate, while runs and leaders are killed.
+# raft-ship beside the real logrotate, svlogd and rsync, while runs and leaders are killed.
 
-load helpers
+load ship
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
@@ -20,14 +20,10 @@ rotate() {
 	logrotate -f -s status conf
 }
 
-ship() {
-	raft-ship --state=state app.log
-}
-
 # Start a run, and kill it, or all its processes, at any moment.
 ship_and_kill() {
-	setsid raft-ship --state=state app.log 2>>said 3>&- &
-	sleep "0.$(printf %03d $((RANDOM % 300)))"
+	setsid raft-ship -k app --state=state app.log 2>>said 3>&- &
+	sleep "0.$(printf %03d $((RANDOM % 30)))"
 	case $((RANDOM % 3)) in
 	0) kill -9 -- "-$!" || true ;;
 	1) kill -9 "$!" || true ;;
@@ -38,6 +34,7 @@ ship_and_kill() {
 storm() { # [sure]
 	local round
 	cluster_start 3
+	ship
 	for round in {1..8}; do
 		seq "${round}0000" "${round}0999" | tee -a all >>app.log
 		ship_and_kill
@@ -73,16 +70,81 @@ storm() { # [sure]
 	storm sure
 }
 
-@test "raft-ship: with copytruncate, it exits 3, and appends no line twice" {
-	configure copytruncate 'rotate 2'
+# Debian's directives for these packages, with the `create' of its logrotate.conf.
+POSTGRESQL=(create 'rotate 10' copytruncate delaycompress compress notifempty missingok)
+APT=(create 'rotate 12' compress missingok notifempty)
+NGINX=('create 0640' 'rotate 14' compress delaycompress notifempty missingok)
+
+@test "raft-ship: with Debian's rotation for PostgreSQL, each line is appended once and in order" {
+	configure "${POSTGRESQL[@]}"
+	storm
+}
+
+@test "raft-ship: with Debian's rotation for apt, each line is appended once and in order" {
+	configure "${APT[@]}"
+	storm
+}
+
+@test "raft-ship: with Debian's rotation for nginx, each line is appended once and in order" {
+	configure "${NGINX[@]}"
+	storm
+}
+
+has_all() {
+	raft-dump --raw | cmp - all
+}
+
+@test "raft-ship -f: beside copytruncate and a busy writer, it ships all that the files have, once" {
+	local writer
+	configure "${POSTGRESQL[@]}"
 	cluster_start 1
-	seq 3 >>app.log
 	ship
-	rotate
-	seq 4 9 >>app.log
-	run -3 ship
-	[[ $output == *copytruncate* ]]
-	rotate
-	run -3 ship
-	raft-dump --raw | cmp - <(seq 9)
+	follow
+	perl -e '$| = 1; print ++$n, "\n" and select "", "", "", 0.0005 until -e "stop" or $n > 1e5' \
+		>>app.log 3>&- &
+	writer=$!
+	for _ in {1..9}; do
+		sleep "0.$((RANDOM % 4))"
+		rotate
+	done
+	touch stop
+	wait "$writer"
+	stop_following
+	ship
+	raft-dump --raw >got
+	sort -c -n -u got
+	prints_nothing comm -13 <(sort got) <(zcat -f app.log* | sort)
+	prints_nothing cat said
+}
+
+@test "raft-ship -f: it follows svlogd, with and without a processor that compresses" {
+	local round
+	cluster_start 1
+	mkdir log
+	printf 's20000\nn0\n' >log/config
+	LOG=log/current
+	ship
+	follow -q
+	for round in {1..8}; do
+		((round != 5)) || echo '!gzip' >>log/config
+		seq "${round}0000" "${round}9999" | tee -a all | svlogd log
+		sleep "0.$((RANDOM % 3))"
+	done
+	wait_for has_all
+	prints_nothing cat said
+}
+
+@test "raft-ship: it follows a log that rsync fetches with its rotated files" {
+	local round
+	configure "${NGINX[@]}"
+	cluster_start 1
+	LOG=mirror/app.log
+	for round in {1..9}; do
+		seq "${round}000" "${round}999" | tee -a all >>app.log
+		((round % 3 > 0)) || rotate
+		sleep 0.02
+		rsync -a --ignore-times app.log* mirror/
+		ship_silently
+	done
+	has_all
 }

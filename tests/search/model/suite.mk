@@ -5,7 +5,7 @@ MODEL_BIN = $B/tests/model-call $B/tests/model-resume
 MODEL_call = $(patsubst %,$B/tests/search/model/%.o,call choices) \
 	$(patsubst %,$B/lib/client/client_%.o,attempt call failure) $(LIB_A)
 MODEL_resume = $(patsubst %,$B/tests/search/model/%.o,resume resume_files choices) \
-	$(patsubst %,$B/cmd/append/%.o,expired input resume resume_file) $(CMD_A) $(LIB_A)
+	$(patsubst %,$B/cmd/append/%.o,input resume resume_file) $(CMD_A) $(LIB_A)
 
 # A model replaces each function NAME for which it defines __wrap_NAME.
 replaced = $(shell sed -n 's/^__wrap_\([a-z_]*\).*/-Wl,--wrap=\1/p' tests/search/model/$1*.c)

@@ -10,7 +10,8 @@ RELEASED = $(MAIN_RELEASED) $(patsubst %,tests/system/released/%,$(if $(SANITIZE
 # These run the released programs, which they build from this repository's history.
 MIXED = $(patsubst %,tests/system/released/%.bats,upgrade encrypt programs workers witness \
 	authors rights version-5-mixed version-6-mixed keep restore downgrade) \
-	tests/system/released/0.4.0-mixed.sh tests/system/released/0.5.0-mixed.sh
+	tests/system/released/0.4.0-mixed.sh tests/system/released/0.5.0-mixed.sh \
+	tests/system/released/ship-upgrade.bats
 
 check-released check-mixed:
 	@sh tests/tools/deps.sh build test full released

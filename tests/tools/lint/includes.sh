@@ -54,7 +54,7 @@ bad() {
 		own=${own#raft-}
 		own=${own%%[/.]*}
 		bad '^#include "' "$file" \
-			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z_]+|records/[a-z_]+|base/(journal|thread))\.h\""
+			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z_]+|records/[a-z_]+|base/(crc32c|hash|journal|mem|path|thread))\.h\""
 	done
 	# cmd/status and lib/status share their prefix.
 	for file in lib/status/*.h; do
@@ -65,7 +65,7 @@ bad() {
 		bad '#include <jansson' "$files" '^lib/(base/json|(wire|status)/codec)'
 		bad '#include <sys/epoll' "$(git ls-files 'lib/*.[ch]')" '^lib/base/poller'
 		bad '#include <curl' "$files" '^lib/wire/lazy_curl\.h:'
-		bad '#include <zstd' "$files" '^lib/wire/compress\.c:'
+		bad '#include <zstd' "$files" '^(lib/wire/compress|cmd/ship/file)\.c:'
 		bad '#include "wire/lazy_curl' "$files" '^lib/wire/outbound'
 		bad '#include "tls/lazy_gnutls' "$files" '^lib/tls/'
 		# The load of raft-bench has connections of its own.

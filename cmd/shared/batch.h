@@ -4,8 +4,8 @@
  * batches follow the time that requests take. The shortest time stands for the
  * round trip and the disks, which smaller batches would not shorten. */
 
-#ifndef APPEND_BATCH_H
-#define APPEND_BATCH_H
+#ifndef SHARED_BATCH_H
+#define SHARED_BATCH_H
 
 #include <stddef.h>
 #include <stdint.h>
@@ -21,4 +21,4 @@ struct batch_size {
 /* A request of `bytes` was answered after `took_ms`. */
 void batch_size_note(struct batch_size *b, uint64_t bytes, uint64_t took_ms);
 
-#endif /* APPEND_BATCH_H */
+#endif /* SHARED_BATCH_H */

@@ -1,7 +1,9 @@
 /* expired.c - find in the log what a session that has expired has appended. */
 
-#include "append/expired.h"
+#include "shared/expired.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "raftkit_keys.h"
@@ -94,4 +96,27 @@ expired_ends_at(struct rk_client *client, const char *session, uint64_t number,
 
 	return search(client, &s) && s.number == number &&
 	       (!s.has_successor || is_remembered(client, successor));
+}
+
+uint64_t
+expired_last_number(struct rk_client *client, const char *session)
+{
+	struct search s = {.session = session, .successor = ""};
+
+	return search(client, &s) ? s.number : 0;
+}
+
+/* FNV-1a. Saved files depend on the result. */
+void
+expired_name_successor(const char *session, uint64_t replaced, uint64_t before,
+		       char id[17])
+{
+	const uint64_t prime = UINT64_C(0x100000001b3);
+	uint64_t hash = UINT64_C(0xcbf29ce484222325) + replaced;
+	size_t len;
+
+	for (len = 0; session[len] != '\0'; len++)
+		hash = (hash ^ (unsigned char)session[len]) * prime;
+	snprintf(id, 17, "%016" PRIx64,
+		 (((hash ^ len) * prime) ^ before) * prime);
 }

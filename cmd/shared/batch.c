@@ -1,6 +1,6 @@
 /* batch.c - how many bytes of input to send in one request. */
 
-#include "append/batch.h"
+#include "shared/batch.h"
 
 #define GOAL_MS 500
 

@@ -1,0 +1,370 @@
+/* file.c - the content of one log file, whether it is plain or compressed. */
+
+#include "ship/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <zlib.h>
+#include <zstd.h>
+
+#include "base/hash.h"
+#include "base/mem.h"
+
+/* musl has statx() only from 1.2.5 on. */
+#ifndef STATX_BTIME
+#include <linux/stat.h>
+#define statx(...) syscall(SYS_statx, __VA_ARGS__)
+#endif
+
+#define CHUNK_BYTES 65536
+
+struct reader {
+	int fd;
+	int64_t at; /* Bytes that were decompressed. */
+	gzFile gzip;
+	ZSTD_DCtx *zstd;
+	bool is_in_frame;
+	ZSTD_inBuffer in;
+	char input[CHUNK_BYTES];
+	char skipped[CHUNK_BYTES];
+};
+
+/* ---- names and stamps ---- */
+
+size_t
+file_plain_len(const char *name)
+{
+	static const char *const suffixes[] = {
+		".gz",  ".zst",  ".zstd", ".xz", ".bz2", ".lz4", ".lz",
+		".lzo", ".lzma", ".zip",  ".7z", ".br",  ".Z"};
+	const char *dot = strrchr(name, '.');
+	size_t i;
+
+	for (i = 0; dot != NULL && i < LEN(suffixes); i++) {
+		if (strcmp(dot, suffixes[i]) == 0)
+			return (size_t)(dot - name);
+	}
+	return strlen(name);
+}
+
+bool
+file_is_archive_name(const char *name)
+{
+	return name[file_plain_len(name)] != '\0';
+}
+
+static int64_t
+in_ns(struct statx_timestamp t)
+{
+	return (int64_t)((uint64_t)t.tv_sec * SECOND_NS + t.tv_nsec);
+}
+
+static bool
+describe(struct file *f, int fd, const char *path)
+{
+	struct statx x = {0};
+
+	if (statx(fd, path, AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_BTIME,
+		  &x) < 0)
+		return false;
+	f->stamp = (struct stamp){
+		x.stx_ino, x.stx_mask & STATX_BTIME ? in_ns(x.stx_btime) : 0,
+		(int64_t)x.stx_size, in_ns(x.stx_mtime)};
+	f->device = (uint64_t)x.stx_dev_major << 32 | x.stx_dev_minor;
+	f->ctime_ns = in_ns(x.stx_ctime);
+	errno = ENOENT;
+	return S_ISREG(x.stx_mode);
+}
+
+bool
+file_init(struct file *f, const char *path, enum naming naming)
+{
+	*f = (struct file){.naming = naming, .length = -1};
+	if (!describe(f, AT_FDCWD, path))
+		return false;
+	f->path = mem_strdup(path);
+	f->name = strrchr(f->path, '/') + 1;
+	return true;
+}
+
+void
+file_close(struct file *f)
+{
+	file_release(f);
+	mem_free(f->path);
+	mem_free(f->head);
+}
+
+/* ---- reading ---- */
+
+static bool
+fail(struct file *f, int error)
+{
+	if (f->error == 0)
+		f->error = error;
+	return false;
+}
+
+static bool
+open_reader(struct file *f)
+{
+	struct file now;
+	int fd;
+
+	if (f->error != 0 || f->reader != NULL)
+		return f->error == 0;
+	fd = open(f->path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	if (fd < 0)
+		return fail(f, errno == ENOENT ? ESTALE : errno);
+	if (!describe(&now, fd, "") || now.stamp.inode != f->stamp.inode ||
+	    now.stamp.birth_ns != f->stamp.birth_ns) {
+		close(fd);
+		return fail(f, ESTALE);
+	}
+	f->reader = mem_alloc(1, sizeof *f->reader);
+	f->reader->fd = fd;
+	return true;
+}
+
+void
+file_release(struct file *f)
+{
+	if (f->reader == NULL)
+		return;
+	if (f->reader->gzip != NULL)
+		gzclose(f->reader->gzip);
+	else
+		close(f->reader->fd);
+	ZSTD_freeDCtx(f->reader->zstd);
+	mem_free(f->reader);
+	f->reader = NULL;
+}
+
+static size_t
+read_plain(struct file *f, int64_t at, char *to, size_t len)
+{
+	size_t done = 0;
+	ssize_t n = 0;
+
+	while (done < len && (n = pread(f->reader->fd, to + done, len - done,
+					at + (int64_t)done)) > 0)
+		done += (size_t)n;
+	if (n < 0)
+		fail(f, errno);
+	return done;
+}
+
+static size_t
+read_gzip(struct file *f, char *to, size_t len)
+{
+	struct reader *r = f->reader;
+	int n, code;
+
+	if (r->gzip == NULL && (r->gzip = gzdopen(r->fd, "r")) == NULL)
+		abort();
+	n = gzread(r->gzip, to, (unsigned)len);
+	gzerror(r->gzip, &code);
+	if (n < (int)len && code != Z_OK)
+		fail(f, code == Z_ERRNO ? EIO : EBADMSG);
+	return n > 0 ? (size_t)n : 0;
+}
+
+static size_t
+read_zstd(struct file *f, char *to, size_t len)
+{
+	struct reader *r = f->reader;
+	ZSTD_outBuffer out = {to, len, 0};
+
+	if (r->zstd == NULL && (r->zstd = ZSTD_createDCtx()) == NULL)
+		abort();
+	while (out.pos < len && f->error == 0) {
+		const size_t before = out.pos;
+		size_t rc;
+
+		if (r->in.pos == r->in.size) {
+			const ssize_t n = read(r->fd, r->input, CHUNK_BYTES);
+
+			if (n < 0)
+				fail(f, errno);
+			if (n < 0 || (n == 0 && !r->is_in_frame))
+				break;
+			r->in = (ZSTD_inBuffer){r->input, (size_t)n, 0};
+		}
+		rc = ZSTD_decompressStream(r->zstd, &out, &r->in);
+		r->is_in_frame = rc != 0;
+		if (ZSTD_isError(rc) || (r->in.size == 0 && out.pos == before))
+			fail(f, EBADMSG);
+	}
+	return out.pos;
+}
+
+static bool
+is_stream(const struct file *f)
+{
+	return f->packing == PACKING_GZIP || f->packing == PACKING_ZSTD;
+}
+
+static size_t
+read_stream(struct file *f, char *to, size_t len)
+{
+	const size_t n = f->packing == PACKING_GZIP ? read_gzip(f, to, len)
+						    : read_zstd(f, to, len);
+
+	f->reader->at += (int64_t)n;
+	return n;
+}
+
+/* False: the stream ends before `at`. */
+static bool
+skip_to(struct file *f, int64_t at)
+{
+	while (f->reader->at < at) {
+		const int64_t left = at - f->reader->at;
+		const size_t len =
+			left < CHUNK_BYTES ? (size_t)left : CHUNK_BYTES;
+
+		if (read_stream(f, f->reader->skipped, len) < len)
+			return false;
+	}
+	return true;
+}
+
+size_t
+file_read(struct file *f, int64_t offset, char *to, size_t len)
+{
+	const int64_t at = f->nul_bytes + offset;
+
+	if (f->reader != NULL && f->reader->at > at)
+		file_release(f);
+	if (len == 0 || !open_reader(f))
+		return 0;
+	if (!is_stream(f))
+		return read_plain(f, at, to, len);
+	return skip_to(f, at) ? read_stream(f, to, len) : 0;
+}
+
+/* The bytes decide, as svlogd gives a compressed file no suffix. */
+static enum packing
+read_packing(struct file *f)
+{
+	char magic[10] = "";
+
+	if (f->stamp.size_bytes > 0)
+		file_read(f, 0, magic, sizeof magic);
+	if (memcmp(magic, "\x1f\x8b\x08", 3) == 0)
+		return PACKING_GZIP;
+	/* pzstd begins with a skippable frame. */
+	if (memcmp(magic, "\x28\xb5\x2f\xfd", 4) == 0 ||
+	    memcmp(magic, "\x50\x2a\x4d\x18", 4) == 0)
+		return PACKING_ZSTD;
+	if (memcmp(magic, "\3757zXZ", 5) == 0 ||
+	    memcmp(magic + 4, "1AY&SY", 6) == 0 || /* bzip2 */
+	    file_is_archive_name(f->name))
+		return PACKING_OTHER;
+	return PACKING_NONE;
+}
+
+static int64_t
+count_nuls(struct file *f)
+{
+	int64_t count = 0;
+	size_t n, i;
+
+	if (!is_stream(f) && open_reader(f))
+		count = lseek(f->reader->fd, 0, SEEK_DATA);
+	count = count > 0 ? count : 0;
+	do {
+		n = file_read(f, count, f->head, FILE_WINDOW);
+		for (i = 0; i < n && f->head[i] == '\0'; i++)
+			count++;
+	} while (i == FILE_WINDOW);
+	/* A single NUL is less than a line that was truncated. */
+	return count > 1 ? count : 0;
+}
+
+bool
+file_load(struct file *f)
+{
+	size_t len = FILE_WINDOW;
+
+	if (f->head != NULL)
+		return f->error == 0;
+	f->head = mem_alloc(FILE_WINDOW, 1);
+	if (f->naming != NAMING_LIVE)
+		f->packing = read_packing(f);
+	if (f->stamp.size_bytes > 0)
+		f->nul_bytes = count_nuls(f);
+	if (!is_stream(f)) {
+		f->length = f->stamp.size_bytes - f->nul_bytes;
+		f->length = f->length > 0 ? f->length : 0;
+		len = file_window_len(f->length);
+	}
+	f->head_len = file_read(f, 0, f->head, len);
+	if (!is_stream(f) && f->head_len < len)
+		fail(f, ESTALE);
+	file_release(f);
+	return f->error == 0;
+}
+
+int64_t
+file_length(struct file *f)
+{
+	if (file_load(f) && f->length < 0 && open_reader(f)) {
+		skip_to(f, INT64_MAX);
+		f->length = f->reader->at - f->nul_bytes;
+	}
+	file_release(f);
+	return f->error == 0 ? f->length : -1;
+}
+
+bool
+file_peek(struct file *f, int64_t offset, char *to, size_t len)
+{
+	const bool is_read =
+		file_load(f) && file_read(f, offset, to, len) == len;
+
+	return file_length(f) >= 0 && is_read;
+}
+
+size_t
+file_window_len(int64_t offset)
+{
+	return offset < FILE_WINDOW ? (size_t)offset : FILE_WINDOW;
+}
+
+uint64_t
+file_hash_before(struct file *f, int64_t offset)
+{
+	const size_t len = file_window_len(offset);
+	char window[FILE_WINDOW];
+
+	return file_peek(f, offset - (int64_t)len, window, len)
+		       ? hash_bytes(window, len)
+		       : 0;
+}
+
+bool
+file_sync(struct file *f)
+{
+	return open_reader(f) &&
+	       (fdatasync(f->reader->fd) == 0 || errno == EINVAL ||
+		errno == EROFS || fail(f, errno));
+}
+
+bool
+file_check_intact(struct file *f)
+{
+	char head[FILE_WINDOW];
+
+	if (!is_stream(f) && f->length > 0 &&
+	    (file_read(f, f->length - 1, head, 1) < 1 ||
+	     file_read(f, 0, head, f->head_len) < f->head_len ||
+	     memcmp(head, f->head, f->head_len) != 0))
+		fail(f, ESTALE);
+	return f->error == 0;
+}

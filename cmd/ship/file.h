@@ -1,0 +1,88 @@
+/* file.h - the content of one log file, whether it is plain or compressed.
+ *
+ * The content begins after any run of NULs: a writer without O_APPEND leaves
+ * those after a truncation. Offsets count from there. */
+
+#ifndef SHIP_FILE_H
+#define SHIP_FILE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* How many bytes identify a file: at its beginning, and before an offset. */
+#define FILE_WINDOW 4096
+
+#define SECOND_NS INT64_C(1000000000)
+
+/* A file with the same stamp has not changed. */
+struct stamp {
+	uint64_t inode;
+	int64_t birth_ns; /* 0: the file system does not record it. */
+	int64_t size_bytes;
+	int64_t mtime_ns;
+};
+
+/* What a file's name says, from the weakest evidence to the strongest. */
+enum naming {
+	NAMING_OTHER,   /* Nothing; only a position can claim the file. */
+	NAMING_LEARNED, /* The log has been rotated to such a name. */
+	NAMING_ROTATED, /* A usual name of a rotated file. */
+	NAMING_FIRST,   /* The same, and a first run ships the file. */
+	NAMING_LIVE,    /* FILE, or the newest match of the pattern. */
+};
+
+enum packing { PACKING_NONE, PACKING_GZIP, PACKING_ZSTD, PACKING_OTHER };
+
+struct file {
+	char *path;
+	const char *name; /* The last component of `path`. */
+	enum naming naming;
+	struct stamp stamp;
+	uint64_t device;
+	int64_t ctime_ns;
+	struct position *position; /* The one that has claimed it; or NULL. */
+
+	/* The first failure, as an errno. ESTALE: the file was renamed or
+	 * truncated. EBADMSG: its compressed data are damaged or incomplete. */
+	int error;
+
+	/* Valid after file_load(). PACKING_OTHER is read as it is. */
+	enum packing packing;
+	int64_t nul_bytes; /* Before the content. */
+	char *head;        /* The first window. */
+	size_t head_len;
+	int64_t length; /* As of the stamp; -1: see file_length(). */
+	struct reader *reader;
+};
+
+/* Describe the file at `path`, following links. False: see errno, which is
+ * ENOENT also for anything but a regular file; the stamp is set even then. */
+bool file_init(struct file *f, const char *path, enum naming naming);
+void file_close(struct file *f);
+
+/* The length of `name` without the suffix of a compression. */
+size_t file_plain_len(const char *name);
+bool file_is_archive_name(const char *name);
+
+/* Read the head, unless that was done. Returns whether `error` is 0. */
+bool file_load(struct file *f);
+
+/* The length of the content; -1 on error. Checks a compressed file whole. */
+int64_t file_length(struct file *f);
+
+/* Read exactly `len` bytes, which are known to be undamaged. */
+bool file_peek(struct file *f, int64_t offset, char *to, size_t len);
+
+/* The hash of the window before `offset`; 0: the file lacks those bytes. */
+uint64_t file_hash_before(struct file *f, int64_t offset);
+size_t file_window_len(int64_t offset);
+
+/* These keep the file open until file_release(). file_read() returns fewer
+ * bytes at the end or on error; going back in a compressed file is slow. */
+size_t file_read(struct file *f, int64_t offset, char *to, size_t len);
+bool file_sync(struct file *f);
+bool file_check_intact(struct file *f); /* Not truncated since file_load(). */
+void file_release(struct file *f);
+
+#endif /* SHIP_FILE_H */

@@ -1,0 +1,650 @@
+/* match.c - decide which file continues at which position. */
+
+#include "ship/match.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "ship/migrate.h"
+
+/* A copy or an archive that has not changed for so long is no step of a
+ * rotation. */
+#define SETTLED_NS (60 * SECOND_NS)
+
+/* A file may come back, as when rsync replaces one file after the other. */
+#define ABSENCE_MOST 3
+
+struct match {
+	struct state *state;
+	struct listing *l;
+	/* The new positions. They borrow the paths and notes until commit(). */
+	struct position *begin, *end;
+	struct position *was_live; /* NULL: there was no FILE. */
+	bool may_have_rotated;
+	bool has_new_file; /* Other than FILE. */
+	bool waits;
+};
+
+enum rk_code
+match_fail(const struct file *f, struct rk_error *err)
+{
+	return cmd_error(err, RK_FAILED, NULL, "%s: %s", f->path,
+			 f->error == ESTALE ? "it changed while it was read"
+					    : strerror(f->error));
+}
+
+/* ---- comparing ---- */
+
+static bool
+has_bytes(const struct position *p)
+{
+	return p->note != NULL ? p->stamp.size_bytes > 0 : p->head_len > 0;
+}
+
+static bool
+is_unchanged(const struct position *p, const struct file *f)
+{
+	return memcmp(&p->stamp, &f->stamp, sizeof p->stamp) == 0;
+}
+
+static bool
+is_settled(const struct file *f)
+{
+	return llabs((int64_t)cmd_unix_ms() * 1000000 - f->ctime_ns) >
+	       SETTLED_NS;
+}
+
+/* Some compressors keep only the seconds of a time. */
+static bool
+is_older(const struct stamp *a, const struct stamp *b)
+{
+	return a->mtime_ns < b->mtime_ns &&
+	       a->mtime_ns != b->mtime_ns - b->mtime_ns % SECOND_NS;
+}
+
+static bool
+has_head(struct file *f, const struct position *p)
+{
+	/* A note has no head. The time spares reading all old archives. */
+	if (p->note != NULL)
+		return !is_older(&f->stamp, &p->stamp);
+	return file_load(f) && f->head_len >= p->head_len &&
+	       hash_bytes(f->head, p->head_len) == p->head_hash;
+}
+
+static bool
+has_tail(struct file *f, const struct position *p)
+{
+	if (p->note != NULL)
+		return migrate_has_tail(f, p);
+	return p->offset > 0 ? file_hash_before(f, p->offset) == p->tail_hash
+			     : has_head(f, p);
+}
+
+static bool
+heads_agree(const struct file *f, const char *head, size_t len)
+{
+	return memcmp(f->head, head, len < f->head_len ? len : f->head_len) ==
+	       0;
+}
+
+/* Whether `whole` begins with the content of `part`. While a large file is
+ * being compressed, the heads must do: each pass would read it again. */
+static bool
+begins_with(struct file *whole, struct file *part)
+{
+	if (!file_load(part) || part->head_len == 0 || !file_load(whole) ||
+	    !heads_agree(whole, part->head, part->head_len))
+		return false;
+	if (whole->head_len >= part->head_len &&
+	    (part->head_len < FILE_WINDOW ||
+	     (part->packing != whole->packing && !is_settled(part))))
+		return true;
+	return file_length(part) >= 0 &&
+	       file_hash_before(whole, part->length) ==
+		       file_hash_before(part, part->length);
+}
+
+/* The rotated file from which a compressor has made `f`, if it is still there.
+ */
+static struct file *
+find_source(const struct match *m, struct file *f)
+{
+	const size_t len = file_plain_len(f->path);
+	const bool is_readable = file_load(f) && f->packing != PACKING_OTHER;
+	struct file *g;
+
+	if (f->packing == PACKING_NONE)
+		return NULL;
+	for (g = m->l->files; g < m->l->files + m->l->count; g++) {
+		if (g == f || g == m->l->live ||
+		    file_is_archive_name(g->name) ||
+		    (g->naming == NAMING_OTHER && g->position == NULL) ||
+		    is_older(&f->stamp, &g->stamp))
+			continue;
+		if (is_readable ? file_load(g) && g->packing == PACKING_NONE &&
+					  g->head_len == f->head_len &&
+					  begins_with(g, f)
+				: strlen(g->path) == len &&
+					  strncmp(g->path, f->path, len) == 0)
+			return g;
+	}
+	return NULL;
+}
+
+/* ---- positions look for their files ---- */
+
+static void
+claim(struct position *p, struct file *f)
+{
+	if (p->file != NULL)
+		p->file->position = NULL;
+	p->file = f;
+	f->position = p;
+}
+
+/* Returns whether all files are where they were, at most with other numbers. */
+static bool
+find_by_inode(struct match *m)
+{
+	struct position *p;
+	bool are_all_found = true;
+
+	for (p = m->end; p > m->begin;) {
+		struct file *f = listing_find(m->l, &(--p)->stamp);
+
+		/* After copytruncate, FILE has the inode of earlier files. */
+		if (f == m->l->live && p->absence > 0 && p->phase != PHASE_LIVE)
+			continue;
+		if (f != NULL && f->position == NULL && has_bytes(p) &&
+		    ((f != m->l->live && is_unchanged(p, f)) || has_tail(f, p)))
+			claim(p, f);
+		if (p->absence == 0 &&
+		    (f == NULL || (has_bytes(p) && p->file == NULL) ||
+		     (p == m->was_live && f != m->l->live)))
+			are_all_found = false;
+	}
+	return are_all_found;
+}
+
+/* Whether `f` is a rotated file that `p` may claim by content. A file with any
+ * other name could be another log that has the same lines. */
+static bool
+is_candidate(const struct position *p, const struct file *f, bool of_others)
+{
+	const char *name = strrchr(p->path, '/') + 1;
+
+	if (f->position != NULL || f->naming == NAMING_LIVE ||
+	    of_others != (f->naming == NAMING_OTHER))
+		return false;
+	return !of_others || (p->phase < PHASE_FINISHED && p->absence == 0 &&
+			      (f->stamp.birth_ns >= p->stamp.mtime_ns ||
+			       file_is_archive_name(f->name) ||
+			       strncmp(f->name, name, strlen(name)) == 0));
+}
+
+typedef bool proof(const struct match *, const struct position *,
+		   struct file *);
+
+/* A compressor keeps the time, which spares reading a finished file. */
+static bool
+has_same_time(const struct match *m, const struct position *p, struct file *f)
+{
+	return p->phase >= PHASE_FINISHED && p->note == NULL &&
+	       f->stamp.mtime_ns == p->stamp.mtime_ns && has_head(f, p) &&
+	       f->head_len == p->head_len && f->packing != PACKING_NONE &&
+	       find_source(m, f) == NULL;
+}
+
+static bool
+has_same_bytes(const struct match *m, const struct position *p, struct file *f)
+{
+	if (!has_head(f, p) || find_source(m, f) != NULL)
+		return false;
+	/* FILE has the bytes, too. Either `f` is an unfinished copy, or FILE
+	 * was truncated and has got the same header again. */
+	if ((p->file != NULL && begins_with(p->file, f)) || !has_tail(f, p))
+		return false;
+	if (p->phase == PHASE_SKIPPED)
+		return p->note != NULL || f->head_len == p->head_len;
+	/* Only a plain file that was there can have got more lines. */
+	return p->phase != PHASE_FINISHED || file_length(f) == p->offset ||
+	       (p->absence == 0 && !file_is_archive_name(p->path));
+}
+
+/* Lines were shipped between the copy and the truncation of FILE. */
+static bool
+is_shorter_copy(const struct match *m, const struct position *p, struct file *f)
+{
+	return file_load(f) &&
+	       heads_agree(f, m->state->head, m->state->head_len) &&
+	       (f->head_len > 0 ||
+		(f->naming != NAMING_OTHER &&
+		 f->stamp.mtime_ns <= p->stamp.mtime_ns &&
+		 f->stamp.mtime_ns + SETTLED_NS > p->stamp.mtime_ns)) &&
+	       find_source(m, f) == NULL && file_length(f) >= 0 &&
+	       (f->length < p->offset || f->head_len < p->head_len);
+}
+
+/* Claim the oldest candidate for which the proof holds. */
+static bool
+search(const struct match *m, struct position *p, proof *holds, bool of_others)
+{
+	size_t i;
+
+	for (i = 0; i < m->l->count; i++) {
+		struct file *f = m->l->by_age[i];
+
+		if (is_candidate(p, f, of_others) && holds(m, p, f)) {
+			claim(p, f);
+			return true;
+		}
+	}
+	return false;
+}
+
+static void
+find_moved(const struct match *m, struct position *p)
+{
+	struct file *live = m->l->live;
+
+	if (search(m, p, has_same_bytes, false) || p->file != NULL)
+		return;
+	/* As when rsync replaces FILE. */
+	if (p->phase == PHASE_LIVE && live != NULL && live->position == NULL &&
+	    has_head(live, p) && has_tail(live, p))
+		claim(p, live);
+	else
+		search(m, p, has_same_bytes, true);
+}
+
+/* The position with more bytes has the better claim. */
+static int
+by_claim(const void *x, const void *y)
+{
+	const struct position *a = *(struct position *const *)x;
+	const struct position *b = *(struct position *const *)y;
+
+	if (a->offset != b->offset)
+		return a->offset > b->offset ? -1 : 1;
+	return (a < b) - (a > b);
+}
+
+static void
+find_by_content(const struct match *m)
+{
+	struct position **order =
+		mem_alloc((size_t)(m->end - m->begin), sizeof *order);
+	struct position *p;
+	size_t count = 0, i;
+
+	for (p = m->begin; p < m->end; p++) {
+		if (!has_bytes(p) || (p->file != NULL && p->file != m->l->live))
+			continue;
+		if (p->file == NULL && search(m, p, has_same_time, false))
+			p->stamp = p->file->stamp;
+		else
+			order[count++] = p;
+	}
+	qsort(order, count, sizeof *order, by_claim);
+	for (i = 0; i < count; i++)
+		find_moved(m, order[i]);
+	mem_free(order);
+
+	p = m->was_live;
+	if (p != NULL && p->file == NULL && p->head_len > 0 &&
+	    listing_find(m->l, &p->stamp) != NULL &&
+	    (search(m, p, is_shorter_copy, false) ||
+	     search(m, p, is_shorter_copy, true))) {
+		p->offset = p->offset > 0 ? p->file->length : 0;
+		p->tail_hash = file_hash_before(p->file, p->offset);
+	}
+}
+
+/* A position without bytes has only its inode. A rotated file that was empty
+ * may have become a copy, so it is judged again as a new file. */
+static void
+find_empty(const struct match *m)
+{
+	struct position *p;
+
+	for (p = m->begin; p < m->end; p++) {
+		struct file *f = listing_find(m->l, &p->stamp);
+
+		if (has_bytes(p) || f == NULL || f->position != NULL)
+			continue;
+		if (p->phase == PHASE_LIVE || is_unchanged(p, f))
+			claim(p, f);
+		else if (f->naming == NAMING_OTHER)
+			f->naming = NAMING_LEARNED;
+	}
+}
+
+/* ---- files that no position knows ---- */
+
+/* Later rotations have made names like the one that FILE has got. */
+static bool
+is_later_rotation(const struct match *m, const struct file *f)
+{
+	const struct position *p = m->was_live;
+
+	return p != NULL && p->file != NULL && p->file != m->l->live &&
+	       f->stamp.mtime_ns > p->stamp.mtime_ns &&
+	       !is_older(&f->stamp, &p->file->stamp) &&
+	       listing_are_alike(f, p->file);
+}
+
+/* Two files of a log may well have the same lines. Whether `f` can be a copy of
+ * `g` instead, as far as times and names tell. */
+static bool
+may_be_copy(const struct match *m, const struct file *f, const struct file *g)
+{
+	const bool is_known =
+		g->position != NULL && g->position < m->begin + m->state->count;
+
+	if (g == m->l->live)
+		return is_known || f->stamp.mtime_ns >= g->stamp.birth_ns;
+	return is_known &&
+	       (!m->may_have_rotated ||
+		f->stamp.mtime_ns <= g->stamp.mtime_ns ||
+		(g->naming < NAMING_ROTATED && f->naming >= NAMING_ROTATED));
+}
+
+static struct file *
+find_original(const struct match *m, struct file *f)
+{
+	struct file *g;
+
+	for (g = m->l->files; g < m->l->files + m->l->count; g++) {
+		if (g != f && may_be_copy(m, f, g) && begins_with(g, f))
+			return g;
+	}
+	return NULL;
+}
+
+/* Whether an archive that cannot be read may have lines that are not shipped.
+ */
+static bool
+is_newer_than_finished(const struct match *m, const struct file *f)
+{
+	const struct position *p;
+
+	for (p = m->begin; p < m->begin + m->state->count; p++) {
+		if (p->phase >= PHASE_FINISHED &&
+		    p->stamp.mtime_ns >= f->stamp.mtime_ns)
+			return false;
+	}
+	return true;
+}
+
+static void
+add(struct match *m, struct file *f, enum phase phase)
+{
+	*m->end = (struct position){.phase = phase, .path = f->path};
+	claim(m->end++, f);
+}
+
+/* A copy waits for its rotation to end. One that stays is skipped, but only
+ * when the original is shipped: the original may yet be removed. */
+static bool
+skip_copy(struct match *m, struct file *f, const struct file *original)
+{
+	const struct position *p = original->position;
+
+	if (!is_settled(f) || p == NULL ||
+	    (p->phase < PHASE_FINISHED && p->offset < f->length)) {
+		m->waits = true;
+		return false;
+	}
+	add(m, f, PHASE_SKIPPED);
+	return true;
+}
+
+static void
+skip_unreadable(struct match *m, struct file *f)
+{
+	const char *why = f->error == 0
+				  ? "only gzip and zstd are read; for "
+				    "other compressions, use delaycompress"
+			  : f->error == EBADMSG ? "it cannot be decompressed"
+						: strerror(f->error);
+
+	if ((f->error == EBADMSG || f->stamp.size_bytes == 0) &&
+	    !is_settled(f)) {
+		m->waits = true;
+		return;
+	}
+	if (is_newer_than_finished(m, f))
+		state_miss(m->state, "lines may be missing: %s: %s", f->path,
+			   why);
+	add(m, f, PHASE_SKIPPED);
+}
+
+static void
+add_rotated(struct match *m, struct file *f)
+{
+	const struct file *original = find_source(m, f);
+
+	m->has_new_file = true;
+	if (original != NULL) {
+		skip_copy(m, f, original);
+	} else if ((original = find_original(m, f)) != NULL &&
+		   (f->stamp.mtime_ns > m->state->archives_ns ||
+		    f->naming == NAMING_FIRST || !is_settled(f))) {
+		if (skip_copy(m, f, original))
+			state_miss(m->state,
+				   "%s is not shipped: it is a copy of %s, or "
+				   "the same lines were written twice",
+				   f->path, original->path);
+	} else if (f->stamp.mtime_ns <= m->state->archives_ns &&
+		   (f->naming < NAMING_FIRST || f->packing != PACKING_NONE)) {
+		add(m, f, PHASE_SKIPPED);
+	} else if (f->packing == PACKING_OTHER ||
+		   (file_length(f) < 0 && f->error == EBADMSG)) {
+		skip_unreadable(m, f);
+	} else {
+		add(m, f, PHASE_ROTATED);
+	}
+}
+
+static void
+add_new_files(struct match *m)
+{
+	const struct position *p = m->was_live;
+	size_t i;
+
+	m->may_have_rotated = p == NULL || p->file == NULL ||
+			      p->file != m->l->live ||
+			      (!has_bytes(p) && !is_unchanged(p, p->file));
+	for (i = 0; i < m->l->count; i++) {
+		struct file *f = m->l->by_age[i];
+
+		if (f->naming == NAMING_OTHER && is_later_rotation(m, f))
+			f->naming = NAMING_LEARNED;
+		if (f->position != NULL || f->naming == NAMING_OTHER)
+			continue;
+		if (f == m->l->live)
+			add(m, f, PHASE_LIVE);
+		else
+			add_rotated(m, f);
+	}
+}
+
+/* ---- the new positions ---- */
+
+void
+match_mark_head(struct position *p)
+{
+	p->head_len = p->file->head_len;
+	if (p->offset > 0 && p->offset < (int64_t)p->head_len)
+		p->head_len = (size_t)p->offset;
+	p->head_hash = hash_bytes(p->file->head, p->head_len);
+}
+
+static enum rk_code
+update_found(const struct match *m, struct position *p, struct rk_error *err)
+{
+	struct file *f = p->file;
+
+	p->path = f->path;
+	p->absence = 0;
+	if (f == m->l->live)
+		p->phase = PHASE_LIVE;
+	else if (p->phase >= PHASE_FINISHED && is_unchanged(p, f) &&
+		 p->note == NULL)
+		return RK_OK;
+	else if (p->phase != PHASE_SKIPPED)
+		p->phase = PHASE_ROTATED;
+	if (file_load(f) && p->note != NULL)
+		migrate_position(p);
+	p->stamp = f->stamp;
+	match_mark_head(p);
+	return f->error != 0 && p->phase != PHASE_SKIPPED ? match_fail(f, err)
+							  : RK_OK;
+}
+
+/* An empty FILE has no bytes to be found by. It is accounted for by a new
+ * rotated file, or by a FILE that is older than its inode, as from rsync. */
+static bool
+may_lack_lines(const struct match *m, const struct position *p)
+{
+	const struct file *live = m->l->live;
+
+	if (p->absence > 0 || p->phase >= PHASE_FINISHED)
+		return false;
+	return has_bytes(p) ||
+	       (p->phase == PHASE_LIVE && !m->has_new_file &&
+		(live == NULL || live->stamp.mtime_ns >= live->stamp.birth_ns));
+}
+
+static void
+update_absent(const struct match *m, struct position *p)
+{
+	const bool has_successor = m->may_have_rotated && m->l->live != NULL &&
+				   m->l->live->stamp.size_bytes > 0;
+
+	if (may_lack_lines(m, p))
+		state_miss(m->state,
+			   "lines may be missing: %s was deleted, truncated or "
+			   "moved away, and no file beside it has its content",
+			   p->path);
+	p->absence += p->absence == 0 || has_successor;
+	if (has_successor && p->phase == PHASE_LIVE)
+		p->phase = PHASE_ROTATED;
+}
+
+static struct position
+own_copy(struct position p)
+{
+	p.path = mem_strdup(p.path);
+	p.note = NULL;
+	return p;
+}
+
+static void
+commit(const struct match *m)
+{
+	const struct file *live = m->l->live;
+	struct position *kept =
+		mem_alloc((size_t)(m->end - m->begin), sizeof *kept);
+	struct state *s = m->state;
+	const struct position *p;
+	size_t count = 0;
+
+	for (p = m->begin; p < m->end; p++) {
+		if (p->file != NULL
+			    ? p->file != live
+			    : p->head_len > 0 && p->absence <= ABSENCE_MOST)
+			kept[count++] = own_copy(*p);
+	}
+	if (live != NULL) {
+		kept[count++] = own_copy(*live->position);
+		s->head_len = live->head_len;
+		memcpy(s->head, live->head, live->head_len);
+	}
+	state_take_positions(s, kept, count);
+	s->archives_ns = INT64_MIN;
+	s->digest = 0;
+}
+
+/* ---- one try ---- */
+
+static enum rk_code
+begin(struct match *m, const char *log, unsigned flags, struct rk_error *err)
+{
+	const struct state *s = m->state;
+	size_t i;
+
+	listing_close(m->l);
+	if (listing_make(m->l, log, s, flags | LISTING_HEAD, err))
+		return err->code;
+	m->end = m->begin =
+		mem_resize(m->begin, s->count + m->l->count, sizeof *m->begin);
+	for (i = 0; i < s->count; i++, m->end++) {
+		*m->end = s->positions[i];
+		m->end->file = NULL;
+		if (m->end->phase == PHASE_LIVE && m->end->absence == 0)
+			m->was_live = m->end;
+	}
+	return RK_OK;
+}
+
+static enum rk_code
+try_match(struct match *m, const char *log, bool is_strict,
+	  struct rk_error *err)
+{
+	const enum naming least = is_strict ? NAMING_OTHER : NAMING_LEARNED;
+	struct listing after;
+	struct position *p;
+	unsigned flags = 0;
+	uint64_t digest;
+	enum rk_code rc;
+
+	if (begin(m, log, flags, err))
+		return err->code;
+	if (!find_by_inode(m)) {
+		flags = LISTING_OTHERS;
+		if (begin(m, log, flags, err))
+			return err->code;
+		find_by_inode(m);
+	}
+	digest = listing_digest(m->l, least, false);
+	find_by_content(m);
+	find_empty(m);
+	add_new_files(m);
+	for (p = m->begin; p < m->end; p++) {
+		if (p->file == NULL)
+			update_absent(m, p);
+		else if (update_found(m, p, err))
+			return err->code;
+	}
+	if (m->l->live != NULL && !file_check_intact(m->l->live))
+		return match_fail(m->l->live, err);
+	rc = listing_make(&after, log, m->state, flags, err);
+	if (!rc && listing_digest(&after, least, false) != digest)
+		rc = cmd_error(err, RK_FAILED, NULL,
+			       "the files of %s keep changing their names",
+			       log);
+	listing_close(&after);
+	return rc;
+}
+
+enum rk_code
+match_files(struct state *s, const char *log, bool is_strict, struct listing *l,
+	    bool *waits, struct rk_error *err)
+{
+	const size_t missed_len = strlen(s->missed);
+	struct match m = {.state = s, .l = l};
+	const enum rk_code rc = try_match(&m, log, is_strict, err);
+
+	if (rc)
+		s->missed[missed_len] = '\0';
+	else
+		commit(&m);
+	*waits = m.waits;
+	mem_free(m.begin);
+	return rc;
+}

@@ -1,0 +1,32 @@
+/* match.h - decide which file continues at which position.
+ *
+ * A position looks for its file by inode, and then by content. Names only find
+ * the files that no position knows. Such a file is shipped whole, unless it is
+ * a copy, or an archive from before the first run.
+ *
+ * The files are listed before and after. The result counts only if no file was
+ * renamed, and FILE was not truncated, in between. So the rules need only be
+ * right for a rotation that stands still, at any of its steps. */
+
+#ifndef SHIP_MATCH_H
+#define SHIP_MATCH_H
+
+#include "ship/listing.h"
+
+/* List the files of `log` in `l`, which the caller closes in any case. Give
+ * each position its file, and each new file a position. Add to `missed` what
+ * cannot be shipped. `*waits`: a file is left for a later pass.
+ *
+ * After a failure the state is unchanged, and another try may succeed. With
+ * `is_strict`, it also fails if files with unrelated names come or go. */
+RK_CHECKED enum rk_code match_files(struct state *s, const char *log,
+				    bool is_strict, struct listing *l,
+				    bool *waits, struct rk_error *err);
+
+/* Set the hash of the head from the position's file, which is loaded. */
+void match_mark_head(struct position *p);
+
+/* Fill `err` with the error of the file. */
+enum rk_code match_fail(const struct file *f, struct rk_error *err);
+
+#endif /* SHIP_MATCH_H */

@@ -1,0 +1,292 @@
+/* send.c - append the lines of a file, each once. */
+
+#include "ship/send.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "shared/expired.h"
+#include "shared/progress.h"
+#include "ship/match.h"
+
+#define ENTRY_BYTES   (1U << 20) /* A longer line is split. */
+#define REQUEST_LINES 8192
+
+/* An inherited session must cover the last request of 0.5.0 with one batch. */
+#define BUFFER_BYTES (FILE_WINDOW + 4 * ENTRY_BYTES)
+
+static void
+begin_session(struct sender *s)
+{
+	rk_session_new(s->state->next.session);
+	s->state->next.seq = 1;
+	s->is_unsure = false;
+}
+
+void
+send_init(struct sender *s, struct cmd *c, struct state *state, const char *key)
+{
+	*s = (struct sender){
+		.cmd = c,
+		.state = state,
+		.key = key,
+		.size.bytes = BATCH_LEAST_BYTES,
+		.is_unsure = true,
+		.buffer = mem_alloc(BUFFER_BYTES, 1),
+		.lines = mem_alloc(REQUEST_LINES, sizeof *s->lines)};
+	if (unlink(path_join(state->dir.text, "resend").text) == 0 ||
+	    state->pending_len == 0)
+		begin_session(s);
+}
+
+void
+send_close(struct sender *s)
+{
+	rk_client_close(s->client);
+	mem_free(s->buffer);
+	mem_free(s->lines);
+}
+
+/* The cluster of the state overrides that of client.conf, but not the option or
+ * the variable. */
+void
+send_connect(struct sender *s)
+{
+	const char *variable = getenv("RAFT_CLUSTER");
+	const bool is_given = s->cmd->client.cluster != NULL ||
+			      (variable != NULL && variable[0] != '\0');
+
+	if (s->client != NULL)
+		return;
+	cmd_check_key_file(s->cmd);
+	cmd_configure(s->cmd);
+	if (!is_given && s->state->cluster[0] != '\0')
+		s->cmd->client.cluster = s->state->cluster;
+	s->client = cmd_client(s->cmd);
+}
+
+/* ---- the pending batch ---- */
+
+size_t
+send_split(const char *text, size_t len, struct rk_data *entry)
+{
+	const size_t most = len < ENTRY_BYTES ? len : ENTRY_BYTES;
+	const char *end = memchr(text, '\n', most + (len > most));
+
+	*entry = (struct rk_data){text,
+				  end != NULL ? (size_t)(end - text) : most};
+	return entry->len + (end != NULL);
+}
+
+static void
+confirm(struct sender *s, uint64_t count, size_t bytes)
+{
+	s->state->next.seq += count;
+	s->state->pending += bytes;
+	s->state->pending_len -= bytes;
+	s->done_bytes += bytes;
+}
+
+/* The session has appended its lines up to the number `last`. */
+static void
+confirm_up_to(struct sender *s, uint64_t last)
+{
+	const struct state *state = s->state;
+	struct rk_data line;
+
+	while (state->next.seq <= last && state->pending_len > 0)
+		confirm(s, 1,
+			send_split(state->pending, state->pending_len, &line));
+}
+
+static enum rk_code
+request(struct sender *s, struct rk_appended *done, struct rk_error *err)
+{
+	struct state *state = s->state;
+	const struct rk_keyed keyed = {.key = s->key[0] != '\0' ? s->key
+								: NULL};
+	struct rk_batch batch = {s->lines, 0, state->next.session,
+				 state->next.seq, false};
+	const uint64_t began_ms = cmd_now_ms();
+	enum rk_code rc;
+	size_t len = 0;
+
+	while (len < state->pending_len && len < s->size.bytes &&
+	       batch.count < REQUEST_LINES)
+		len += send_split(state->pending + len,
+				  state->pending_len - len,
+				  &s->lines[batch.count++]);
+	cmd_progress(s->cmd, "shipping");
+	cmd_progress_at(s->done_bytes, s->total_bytes, NULL);
+	rc = rk_client_append_keyed(s->client, &batch, &keyed, done, NULL, err);
+	if (rc) {
+		confirm_up_to(s, batch.first_seq + done->count - 1);
+	} else {
+		confirm(s, batch.count, len);
+		batch_size_note(&s->size, len, cmd_now_ms() - began_ms);
+	}
+	s->is_unsure |= rc == RK_UNKNOWN;
+	if ((rc == RK_UNKNOWN || done->count > 0) &&
+	    rk_client_cluster(s->client)[0] != '\0')
+		snprintf(state->cluster, sizeof state->cluster, "%s",
+			 rk_client_cluster(s->client));
+	return rc;
+}
+
+/* The cluster has refused a request. Its session may have expired, or its
+ * numbers may have been used with another key, or by a host that was put back.
+ * Returns whether the lines that are left can be tried again at once. */
+static bool
+recover(struct sender *s, bool has_expired, struct rk_error *err)
+{
+	const struct numbering next = s->state->next;
+	struct rk_error ignored;
+	uint64_t last = 0;
+	char word[300];
+
+	if (!s->is_unsure) {
+		if (next.seq > 1)
+			begin_session(s);
+		return next.seq > 1;
+	}
+	if (has_expired) {
+		last = expired_last_number(s->client, next.session);
+		if (last > 0 && last + 1 >= next.seq) {
+			confirm_up_to(s, last);
+			begin_session(s);
+			return true;
+		}
+	} else if (rk_client_last_seq(s->client, next.session, &last,
+				      &ignored) ||
+		   last < next.seq) {
+		return false;
+	} else if (strcmp(s->key, s->state->key) != 0) {
+		confirm_up_to(s, last);
+		return true;
+	}
+	s->is_stuck = has_expired;
+	snprintf(err->hint, sizeof err->hint,
+		 "the last batch may be in the log already. To have the next "
+		 "run append it in any case: touch %s",
+		 rk_shell_word(path_join(s->state->dir.text, "resend").text,
+			       word, sizeof word));
+	return false;
+}
+
+enum rk_code
+send_pending(struct sender *s, struct rk_error *err)
+{
+	struct rk_appended done;
+	enum rk_code rc;
+
+	if (s->state->pending_len == 0)
+		return RK_OK;
+	rc = state_save(s->state, err);
+	send_connect(s);
+	while (!rc && s->state->pending_len > 0) {
+		if (s->signals.count > 0)
+			return cmd_error(err, RK_FAILED, NULL, "interrupted");
+		rc = request(s, &done, err);
+		if (rc == RK_REJECTED && recover(s, done.expired, err))
+			rc = state_save(s->state, err);
+	}
+	if (!rc && s->is_unsure)
+		begin_session(s);
+	return rc;
+}
+
+/* ---- a file ---- */
+
+/* The whole lines of a text, and the full entries of a long line after them. */
+static size_t
+whole_len(const char *text, size_t len)
+{
+	const char *newline = memrchr(text, '\n', len);
+	const size_t lines = newline != NULL ? (size_t)(newline + 1 - text) : 0;
+
+	return lines == len ? len : len - 1 - (len - 1 - lines) % ENTRY_BYTES;
+}
+
+static bool
+has_long_line(const char *text, size_t len)
+{
+	const char *end = text + len;
+
+	for (; (size_t)(end - text) > ENTRY_BYTES; text++) {
+		text = memrchr(text, '\n', ENTRY_BYTES + 1);
+		if (text == NULL)
+			return true;
+	}
+	return false;
+}
+
+/* The window before `text` is in the buffer, too. */
+static void
+make_pending(struct sender *s, struct position *p, const char *text, size_t len)
+{
+	const size_t window = file_window_len(p->offset + (int64_t)len);
+
+	p->offset += (int64_t)len;
+	p->tail_hash = hash_bytes(text + len - window, window);
+	match_mark_head(p);
+	s->state->pending = text;
+	s->state->pending_len = len;
+	if (p->inherited.seq != 0) {
+		s->state->next = p->inherited;
+		s->is_unsure = true;
+		p->inherited = (struct numbering){.seq = 0};
+	}
+}
+
+enum rk_code
+send_file(struct sender *s, struct position *p, bool is_closed,
+	  struct rk_error *err)
+{
+	struct file *f = p->file;
+	size_t window = file_window_len(p->offset), held = 0;
+	int64_t at = p->offset - (int64_t)window;
+	bool has_warned = false;
+
+	/* A power failure must not take back what was shipped. */
+	if (file_length(f) < 0 || (p->offset < f->length && !file_sync(f)))
+		return match_fail(f, err);
+	while (at < f->length && p->offset < f->length) {
+		const char *text = s->buffer + window;
+		size_t len = BUFFER_BYTES - held;
+
+		if (f->length - at < (int64_t)len)
+			len = (size_t)(f->length - at);
+		if ((file_read(f, at, s->buffer + held, len) < len ||
+		     (window > 0 &&
+		      hash_bytes(s->buffer, window) != p->tail_hash)) &&
+		    f->error == 0)
+			f->error = ESTALE;
+		if (!file_check_intact(f))
+			return match_fail(f, err);
+		at += (int64_t)len;
+		len = (size_t)(at - p->offset);
+		if (!has_warned && (has_warned = has_long_line(text, len)))
+			cmd_warn(s->cmd,
+				 "%s: a line of more than 1 MiB was split into "
+				 "several entries",
+				 f->path);
+		if (at < f->length || !is_closed)
+			len = whole_len(text, len);
+		if (len == 0)
+			break;
+		make_pending(s, p, text, len);
+		if (send_pending(s, err))
+			return err->code;
+		window = file_window_len(p->offset);
+		held = window + (size_t)(at - p->offset);
+		memmove(s->buffer, text + len - window, held);
+	}
+	if (p->phase == PHASE_ROTATED && p->offset >= f->length)
+		p->phase = PHASE_FINISHED;
+	file_release(f);
+	return RK_OK;
+}

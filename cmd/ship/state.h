@@ -1,0 +1,108 @@
+/* state.h - how far each file of a log is shipped, and the batch in flight.
+ *
+ * A log has a directory below --state, with the files `lock` and `state`. The
+ * state is replaced whole:
+ *
+ *   raft-ship state 1 CRC32C     of all that follows this line
+ *   cluster TEXT                 a TEXT is its length, a colon and its bytes
+ *   key TEXT
+ *   missed TEXT
+ *   head TEXT
+ *   files COUNT DIGEST
+ *   NUMBER... session TEXT       for each file; see put_position()
+ *   path TEXT
+ *   SEQ session TEXT
+ *   LINES                        the pending batch, up to the end */
+
+#ifndef SHIP_STATE_H
+#define SHIP_STATE_H
+
+#include "base/path.h"
+#include "raftkit_keys.h"
+#include "shared/cmd.h"
+#include "ship/file.h"
+
+/* The number of a line in a session. */
+struct numbering {
+	char session[65];
+	uint64_t seq;
+};
+
+/* The values are stored. */
+enum phase {
+	PHASE_LIVE,     /* The file is FILE. */
+	PHASE_ROTATED,  /* It has bytes left. */
+	PHASE_FINISHED, /* It was shipped to its end after its rotation. */
+	PHASE_SKIPPED,  /* It is never shipped; the offset is 0. */
+};
+
+/* Whichever file has the bytes of a position continues there. */
+struct position {
+	enum phase phase;
+	int64_t offset; /* The bytes before it are in the log, or pending. */
+	uint64_t tail_hash; /* Of the window before `offset`. */
+	size_t head_len;    /* 0: the file was empty. */
+	uint64_t head_hash;
+	struct stamp stamp; /* Of the file, when it was last seen. */
+	char *path;
+	/* 0: the file is there. Else 1, and the rotations since it vanished. */
+	unsigned absence;
+	/* Unless `seq` is 0, version 0.5.0 may have sent the next lines so. */
+	struct numbering inherited;
+
+	/* These are not stored. */
+	struct file *file; /* During a pass; NULL: not found. */
+	struct note *note; /* It replaces the hashes; see migrate.h. */
+};
+
+struct state {
+	struct path dir;
+	char cluster[65]; /* The one that has the lines; "": not known. */
+	char key[RK_KEY_BYTES + 1];
+	char missed[4096]; /* Messages, one per line, until they are printed. */
+	/* The head of FILE. A hash could not recognize a shorter copy. */
+	char head[FILE_WINDOW];
+	size_t head_len;
+	uint64_t digest; /* Of the listing, if a pass has left nothing to do. */
+	struct position *positions; /* The oldest file first. */
+	size_t count;
+	const char *pending; /* Lines that are not confirmed; borrowed. */
+	size_t pending_len;
+	struct numbering next; /* Of the first of these. */
+
+	/* These are not stored. */
+	int64_t archives_ns; /* A first pass skips archives up to this time. */
+	uint64_t saved;      /* Tells what is on disk; 0: nothing. */
+	char *loaded;
+};
+
+/* Find or make the directory of `log` below `base`, wait for its lock, and read
+ * the state if there is one. `log` is absolute. The lock lasts until exit. */
+RK_CHECKED enum rk_code state_open(struct state *s, const char *base,
+				   const char *log, bool follows,
+				   struct rk_error *err);
+void state_close(struct state *s);
+
+/* Replace the file durably, unless nothing has changed. */
+RK_CHECKED enum rk_code state_save(struct state *s, struct rk_error *err);
+
+/* Release the positions, and take `positions` in their place. */
+void state_take_positions(struct state *s, struct position *positions,
+			  size_t count);
+
+/* Add a message to `missed`, unless it is there or does not fit. */
+void state_miss(struct state *s, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+/* Fill `err` for a call that has set errno, or for a damaged state. */
+enum rk_code state_fail(const char *path, struct rk_error *err);
+enum rk_code state_damaged(const struct state *s, const char *name,
+			   struct rk_error *err);
+
+/* Resolve the links in the directory of `log`. False: see errno. */
+bool state_resolve(const char *log, struct path *path);
+
+/* The checksum of cksum(1). */
+uint32_t state_cksum(const char *data, size_t len);
+
+#endif /* SHIP_STATE_H */

@@ -1,0 +1,119 @@
+#!/usr/bin/env bats
+# raft-ship -f, and outages.
+
+load ship
+load sessions
+
+@test "raft-ship -f: it waits for a file, follows rotations, and exits 0 at SIGTERM" {
+	follow
+	wait_for grep 'does not exist yet' said
+	echo 1 >app.log
+	wait_for has_shipped 1
+	rotate
+	echo 2 >>app.log.1
+	wait_for has_shipped '1 2'
+	echo 3 >>app.log
+	copytruncate app.log.0
+	echo 4 >>app.log
+	wait_for has_shipped '1 2 3 4'
+	run -1 ship
+	[[ $output == *'is being shipped by raft-ship -f' ]]
+	stop_following
+	ship_silently
+	has_shipped '1 2 3 4'
+}
+
+@test "raft-ship -f: it reports missing lines, and goes on" {
+	echo 1 >app.log
+	follow
+	wait_for has_shipped 1
+	rm app.log
+	wait_for grep 'lines may be missing' said
+	echo 2 >app.log
+	wait_for has_shipped '1 2'
+	[ "$(wc -l <said)" = 1 ]
+}
+
+@test "raft-ship -f: it waits out an outage beyond its time limit" {
+	echo 1 >app.log
+	follow -t 1s
+	wait_for has_shipped 1
+	raft-cluster kill all
+	echo 2 >>app.log
+	wait_for grep retrying said
+	rotate
+	gzip app.log.1
+	echo 3 >>app.log
+	raft-cluster up
+	wait_for has_shipped '1 2 3'
+	wait_for grep 'shipped again' said
+}
+
+@test "raft-ship -f: SIGTERM ends it during an outage, and the next run continues" {
+	raft-cluster pause all
+	echo 1 >app.log
+	follow -t 0
+	wait_for grep -r 'session 16:' state
+	stop_following
+	raft-cluster resume all
+	ship_silently
+	has_shipped 1
+}
+
+@test "raft-ship -f: while idle, it reads no log file, writes nothing and sends nothing" {
+	needs_strace
+	echo 1 >app.log
+	ship
+	ASAN_OPTIONS=detect_leaks=0 strace -f -o calls \
+		timeout --preserve-status 6 raft-ship -f -k app --state=state app.log
+	grep -q 'statx.*/app.log"' calls
+	fails grep -E ' (open.*/app\.log"|connect|send|write|rename)' calls
+}
+
+@test "raft-ship: its memory does not grow with a file, plain or compressed" {
+	touch app.log
+	ship
+	seq -f %09999.0f 6000 | tee app.log | sed s/0/1/ | gzip -1 >app.log.1.gz
+	ASAN_OPTIONS=quarantine_size_mb=0 follow
+	wait_for raft-dump -i 12001
+	[ "$(awk '/^VmHWM/ { print $2 }' "/proc/$follower/status")" -lt 50000 ]
+}
+
+# Leave a pending batch that is in the log, as after a lost reply.
+lose_reply() {
+	run -4 ship -e unix:nobody -t 100ms
+	cp -a state saved
+	ship
+	cp -a saved/. state
+}
+
+@test "raft-ship: a batch whose reply was lost is not repeated under a new key" {
+	echo 1 >app.log
+	lose_reply
+	echo 2 >>app.log
+	raft-ship -k second --state=state app.log
+	[ "$(raft-dump --format='%k=%d ')" = 'app=1 second=2 ' ]
+}
+
+@test "raft-ship: an expired session costs no line, and repeats one only on request" {
+	echo 1 >app.log
+	lose_reply
+	echo a >idle.log
+	LOG=idle.log follow
+	wait_for has_shipped '1 a'
+	(begin_sessions 10001)
+	echo b >>idle.log
+	wait_for has_shipped '1 a b'
+	stop_following
+	echo 2 >>app.log
+	ship_silently
+	has_shipped '1 a b 2'
+
+	cp -a saved/. state
+	raft-forget --yes --before="$(raft-append x)"
+	run -7 ship
+	run -7 ship -f
+	eval "${output##*: }"
+	ship
+	[ "$(raft-dump -k app --raw -n 2 | xargs)" = '1 2' ]
+}
