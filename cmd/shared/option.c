@@ -677,7 +677,6 @@ refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 
 /* ---- handling options ---- */
 
-/* Suggest -k if the program has that option, and --key names no file. */
 void
 cmd_check_key_file(const struct cmd *c)
 {

@@ -53,7 +53,7 @@ const struct cmd_command *cmd_command(const struct cmd *c, int argc,
  * accepts; exits if it is none of them. */
 size_t cmd_choice(const struct cmd *c, const char *option, const char *text);
 
-/* Exit if --key names no file. */
+/* If --key names no file, suggest -k and exit. */
 void cmd_check_key_file(const struct cmd *c);
 
 #endif /* SHARED_OPTION_H */

@@ -222,6 +222,7 @@ load ship
 }
 
 @test "raft-ship: all spellings of a path share a state" {
+	local -x LOG
 	mkdir logs
 	ln -s logs link
 	for LOG in link/app.log logs/app.log ./logs//app.log "$PWD/logs/../link/app.log"; do

@@ -122,7 +122,7 @@ has_all() {
 	cluster_start 1
 	mkdir log
 	printf 's20000\nn0\n' >log/config
-	LOG=log/current
+	export LOG=log/current
 	ship
 	follow -q
 	for round in {1..8}; do
@@ -138,7 +138,7 @@ has_all() {
 	local round
 	configure "${NGINX[@]}"
 	cluster_start 1
-	LOG=mirror/app.log
+	export LOG=mirror/app.log
 	for round in {1..9}; do
 		seq "${round}000" "${round}999" | tee -a all >>app.log
 		((round % 3 > 0)) || rotate

@@ -75,8 +75,8 @@ def prepare(way: str, w: Writer) -> tuple[str, list[Step]]:
     if way == "pattern":
         old, new = "app-2027-01-01.log", "app-2027-01-02.log"
         w.write(old)
-        steps = [partial(w.write, old), partial(w.write, new), *compress(old, old + ".gz")]
-        return "app-*.log", steps
+        steps: list[Step] = [partial(w.write, old), partial(w.write, new)]
+        return "app-*.log", steps + compress(old, old + ".gz")
     if way == "link":
         os.mkdir("1")
         os.mkdir("2")
@@ -90,8 +90,8 @@ def prepare(way: str, w: Writer) -> tuple[str, list[Step]]:
     if way != "empty":
         w.write(header=way == "header")
     shift = move("app.log.1", "app.log.2")
-    create = [shift, move(LOG, "app.log.1"), LOG.touch, partial(w.write, "app.log.1")]
-    truncate = [*copy(LOG, "app.log.1"), partial(os.truncate, LOG, 0)]
+    create: list[Step] = [shift, move(LOG, "app.log.1"), LOG.touch, partial(w.write, "app.log.1")]
+    truncate: list[Step] = [*copy(LOG, "app.log.1"), partial(os.truncate, LOG, 0)]
     dated = "app-2027-01-01.0.log.gz"
     ways: dict[str, list[Step]] = {
         "create": create,

@@ -8,6 +8,7 @@ setup_file() {
 	find_both e08e1149
 }
 
+# shellcheck disable=SC2120 # `run' passes options.
 old_ship() { # [OPTION...]
 	PATH=$OLD:$PATH ship "$@"
 }
@@ -61,7 +62,7 @@ old_ship() { # [OPTION...]
 @test "raft-ship: the state of 0.5.0 for a path with a link outlasts turning that link" {
 	mkdir 1 2
 	ln -s 1 current
-	LOG=current/app.log
+	export LOG=current/app.log
 	echo 1 >"$LOG"
 	old_ship
 	ship
