@@ -43,7 +43,7 @@ static const struct cmd_spec spec = {
 	.usual = "follow entry-key state endpoints request-timeout quiet",
 	.groups = CMD_CLIENT,
 	.options = options,
-	.connects_late = true,
+	.was_script = true,
 	.args = "FILE",
 	.usage = "Usage: raft-ship [-f] [-k KEY] [OPTION]... --state=DIR FILE\n"
 		 "Append the new lines of FILE and of its rotated files, each "
@@ -175,14 +175,10 @@ give_up(const struct ship *s, const struct rk_error *err)
 {
 	cmd_fail(&s->cmd, err);
 	if (err->code == RK_DENIED)
-		cmd_warn(
-			&s->cmd,
-			"%s is not shipped; after a restore from a backup, see "
-			"raft-ship(1)",
-			s->log.text);
-	else if (!s->sender.is_stuck)
 		cmd_warn(&s->cmd,
-			 "not all of %s is shipped; the next run continues",
+			 "%s is not shipped; if the cluster was restored from "
+			 "a backup, give its new id with --cluster-id; see "
+			 "raft-ship(1)",
 			 s->log.text);
 	return (int)err->code;
 }
@@ -369,9 +365,8 @@ open_state(struct ship *s, struct rk_error *err)
 	if (s->state.cluster[0] != '\0' && strcmp(s->state.key, s->key) != 0)
 		cmd_warn(&s->cmd,
 			 "%s was shipped with the key '%s', so '%s' gets only "
-			 "new "
-			 "lines; for all lines under both keys, use another "
-			 "--state",
+			 "new lines; for all lines under both keys, use "
+			 "another --state",
 			 s->log.text, s->state.key, s->key);
 	return RK_OK;
 }

@@ -276,7 +276,8 @@ offer(const struct word *w, const char *candidate, const char *about)
 }
 
 static void
-offer_options(const struct word *w, const struct option_set *o)
+offer_options(const struct cmd *c, const struct word *w,
+	      const struct option_set *o)
 {
 	const struct cmd_option *row;
 	char text[64];
@@ -289,7 +290,9 @@ offer_options(const struct word *w, const struct option_set *o)
 					 : "");
 		else
 			snprintf(text, sizeof text, "-%c", row->code);
-		if (row->code != 0)
+		if (row->code != 0 && c->spec->was_script)
+			puts(text);
+		else if (row->code != 0)
 			offer(w, text, find_row(o, row->code)->text);
 	}
 }
@@ -512,7 +515,7 @@ complete(struct cmd *c, const struct option_set *o, int argc, char **argv)
 	    strcmp(w.text, "-") != 0)
 		offer_arguments(c, &w, argc - optind, argv + optind);
 	else
-		offer_options(&w, o);
+		offer_options(c, &w, o);
 }
 
 /* ---- collecting options ---- */
@@ -704,7 +707,7 @@ handle_common(struct cmd *c, const struct option_set *o, int option)
 	if (commons[i].at != 0) {
 		store(c, i, optarg);
 		if (option == OPTION_KEY && strchr(o->letters, 'k') != NULL &&
-		    !c->spec->connects_late)
+		    !c->spec->was_script)
 			cmd_check_key_file(c);
 	} else if (option == 't') {
 		c->client.timeout_ms = cmd_duration_ms(c, "--timeout", optarg);

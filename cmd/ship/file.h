@@ -71,7 +71,8 @@ bool file_load(struct file *f);
 /* The length of the content; -1 on error. Checks a compressed file whole. */
 int64_t file_length(struct file *f);
 
-/* Read exactly `len` bytes, which are known to be undamaged. */
+/* Read exactly `len` bytes, check the rest of a compressed file, and close it.
+ */
 bool file_peek(struct file *f, int64_t offset, char *to, size_t len);
 
 /* The hash of the window before `offset`; 0: the file lacks those bytes. */

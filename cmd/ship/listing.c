@@ -58,7 +58,7 @@ judge(const char *base, bool is_pattern, const char *name)
 	const size_t len = strlen(base);
 	const enum naming plain_naming =
 		file_is_archive_name(name) ? NAMING_ROTATED : NAMING_FIRST;
-	char plain[NAME_MAX + 1] = "";
+	char plain[NAME_MAX + 1] = "", *dot;
 
 	memcpy(plain, name, strnlen(name, NAME_MAX));
 	plain[file_plain_len(plain)] = '\0';
@@ -74,7 +74,12 @@ judge(const char *base, bool is_pattern, const char *name)
 	if (has_infix(base, plain) ||
 	    (strcmp(base, "current") == 0 && fits("@4*.[su]", plain)))
 		return NAMING_ROTATED;
-	return NAMING_OTHER;
+	/* A file with a dated name may also be rotated by size. */
+	dot = strrchr(plain, '.');
+	if (!is_pattern || dot == NULL || !is_number(dot, NUMBER_CHARS))
+		return NAMING_OTHER;
+	*dot = '\0';
+	return fits(base, plain) ? NAMING_ROTATED : NAMING_OTHER;
 }
 
 static size_t
@@ -90,20 +95,26 @@ share_dir(const char *a, const char *b)
 }
 
 bool
-listing_are_alike(const struct file *a, const struct file *b)
+listing_are_alike(const struct file *a, const struct file *b, const char *base)
 {
 	const char *x = a->name, *x_end = x + file_plain_len(x);
 	const char *y = b->name, *y_end = y + file_plain_len(y);
 
 	while (x < x_end && y < y_end) {
-		if (strspn(x, DIGITS) > 0 && strspn(y, DIGITS) > 0) {
+		const size_t end = (size_t)(y - b->name) + strspn(y, DIGITS);
+		const bool is_of_base = strncmp(b->name, base, end) == 0 &&
+					strspn(base + end, DIGITS) == 0;
+
+		if (!is_of_base && strspn(x, DIGITS) > 0 &&
+		    strspn(y, DIGITS) > 0) {
 			x += strspn(x, DIGITS);
 			y += strspn(y, DIGITS);
 		} else if (*x++ != *y++) {
 			return false;
 		}
 	}
-	return x == x_end && y == y_end && share_dir(a->path, b->path);
+	return x == x_end && y == y_end && share_dir(a->path, b->path) &&
+	       (strstr(b->name, base) == NULL || strstr(a->name, base) != NULL);
 }
 
 /* ---- collecting ---- */
@@ -218,6 +229,28 @@ by_age(const void *x, const void *y)
 	return (has_date(a) ? 1 : -1) * strverscmp(a->name, b->name);
 }
 
+/* An archive may have the time of its compression, which can be after the last
+ * line of the next file. The dates in their names then tell the order. */
+static void
+correct_order(struct listing *l)
+{
+	struct file **at, **before = NULL;
+
+	for (at = l->by_age; at < l->by_age + l->count; at++) {
+		struct file *f = *at;
+
+		if (f->naming < NAMING_ROTATED || f == l->live || !has_date(f))
+			continue;
+		if (before != NULL && file_is_archive_name(f->name) &&
+		    !file_is_archive_name((*before)->name) &&
+		    strverscmp(f->name, (*before)->name) < 0) {
+			*at = *before;
+			*before = f;
+		}
+		before = at;
+	}
+}
+
 static void
 sort(struct listing *l, bool is_pattern)
 {
@@ -243,6 +276,7 @@ sort(struct listing *l, bool is_pattern)
 	if (l->live != NULL)
 		l->live->naming = NAMING_LIVE;
 	qsort(l->by_age, l->count, sizeof *l->by_age, by_age);
+	correct_order(l);
 }
 
 /* ---- the listing ---- */

@@ -35,7 +35,9 @@ uint64_t listing_digest(const struct listing *l, enum naming least,
 			bool has_sizes);
 
 /* Whether two files have one directory, and their names differ only in digits
- * and compression. */
-bool listing_are_alike(const struct file *a, const struct file *b);
+ * and compression. The digits that `b` has from the name `base` must be the
+ * same: web2.log is not the log web1.log. */
+bool listing_are_alike(const struct file *a, const struct file *b,
+		       const char *base);
 
 #endif /* SHIP_LISTING_H */

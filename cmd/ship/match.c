@@ -108,12 +108,20 @@ begins_with(struct file *whole, struct file *part)
 		       file_hash_before(part, part->length);
 }
 
+static bool
+is_archive_of(const struct file *f, const char *path)
+{
+	const size_t len = file_plain_len(f->path);
+
+	return f->path[len] != '\0' && strlen(path) == len &&
+	       strncmp(path, f->path, len) == 0;
+}
+
 /* The rotated file from which a compressor has made `f`, if it is still there.
  */
 static struct file *
 find_source(const struct match *m, struct file *f)
 {
-	const size_t len = file_plain_len(f->path);
 	const bool is_readable = file_load(f) && f->packing != PACKING_OTHER;
 	struct file *g;
 
@@ -128,8 +136,7 @@ find_source(const struct match *m, struct file *f)
 		if (is_readable ? file_load(g) && g->packing == PACKING_NONE &&
 					  g->head_len == f->head_len &&
 					  begins_with(g, f)
-				: strlen(g->path) == len &&
-					  strncmp(g->path, f->path, len) == 0)
+				: is_archive_of(f, g->path))
 			return g;
 	}
 	return NULL;
@@ -151,7 +158,7 @@ static bool
 find_by_inode(struct match *m)
 {
 	struct position *p;
-	bool are_all_found = true;
+	bool are_all_found = m->was_live != NULL;
 
 	for (p = m->end; p > m->begin;) {
 		struct file *f = listing_find(m->l, &(--p)->stamp);
@@ -180,10 +187,14 @@ is_candidate(const struct position *p, const struct file *f, bool of_others)
 	if (f->position != NULL || f->naming == NAMING_LIVE ||
 	    of_others != (f->naming == NAMING_OTHER))
 		return false;
-	return !of_others || (p->phase < PHASE_FINISHED && p->absence == 0 &&
-			      (f->stamp.birth_ns >= p->stamp.mtime_ns ||
-			       file_is_archive_name(f->name) ||
-			       strncmp(f->name, name, strlen(name)) == 0));
+	if (!of_others || p->absence > 0)
+		return !of_others;
+	if (p->phase >= PHASE_FINISHED)
+		return file_is_archive_name(f->name) &&
+		       !file_is_archive_name(name);
+	return f->stamp.birth_ns >= p->stamp.mtime_ns ||
+	       file_is_archive_name(f->name) ||
+	       strncmp(f->name, name, strlen(name)) == 0;
 }
 
 typedef bool proof(const struct match *, const struct position *,
@@ -219,12 +230,11 @@ has_same_bytes(const struct match *m, const struct position *p, struct file *f)
 static bool
 is_shorter_copy(const struct match *m, const struct position *p, struct file *f)
 {
-	return file_load(f) &&
+	return f->stamp.mtime_ns + SETTLED_NS > p->stamp.mtime_ns &&
+	       file_load(f) &&
 	       heads_agree(f, m->state->head, m->state->head_len) &&
-	       (f->head_len > 0 ||
-		(f->naming != NAMING_OTHER &&
-		 f->stamp.mtime_ns <= p->stamp.mtime_ns &&
-		 f->stamp.mtime_ns + SETTLED_NS > p->stamp.mtime_ns)) &&
+	       (f->head_len > 0 || (f->naming != NAMING_OTHER &&
+				    f->stamp.mtime_ns <= p->stamp.mtime_ns)) &&
 	       find_source(m, f) == NULL && file_length(f) >= 0 &&
 	       (f->length < p->offset || f->head_len < p->head_len);
 }
@@ -325,16 +335,30 @@ find_empty(const struct match *m)
 
 /* ---- files that no position knows ---- */
 
-/* Later rotations have made names like the one that FILE has got. */
-static bool
-is_later_rotation(const struct match *m, const struct file *f)
+/* If the log was rotated to an unusual name, later rotations have made names
+ * like that one. */
+static void
+learn_names(const struct match *m, const char *log)
 {
-	const struct position *p = m->was_live;
+	const char *base =
+		m->l->live != NULL ? m->l->live->name : strrchr(log, '/') + 1;
+	const struct position *p, *last = NULL;
+	struct file *f;
 
-	return p != NULL && p->file != NULL && p->file != m->l->live &&
-	       f->stamp.mtime_ns > p->stamp.mtime_ns &&
-	       !is_older(&f->stamp, &p->file->stamp) &&
-	       listing_are_alike(f, p->file);
+	for (p = m->begin; p < m->end; p++) {
+		if (p->file != NULL && p->file != m->l->live &&
+		    p->phase != PHASE_SKIPPED)
+			last = p;
+	}
+	if (last == NULL || last->file->naming >= NAMING_ROTATED)
+		return;
+	for (f = m->l->files; f < m->l->files + m->l->count; f++) {
+		if (f->naming == NAMING_OTHER &&
+		    f->stamp.mtime_ns > last->stamp.mtime_ns &&
+		    !is_older(&f->stamp, &last->file->stamp) &&
+		    listing_are_alike(f, last->file, base))
+			f->naming = NAMING_LEARNED;
+	}
 }
 
 /* Two files of a log may well have the same lines. Whether `f` can be a copy of
@@ -365,19 +389,20 @@ find_original(const struct match *m, struct file *f)
 	return NULL;
 }
 
-/* Whether an archive that cannot be read may have lines that are not shipped.
- */
+/* Whether `f` is no newer than a finished file, or has just replaced one. */
 static bool
-is_newer_than_finished(const struct match *m, const struct file *f)
+is_old(const struct match *m, const struct file *f)
 {
 	const struct position *p;
 
 	for (p = m->begin; p < m->begin + m->state->count; p++) {
 		if (p->phase >= PHASE_FINISHED &&
-		    p->stamp.mtime_ns >= f->stamp.mtime_ns)
-			return false;
+		    (p->stamp.mtime_ns >= f->stamp.mtime_ns ||
+		     (p->file == NULL && p->absence == 0 &&
+		      is_archive_of(f, p->path))))
+			return true;
 	}
-	return true;
+	return false;
 }
 
 static void
@@ -393,8 +418,14 @@ static bool
 skip_copy(struct match *m, struct file *f, const struct file *original)
 {
 	const struct position *p = original->position;
+	/* No rotation makes a plain copy of a file that it is done with. */
+	const bool stays =
+		is_settled(f) ||
+		(!m->may_have_rotated && f->packing == PACKING_NONE &&
+		 original->packing == PACKING_NONE &&
+		 original->naming == NAMING_FIRST);
 
-	if (!is_settled(f) || p == NULL ||
+	if (!stays || p == NULL ||
 	    (p->phase < PHASE_FINISHED && p->offset < f->length)) {
 		m->waits = true;
 		return false;
@@ -406,18 +437,17 @@ skip_copy(struct match *m, struct file *f, const struct file *original)
 static void
 skip_unreadable(struct match *m, struct file *f)
 {
-	const char *why = f->error == 0
-				  ? "only gzip and zstd are read; for "
-				    "other compressions, use delaycompress"
-			  : f->error == EBADMSG ? "it cannot be decompressed"
-						: strerror(f->error);
+	const char *why =
+		f->error == EBADMSG
+			? "it cannot be decompressed"
+			: "use gzip or zstd, or logrotate's delaycompress";
 
 	if ((f->error == EBADMSG || f->stamp.size_bytes == 0) &&
 	    !is_settled(f)) {
 		m->waits = true;
 		return;
 	}
-	if (is_newer_than_finished(m, f))
+	if (!is_old(m, f))
 		state_miss(m->state, "lines may be missing: %s: %s", f->path,
 			   why);
 	add(m, f, PHASE_SKIPPED);
@@ -442,9 +472,16 @@ add_rotated(struct match *m, struct file *f)
 	} else if (f->stamp.mtime_ns <= m->state->archives_ns &&
 		   (f->naming < NAMING_FIRST || f->packing != PACKING_NONE)) {
 		add(m, f, PHASE_SKIPPED);
-	} else if (f->packing == PACKING_OTHER ||
+	} else if ((f->packing == PACKING_OTHER &&
+		    (f->error == 0 || is_old(m, f))) ||
 		   (file_length(f) < 0 && f->error == EBADMSG)) {
 		skip_unreadable(m, f);
+	} else if (!m->may_have_rotated && f->head_len > 0 && is_old(m, f)) {
+		state_miss(m->state,
+			   "%s is not shipped: it is old, and has come without "
+			   "a rotation",
+			   f->path);
+		add(m, f, PHASE_SKIPPED);
 	} else {
 		add(m, f, PHASE_ROTATED);
 	}
@@ -462,8 +499,6 @@ add_new_files(struct match *m)
 	for (i = 0; i < m->l->count; i++) {
 		struct file *f = m->l->by_age[i];
 
-		if (f->naming == NAMING_OTHER && is_later_rotation(m, f))
-			f->naming = NAMING_LEARNED;
 		if (f->position != NULL || f->naming == NAMING_OTHER)
 			continue;
 		if (f == m->l->live)
@@ -614,6 +649,7 @@ try_match(struct match *m, const char *log, bool is_strict,
 	digest = listing_digest(m->l, least, false);
 	find_by_content(m);
 	find_empty(m);
+	learn_names(m, log);
 	add_new_files(m);
 	for (p = m->begin; p < m->end; p++) {
 		if (p->file == NULL)

@@ -184,7 +184,8 @@ migrate_read(struct state *s, const char *log, struct rk_error *err)
 	const struct path files = path_join(s->dir.text, "files");
 	char current[TEXT_BYTES];
 
-	if (read_text(s, "current", current, sizeof current, err) ||
+	if (read_text(s, "files", current, 1, err) || /* For its time. */
+	    read_text(s, "current", current, sizeof current, err) ||
 	    read_text(s, "cluster", s->cluster, sizeof s->cluster, err) ||
 	    read_text(s, "missed", s->missed, sizeof s->missed, err))
 		return err->code;
@@ -193,7 +194,7 @@ migrate_read(struct state *s, const char *log, struct rk_error *err)
 	if (read_notes(s, log, current, err))
 		return err->code;
 	if (s->archives_ns == INT64_MIN)
-		s->archives_ns = INT64_MAX;
+		s->archives_ns = INT64_MAX; /* This is the first run. */
 	/* 0.5.0 cannot write a directory. It would append all lines again. */
 	unlink(files.text);
 	if (mkdir(files.text, 0700) < 0 && errno != EEXIST)

@@ -242,8 +242,36 @@ make_pending(struct sender *s, struct position *p, const char *text, size_t len)
 	}
 }
 
-enum rk_code
-send_file(struct sender *s, struct position *p, bool is_closed,
+/* A last line without a newline was shipped, but its writer has added to it.
+ * Go back to its beginning. The pieces of a long line fill the window. */
+static void
+reopen_last_line(const struct sender *s, struct position *p)
+{
+	const size_t len = file_window_len(p->offset);
+	struct position next = *p;
+	char window[FILE_WINDOW + 1];
+	size_t cut;
+
+	if (len == 0 ||
+	    !file_peek(p->file, p->offset - (int64_t)len, window, len + 1))
+		return;
+	cut = len - whole_len(window, len);
+	if (cut == 0 || cut == FILE_WINDOW)
+		return;
+	next.offset += window[len] == '\n' ? 1 : -(int64_t)cut;
+	next.tail_hash = file_hash_before(p->file, next.offset);
+	if (!file_check_intact(p->file))
+		return;
+	if (next.offset < p->offset)
+		cmd_warn(s->cmd,
+			 "%s: an entry has only the beginning of a line, which "
+			 "is now appended whole",
+			 p->path);
+	*p = next;
+}
+
+static enum rk_code
+send_rest(struct sender *s, struct position *p, bool is_closed,
 	  struct rk_error *err)
 {
 	struct file *f = p->file;
@@ -252,9 +280,9 @@ send_file(struct sender *s, struct position *p, bool is_closed,
 	bool has_warned = false;
 
 	/* A power failure must not take back what was shipped. */
-	if (file_length(f) < 0 || (p->offset < f->length && !file_sync(f)))
+	if (!file_sync(f))
 		return match_fail(f, err);
-	while (at < f->length && p->offset < f->length) {
+	while (at < f->length) {
 		const char *text = s->buffer + window;
 		size_t len = BUFFER_BYTES - held;
 
@@ -284,6 +312,22 @@ send_file(struct sender *s, struct position *p, bool is_closed,
 		window = file_window_len(p->offset);
 		held = window + (size_t)(at - p->offset);
 		memmove(s->buffer, text + len - window, held);
+	}
+	return RK_OK;
+}
+
+enum rk_code
+send_file(struct sender *s, struct position *p, bool is_closed,
+	  struct rk_error *err)
+{
+	struct file *f = p->file;
+
+	if (file_length(f) < 0)
+		return match_fail(f, err);
+	if (p->offset < f->length) {
+		reopen_last_line(s, p);
+		if (send_rest(s, p, is_closed, err))
+			return err->code;
 	}
 	if (p->phase == PHASE_ROTATED && p->offset >= f->length)
 		p->phase = PHASE_FINISHED;

@@ -33,7 +33,7 @@ state_damaged(const struct state *s, const char *name, struct rk_error *err)
 
 	cmd_error(err, RK_CORRUPT, NULL, "%s/%s is damaged", s->dir.text, name);
 	snprintf(err->hint, sizeof err->hint,
-		 "to begin again, which appends the files once more: rm -r %s",
+		 "to begin again, as in a first run: rm -r %s",
 		 rk_shell_word(s->dir.text, word, sizeof word));
 	return err->code;
 }
@@ -151,6 +151,8 @@ replace(const struct state *s, const char *text, size_t len,
 	    fsync(fd) < 0 || rename(new.text, path.text) < 0 ||
 	    !cmd_sync_directory_of(path.text))
 		rc = state_fail(path.text, err);
+	if (rc)
+		unlink(new.text); /* It may fill the disk. */
 	close(fd);
 	return rc;
 }

@@ -94,6 +94,7 @@ load ship
 	echo 2 >app.log
 	ship
 	xz app.log.1
+	touch app.log.1.xz
 	ship_silently
 }
 
@@ -188,6 +189,99 @@ load ship
 	echo other | tee app-2.log app-8080.log app-10.0.0.1.log app-error.log >app.log.lock
 	ship_silently
 	has_shipped 1
+}
+
+@test "raft-ship: a log that differs only in a number is another log" {
+	local form name n=0
+	local -x LOG=web1.log
+	for form in NAME.log.1 NAME-1.log 2027-NAME.log; do
+		echo $((++n)) >web1.log
+		ship_silently
+		sleep 0.02
+		echo other | tee web2.log >web12.log
+		for name in web1 web2 web12; do mv "$name.log" "${form/NAME/$name}"; done
+	done
+	ship_silently
+	has_shipped '1 2 3'
+}
+
+@test "raft-ship: an unusual rotated name is remembered while FILE is absent" {
+	echo 1 >app.log
+	ship
+	mv app.log app-1.log
+	ship
+	sleep 0.02
+	gzip <app-1.log >app-1.log.gz
+	rm app-1.log
+	sleep 0.02
+	echo 2 >app-2.log
+	echo 3 >app.log
+	ship_silently
+	has_shipped '1 2 3'
+}
+
+@test "raft-ship: a file of a pattern may be rotated by size" {
+	local -x LOG='app-*.log'
+	echo 1 >app-2027-01-01.log
+	ship
+	sleep 0.02
+	echo 2 >app-2027-01-02.log.1
+	echo 3 >app-2027-01-02.log
+	ship_silently
+	has_shipped '1 2 3'
+}
+
+@test "raft-ship: an archive that was made after the next file keeps its place" {
+	ship
+	echo 2 >app.log.20270102
+	sleep 0.02
+	echo 1 | gzip >app.log.20270101.gz
+	ship_silently
+	has_shipped '1 2'
+}
+
+@test "raft-ship: an old file that is copied or unpacked is reported, and not shipped" {
+	echo old | xz >app.log.2.xz
+	echo 1 >app.log.1
+	echo 2 >app.log
+	ship
+	unxz app.log.2.xz
+	cp app.log.1 app.log.20270101
+	run -3 ship
+	[[ $output == *'app.log.2 is not shipped'*'app.log.20270101 is not shipped'* ]]
+	rotate
+	ship_silently
+	has_shipped '1 2'
+}
+
+@test "raft-ship: an old copy does not hide a truncation" {
+	seq 1 >app.log.bak
+	touch -d '1 hour ago' app.log.bak
+	seq 2 >app.log
+	ship
+	echo 4 >app.log
+	run -3 ship
+}
+
+@test "raft-ship: a shipped last line that its writer completes is appended whole" {
+	printf '1\nt' >app.log
+	rotate
+	echo 3 >app.log
+	ship
+	printf 'wo\n4' >>app.log.1
+	run -0 ship
+	[[ $output == *'now appended whole' ]]
+	echo >>app.log.1
+	ship_silently
+	[ "$(raft-dump --format=%d,)" = 1,t,3,two,4, ]
+}
+
+@test "raft-ship: a state that cannot be written leaves no file, and costs no line" {
+	seq 10000 >app.log
+	run -1 bash -c 'trap "" XFSZ; ulimit -f 16; raft-ship -k app --state=state app.log'
+	prints_nothing find state -name new
+	ship
+	raft-dump --raw | cmp - app.log
 }
 
 @test "raft-ship: archives from before the first run stay skipped under new names" {
