@@ -633,16 +633,42 @@ leader_quorum_contact_ms(const struct core *c)
 	return quorum_reached(state_configuration(c), values, count);
 }
 
+/* Whether the target has entries that its disk does not store. Half of the
+ * timeout allows for disks that stall a little later than the leader's. */
+static bool
+is_stalled(const struct core *c, const struct stream *s)
+{
+	return s->pace.received > s->match &&
+	       c->now_ms - s->pace.progress_ms >=
+		       c->settings.disk_timeout_ms / 2;
+}
+
+/* Whether a majority without this member might store its votes. */
+static bool
+others_may_elect(const struct core *c)
+{
+	struct quorum_value values[LIMIT_MEMBERS];
+	size_t i;
+
+	for (i = 0; i < c->lead.stream_count; i++) {
+		const struct stream *s = &c->lead.streams[i];
+
+		values[i] = (struct quorum_value){s->target, !is_stalled(c, s)};
+	}
+	return quorum_reached(state_configuration(c), values, i) != 0;
+}
+
 void
 leader_tick(struct core *c)
 {
 	uint64_t timeout_ms = c->settings.election_timeout_max_ms;
 	bool is_cut_off = c->settings.check_quorum &&
 			  c->now_ms - leader_quorum_contact_ms(c) >= timeout_ms;
-	/* Otherwise heartbeats would keep a leader in place that cannot
-	 * write. */
+	/* Heartbeats must not keep a leader in place that cannot write. But if
+	 * nobody can replace it, it stays: reads and leases need no disk. */
 	bool disk_hangs = durable_hangs(&c->durable, c->awake_ms,
-					c->settings.disk_timeout_ms);
+					c->settings.disk_timeout_ms) &&
+			  others_may_elect(c);
 
 	assert(c->role == ROLE_LEADER);
 	if (is_cut_off || disk_hangs) {
@@ -674,9 +700,9 @@ disk_deadline_ms(const struct core *c)
 	if (until_ms == UINT64_MAX)
 		return until_ms;
 	until_ms += c->settings.disk_timeout_ms;
-	if (until_ms <= c->awake_ms)
+	if (until_ms <= c->awake_ms && others_may_elect(c))
 		left_ms = 0;
-	else if (until_ms - c->awake_ms < left_ms)
+	else if (until_ms > c->awake_ms && until_ms - c->awake_ms < left_ms)
 		left_ms = until_ms - c->awake_ms;
 	return c->now_ms + left_ms;
 }
