@@ -6,20 +6,13 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 #include <zlib.h>
 #include <zstd.h>
 
 #include "base/hash.h"
 #include "base/mem.h"
-
-/* musl has statx() only from 1.2.5 on. */
-#ifndef STATX_BTIME
-#include <linux/stat.h>
-#define statx(...) syscall(SYS_statx, __VA_ARGS__)
-#endif
+#include "base/statx.h"
 
 #define CHUNK_BYTES 65536
 

@@ -16,6 +16,9 @@
 /* Pause before a full disk is tried again. */
 #define FULL_RETRY_MS 200
 
+/* How often an idle writer checks that its segment still exists. */
+#define CHECK_MS 5000
+
 struct op_list {
 	struct log_op *ops;
 	size_t count;
@@ -69,16 +72,16 @@ wait_for(struct writer *w, long ms)
 	struct timespec until;
 
 	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_nsec += ms * 1000000L;
-	until.tv_sec += until.tv_nsec / 1000000000L;
+	until.tv_nsec += ms % 1000 * 1000000L;
+	until.tv_sec += ms / 1000 + until.tv_nsec / 1000000000L;
 	until.tv_nsec %= 1000000000L;
 	return pthread_cond_timedwait(&w->wake, &w->lock, &until) != ETIMEDOUT;
 }
 
-/* Wait until there is work, until it is time to try a full disk again, or until
- * the last batch needs its proof; in that case there is no other work. `stuck`:
- * the disk was too full for the work that is to be done. Returns false if the
- * thread must end. */
+/* Wait until there is work, until it is time to look at the disk again, or
+ * until the last batch needs its proof; in that case there is no other work.
+ * `stuck`: the disk was too full for the work that is to be done. Returns false
+ * if the thread must end. */
 static bool
 gather(struct writer *w, bool full, bool stuck)
 {
@@ -95,7 +98,7 @@ gather(struct writer *w, bool full, bool stuck)
 		else if (log_wants_proof(w->log))
 			idle = !wait_for(w, WRITER_IDLE_MS);
 		else
-			pthread_cond_wait(&w->wake, &w->lock);
+			idle = !wait_for(w, CHECK_MS);
 	}
 	if (w->queue.count != 0)
 		op_list_add(&w->todo, w->queue.ops, w->queue.count);
@@ -170,7 +173,8 @@ work(void *arg)
 		if (w->todo.count != 0 ||
 		    (w->asked == 0 && log_wants_proof(w->log)))
 			write_batch(w, &done);
-		else
+		else if ((done.rc = log_check_linked(w->log, &done.err)) ==
+			 RK_OK)
 			reserve(w, &done);
 		stuck = done.rc == RK_REJECTED;
 		full = done.room != UINT64_MAX;

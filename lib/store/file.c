@@ -19,6 +19,7 @@
 
 #include "base/error.h"
 #include "base/mem.h"
+#include "base/statx.h"
 
 _Static_assert(sizeof(off_t) == 8, "compile with -D_FILE_OFFSET_BITS=64");
 
@@ -297,6 +298,17 @@ file_sync_and_drop(int fd, struct rk_error *err)
 		return fail_fd(err, RK_FAILED, "sync", fd);
 	file_drop(fd);
 	return RK_OK;
+}
+
+/* fstat() would also ask for the times. From Linux 6.13 on, the next write then
+ * has to update them in the inode. */
+bool
+file_is_deleted(int fd)
+{
+	struct statx x;
+
+	return statx(fd, "", AT_EMPTY_PATH, STATX_NLINK, &x) == 0 &&
+	       (x.stx_mask & STATX_NLINK) != 0 && x.stx_nlink == 0;
 }
 
 enum rk_code

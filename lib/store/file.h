@@ -102,6 +102,9 @@ RK_CHECKED enum rk_code file_sync_dir(const char *path, struct rk_error *err);
  * reached the disk. Later reads come from the disk. */
 RK_CHECKED enum rk_code file_sync_and_drop(int fd, struct rk_error *err);
 
+/* Whether the open file is known to have no name left. */
+bool file_is_deleted(int fd);
+
 RK_CHECKED enum rk_code file_size(int fd, uint64_t *size, struct rk_error *err);
 RK_CHECKED enum rk_code file_truncate(int fd, uint64_t size,
 				      struct rk_error *err);

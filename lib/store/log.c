@@ -374,6 +374,18 @@ keep_block(struct log *log, struct slice batch)
 	log->has_block |= len == end;
 }
 
+enum rk_code
+log_check_linked(const struct log *log, struct rk_error *err)
+{
+	if (log->fd < 0 || !file_is_deleted(log->fd))
+		return RK_OK;
+	return error_set(err, RK_FAILED,
+			 "%s/%s was deleted while the member ran, as by a move "
+			 "to another disk; a copy lacks the entries that came "
+			 "after it",
+			 log->log_dir, log->name);
+}
+
 /* Write and sync the batch that begins at `from` in the buffer. */
 static enum rk_code
 write_buffer(struct log *log, size_t from, bool is_direct, struct rk_error *err)
@@ -388,7 +400,9 @@ write_buffer(struct log *log, size_t from, bool is_direct, struct rk_error *err)
 		keep_block(log, batch);
 	if (rc == RK_REJECTED && invalidate_batch(log, batch, &second))
 		return err->code = RK_FAILED;
-	return !rc ? log_sync(log, log->fd, err) : rc;
+	if (rc || log_sync(log, log->fd, err))
+		return err->code;
+	return log_check_linked(log, err);
 }
 
 /* Whether a batch that ends with `op` should bypass the page cache. A client

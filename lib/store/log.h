@@ -123,6 +123,11 @@ RK_CHECKED enum rk_code log_open(const char *dir, const struct identity *id,
  * log_wants_proof()), it is written now. */
 void log_close(struct log *log);
 
+/* RK_FAILED if the open segment was deleted, so that a restart would not find
+ * what is written to it. log_write() checks this itself. */
+RK_CHECKED enum rk_code log_check_linked(const struct log *log,
+					 struct rk_error *err);
+
 /* Whether the last batch needs a proof that it was synced, which is any later
  * batch. Without one, recovery mistakes corruption of the last batch for a torn
  * write, and truncates acknowledged entries. An empty batch is sufficient:

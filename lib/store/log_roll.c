@@ -244,7 +244,8 @@ log_roll(struct log *log, uint64_t space, struct rk_error *err)
 	char name[SEGMENT_NAME_BYTES];
 	int fd = -1;
 
-	if (claim_file(log, tmp.text, space, &fd, err) ||
+	if (log_check_linked(log, err) ||
+	    claim_file(log, tmp.text, space, &fd, err) ||
 	    write_head(fd, &head, err) ||
 	    publish_segment(log, &head, name, err)) {
 		file_close(fd);

@@ -42,6 +42,19 @@ load ../system/operations/on_hosts
 	end
 }
 
+@test "operations: all members move to other disks, one by one" {
+	on_hosts host1 host2 host3 <<-'end'
+		set_up
+		load_begin
+		for name in host1 host2 host3; do
+			on "$name" 'mkdir /srv/disk && rm -f /etc/fstab'
+			follow 'Move a member to another disk' "$name"
+			on "$name" '[ /var/lib/raftkit/$ID/log -ef /srv/disk/raftkit/$ID/log ]'
+		done
+		load_end
+	end
+}
+
 @test "operations: a client is let in, and out" {
 	on_hosts host1 host2 host3 <<-'end'
 		follow 'Set up by hand'

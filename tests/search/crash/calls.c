@@ -132,6 +132,18 @@ __wrap_sync_file_range(int fd, off_t at, off_t len, unsigned flags)
 	return 0;
 }
 
+/* Nobody deletes the files of a running member here. */
+int
+__wrap_statx(int fd, const char *path, int flags, unsigned mask,
+	     struct statx *x)
+{
+	(void)fd;
+	(void)path;
+	(void)flags;
+	*x = (struct statx){.stx_mask = mask & STATX_NLINK, .stx_nlink = 1};
+	return 0;
+}
+
 int
 __wrap_fstat(int fd, struct stat *st)
 {

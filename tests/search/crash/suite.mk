@@ -6,7 +6,7 @@ CRASH_WORK := $(patsubst %,$B/tests/search/crash/%.o,work plan care found look)
 CRASH_RAM := $(patsubst %,$B/tests/search/crash/%.o,ram ram_states calls) \
 	$B/tests/search/disk/names.o
 CRASH_CALLS = open close read pread pwrite pwritev fsync fdatasync posix_fadvise \
-	fstat stat ftruncate fallocate rename link unlink unlinkat mkdir opendir \
+	fstat statx stat ftruncate fallocate rename link unlink unlinkat mkdir opendir \
 	readdir closedir dirfd fcntl readlink getrandom sync_file_range
 # Small limits, so that a short history comes to them.
 CRASH_LIMITED = lib/history/sums lib/history/checked

@@ -20,6 +20,8 @@ int __wrap_fdatasync(int fd);
 int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice);
 int __wrap_sync_file_range(int fd, off_t at, off_t len, unsigned flags);
 int __wrap_fstat(int fd, struct stat *st);
+int __wrap_statx(int fd, const char *path, int flags, unsigned mask,
+		 struct statx *x);
 int __wrap_stat(const char *path, struct stat *st);
 int __wrap_ftruncate(int fd, off_t size);
 int __wrap_fallocate(int fd, int mode, off_t from, off_t len);

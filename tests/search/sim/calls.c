@@ -121,6 +121,18 @@ __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice)
 	return platter_drop_cache(enter(), fd, from, to);
 }
 
+/* Nobody deletes the files of a running member here. */
+int
+__wrap_statx(int fd, const char *path, int flags, unsigned mask,
+	     struct statx *x)
+{
+	(void)fd;
+	(void)path;
+	(void)flags;
+	*x = (struct statx){.stx_mask = mask & STATX_NLINK, .stx_nlink = 1};
+	return 0;
+}
+
 int
 __wrap_fstat(int fd, struct stat *st)
 {

@@ -15,7 +15,7 @@ SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/node/record lib/node/writer \
 	lib/client/% lib/worker/% lib/http/% lib/wire/outbound%
 SIM_LIB_OBJ := $(filter-out $(addprefix $B/,$(addsuffix .o,$(SIM_OWN))),$(LIB_OBJ))
 SIM_CALLS = open close pread pwrite pwritev fsync fdatasync posix_fadvise \
-	fstat ftruncate fallocate sync_file_range rename link unlink unlinkat \
+	fstat statx ftruncate fallocate sync_file_range rename link unlink unlinkat \
 	mkdir opendir readdir closedir dirfd fcntl readlink read write lseek \
 	statvfs clock_gettime getrandom rk_version json_loadb \
 	member_change_check log_open repair_begin torn_give_up

@@ -33,6 +33,18 @@ read_returns_what_was_written(void **state)
 }
 
 static void
+deleted_segment_gets_no_successor(void **state)
+{
+	struct store_fixture *f = *state;
+	struct log_op roll = {.new_segment = true};
+
+	assert_int_equal(store_append(f, 1, 1, 20), RK_OK);
+	assert_int_equal(unlink(path_join(f->log->log_dir, f->log->name).text),
+			 0);
+	assert_int_equal(store_write(f, &roll), RK_FAILED);
+}
+
+static void
 reopened_log_holds_everything(void **state)
 {
 	struct store_fixture *f = *state;
@@ -584,6 +596,7 @@ main(void)
 		TEST(discarding_again_what_has_gone_is_fine),
 		TEST(recycled_segment_shows_nothing_of_what_it_held),
 		TEST(prepared_segment_is_used),
+		TEST(deleted_segment_gets_no_successor),
 		TEST(next_segment_is_wanted_later_among_large_batches),
 		TEST(segment_that_cannot_be_prepared_leaves_nothing_behind),
 		TEST(fault_s16_configurations_are_found_again),
