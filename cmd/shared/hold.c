@@ -17,8 +17,11 @@
 
 /* The schedule of a lease, in percent of its length since the last renewal. */
 enum {
-	/* The library's thread should have renewed it by now. */
-	DUE_PERCENT = 30,
+	/* The library's thread should have renewed it: tell the guard. A pause
+	 * is harmless if it fits between this and SIGTERM. */
+	DUE_PERCENT = 11,
+	/* The program renews it itself before it goes on. */
+	OVERDUE_PERCENT = 30,
 	/* The guard sends SIGTERM. The rest is the command's time to exit. */
 	TERM_PERCENT = 60,
 	/* The guard sends SIGKILL. The rest is a margin for the processes to
@@ -93,12 +96,6 @@ cmd_lease_check_ttl(const struct cmd *c, uint64_t ttl_ms)
 		cmd_usage(c, "--ttl is not between 3s and 1h");
 }
 
-uint64_t
-cmd_lease_due_ms(const struct cmd_lease *l)
-{
-	return lease_at_ms(l, DUE_PERCENT);
-}
-
 enum rk_code
 cmd_lease_renew_if_due(struct cmd_lease *l, struct rk_error *err)
 {
@@ -106,7 +103,7 @@ cmd_lease_renew_if_due(struct cmd_lease *l, struct rk_error *err)
 
 	do {
 		rc = rk_lock_check(l->lock, &l->state, err);
-		if (rc || cmd_boot_ms() < cmd_lease_due_ms(l))
+		if (rc || cmd_boot_ms() < lease_at_ms(l, OVERDUE_PERCENT))
 			return rc;
 		rc = rk_lock_renew(l->client, l->lock, err);
 	} while (!rc);
@@ -399,7 +396,7 @@ follow_lease(struct cmd_hold *h)
 	} else if (l->state.renewed_ms != renewed_ms) {
 		allow_cleanup(h);
 		cmd_guard_set_deadlines(&h->guard, lease_deadlines(l));
-		return cmd_lease_due_ms(l);
+		return lease_at_ms(l, DUE_PERCENT);
 	}
 	return cmd_boot_ms() + RETRY_MS;
 }
@@ -452,7 +449,7 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 		deadlines = lease_deadlines(l);
 	allow_cleanup(h);
 	start_command(h, deadlines, task);
-	due_ms = cmd_lease_due_ms(l);
+	due_ms = lease_at_ms(l, DUE_PERCENT);
 	while (h->is_running) {
 		wait_with(h, due_ms,
 			  l->state.until_ms != 0 ? rk_lock_fd(l->lock) : -1);

@@ -40,9 +40,6 @@ struct cmd_lease {
 /* Exit if the cluster would refuse a lease of this length. */
 void cmd_lease_check_ttl(const struct cmd *c, uint64_t ttl_ms);
 
-/* When the lease is to be checked again. */
-uint64_t cmd_lease_due_ms(const struct cmd_lease *l);
-
 /* Check the lease, and renew it if the library is late: the next step should
  * have most of it. RK_REJECTED: the key is lost. */
 RK_CHECKED enum rk_code cmd_lease_renew_if_due(struct cmd_lease *l,

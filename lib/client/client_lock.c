@@ -25,9 +25,13 @@
 #define TTL_DEFAULT_MS 10000
 
 /* In percent of a lease. Renew early, so that there is time to retry through an
- * election; and leave a margin for clocks that run at different rates. */
-#define RENEW_PERCENT 25
+ * election or a pause; and leave a margin for clocks that run at different
+ * rates. */
+#define RENEW_PERCENT 10
 #define SURE_PERCENT  90
+
+/* A lock is not handed out with more of its lease gone. */
+#define SPENT_PERCENT 25
 
 /* A wait is split into parts of this length. The clock of a call stands still
  * while the machine is suspended. */
@@ -382,7 +386,7 @@ begin_lease(struct rk_client *c, struct rk_lock *l, uint64_t sent_ms,
 	enum rk_code rc = RK_OK;
 
 	while (!rc &&
-	       clock_boot_ms() >= sent_ms + l->ttl_ms * RENEW_PERCENT / 100) {
+	       clock_boot_ms() >= sent_ms + l->ttl_ms * SPENT_PERCENT / 100) {
 		sent_ms = clock_boot_ms();
 		rc = send_renewal(c, l, err);
 	}

@@ -31,7 +31,7 @@ struct rk_lock_options {
 	/* When the lock of a failed holder expires, from 3 s to 1 h; 0: 10 s;
 	 * RK_LOCK_FOREVER: never, and the holder acts as if it were 1 h. */
 	uint64_t ttl_ms;
-	/* The time between renewals, if less than a quarter of `ttl_ms`. */
+	/* The time between renewals, if less than a tenth of `ttl_ms`. */
 	uint64_t renew_ms;
 	/* The lock's value, for others to read; NULL: `HOST PID`. */
 	const char *data;
