@@ -94,6 +94,12 @@ RK_CALL rk_worker_next(struct rk_client *c, struct rk_worker *worker,
 		       uint64_t wait_ms, const struct rk_job **job,
 		       struct rk_error *err);
 
+/* Get entry `i` of the current job, from 0; false: there is none. It has no
+ * term, session or node, as a job may outlive its entry in the log. It is valid
+ * until the worker's next call; the job stays valid. */
+RK_API bool rk_worker_entry(struct rk_worker *worker, size_t i,
+			    struct rk_entry *entry);
+
 /* With `drain`: whether all jobs of the group are done or set aside. */
 RK_API bool rk_worker_is_drained(const struct rk_worker *worker);
 

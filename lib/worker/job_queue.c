@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "entry/key.h"
+#include "entry/line.h"
 
 void
 job_queue_add(struct job_queue *q, const char *key, const char *author,
@@ -36,6 +38,7 @@ job_queue_close(struct job_queue *q)
 	mem_free(q->entries);
 	mem_free(q->list);
 	bytes_close(&q->data);
+	bytes_close(&q->line);
 }
 
 struct rk_data
@@ -43,6 +46,30 @@ job_queue_data(const struct job_queue *q, size_t i)
 {
 	return (struct rk_data){q->data.data + q->entries[i].at,
 				q->entries[i].len};
+}
+
+struct rk_entry
+job_queue_entry(struct job_queue *q, size_t i)
+{
+	const struct queued_entry *e = &q->entries[i];
+	struct line_keyed keyed = {
+		.key = {(const uint8_t *)e->key, strlen(e->key)},
+		.by = {(const uint8_t *)e->author, strlen(e->author)}};
+	struct rk_entry entry = {.index = e->index,
+				 .type = RK_ENTRY_DATA,
+				 .time_ms = e->time_ms,
+				 .data = q->data.data + e->at,
+				 .len = e->len,
+				 .committed = true};
+
+	/* The key may be from the job's record, which clients can write. */
+	if (!key_is_valid(keyed.key.data, keyed.key.len))
+		keyed.key.len = 0;
+	q->line.len = 0;
+	line_encode_keyed(&q->line, &entry, &keyed);
+	entry.line = (const char *)q->line.data;
+	entry.line_len = q->line.len;
+	return entry;
 }
 
 struct rk_job

@@ -22,6 +22,7 @@ struct job_queue {
 	struct bytes data;    /* Of all entries, each with a newline. */
 	struct rk_data *list; /* For job_queue_describe(). */
 	size_t list_cap;
+	struct bytes line; /* For job_queue_entry(). */
 };
 
 /* Add a copy of an entry; `key` and `author` are "" if it has none. */
@@ -31,6 +32,9 @@ void job_queue_clear(struct job_queue *q);
 void job_queue_close(struct job_queue *q);
 
 struct rk_data job_queue_data(const struct job_queue *q, size_t i);
+
+/* Entry `i`, with term 0. Its line is valid until the next call. */
+struct rk_entry job_queue_entry(struct job_queue *q, size_t i);
 
 /* The job of the entries [from, from + count); it points into `q`. */
 struct rk_job job_queue_describe(struct job_queue *q, size_t from, size_t count,

@@ -385,6 +385,17 @@ rk_worker_next(struct rk_client *c, struct rk_worker *worker, uint64_t wait_ms,
 }
 
 bool
+rk_worker_entry(struct rk_worker *worker, size_t i, struct rk_entry *entry)
+{
+	struct worker *w = worker_of(worker);
+
+	if (!w->job.is_running || i >= w->job.count)
+		return false;
+	*entry = job_queue_entry(&w->queue, w->cutter.done + i);
+	return true;
+}
+
+bool
 rk_worker_is_drained(const struct rk_worker *worker)
 {
 	return worker_of(worker)->is_drained;

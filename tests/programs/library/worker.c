@@ -98,6 +98,7 @@ try_calls(void)
 {
 	const struct rk_worker_options options = {.key = "jobs"};
 	char condition[512];
+	struct rk_entry entry;
 	rk_index index;
 	int status;
 
@@ -110,6 +111,8 @@ try_calls(void)
 	CHECK(append(NULL) == RK_OK);
 	CHECK(next(0) == RK_OK && job != NULL);
 	index = job->index;
+	CHECK(rk_worker_entry(worker, 0, &entry) && entry.index == index);
+	CHECK(!rk_worker_entry(worker, 1, &entry));
 	snprintf(condition, sizeof condition, "%s",
 		 rk_lock_condition(job->lock));
 	CHECK(next(0) == RK_USAGE);
@@ -119,6 +122,7 @@ try_calls(void)
 	CHECK(wait(&status) > 0 && status == 0);
 	CHECK(rk_worker_failed(client, worker, RK_JOB_STOPPED, 0, NULL, &err) ==
 	      RK_OK);
+	CHECK(!rk_worker_entry(worker, 0, &entry));
 	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job->index == index);
 	CHECK(append(condition) == RK_REJECTED);
 	CHECK(rk_worker_done(client, worker, &err) == RK_OK);
