@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -41,20 +42,62 @@ each_reserve_variables(void)
 	setenv("RAFT_AUTHOR", "", 0);
 }
 
+/* Print the entry's line without the term, which a job does not have. */
+static void
+print_json(FILE *to, const struct rk_entry *e)
+{
+	const char *rest = memmem(e->line, e->line_len, ",\"type\"", 7);
+
+	fprintf(to, "{\"index\":%" PRIu64, e->index);
+	fwrite(rest, 1, e->line_len - (size_t)(rest - e->line), to);
+}
+
+/* Write the job's data, or its entries in the form of -J or --format. */
+static bool
+write_input(int fd, const struct cmd *c, const struct rk_job *job,
+	    struct rk_worker *worker)
+{
+	struct rk_entry entry;
+	bool is_written;
+	size_t i;
+	FILE *to;
+
+	if (worker == NULL || (!c->json && c->format == NULL))
+		return cmd_write_all(fd, job->data, job->len) == job->len;
+	to = fdopen(dup(fd), "w");
+	if (to == NULL)
+		return false;
+	for (i = 0; rk_worker_entry(worker, i, &entry); i++) {
+		if (c->json)
+			print_json(to, &entry);
+		else
+			cmd_print_format(to, c->format, &entry, NULL);
+	}
+	is_written = !ferror(to);
+	return fclose(to) == 0 && is_written;
+}
+
+static bool
+end_with_newline(int fd)
+{
+	char last;
+
+	if (pread(fd, &last, 1, lseek(fd, 0, SEEK_CUR) - 1) == 1 &&
+	    last == '\n')
+		return true;
+	return cmd_write_all(fd, "\n", 1) == 1;
+}
+
 bool
 each_make_task(const struct each *e, const struct rk_job *job,
-	       struct cmd_task *t)
+	       struct rk_worker *worker, struct cmd_task *t)
 {
-	const char *data = job->data;
-	const size_t missing = e->adds_newline &&
-			       (job->len == 0 || data[job->len - 1] != '\n');
-
 	set_variables(job, t);
 	t->input = memfd_create("entry", MFD_CLOEXEC);
 	if (t->input < 0)
 		return false;
-	if (cmd_write_all(t->input, data, job->len) == job->len &&
-	    cmd_write_all(t->input, "\n", missing) == missing &&
+	if (write_input(t->input, e->cmd, job, worker) &&
+	    (!e->adds_newline || end_with_newline(t->input)) &&
 	    lseek(t->input, 0, SEEK_SET) == 0)
 		return true;
 	close(t->input);
@@ -85,7 +128,7 @@ each_run_alone(const struct each *e, const struct rk_job *job,
 	struct cmd_result r;
 
 	cmd_progress_end();
-	if (!each_make_task(e, job, task))
+	if (!each_make_task(e, job, NULL, task))
 		return (struct cmd_result){.error = errno};
 	r = cmd_task_run(task, e->command);
 	close(task->input);

@@ -94,7 +94,7 @@ run_once(struct work *w, const struct rk_job *job,
 	int status = CMD_STATUS_NOT_EXECUTABLE;
 	int error, unwritten = 0;
 
-	if (each_make_task(e, job, &task)) {
+	if (each_make_task(e, job, w->worker, &task)) {
 		cmd_hold_borrow(&w->hold, job->lock);
 		status = cmd_hold_run(&w->hold, &task);
 		cmd_hold_await_signal(&w->hold);
