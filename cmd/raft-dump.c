@@ -45,6 +45,7 @@ struct dump {
 	bool exact;           /* Print nothing after its data. */
 	bool is_probe;        /* Count entries, but do not print them. */
 	bool skips;           /* Continue after entries that were forgotten. */
+	bool only_new;        /* -n 0 */
 	uint64_t count;       /* Entries read. */
 	rk_index newest;      /* The highest index among them. */
 	rk_index passed;      /* With `skips`: print no entry up to this. */
@@ -299,13 +300,15 @@ read_files(struct dump *d, const char *path, struct rk_error *err)
 			 hints_find(d->cmd.spec->name, "SOURCE"));
 	if (rc)
 		return rc;
+	rk_reader_info(r, &info);
+	if (d->only_new)
+		d->what.from = (int64_t)info.committed + 1;
 	if (d->what.follow) {
 		cmd_progress_end(); /* Waiting for entries is not work. */
 		rc = read_entries(d, NULL, r, err);
 		rk_reader_close(r);
 		return rc;
 	}
-	rk_reader_info(r, &info);
 	if (strcmp(rk_reader_kind(r), "witness") == 0)
 		cmd_note(&d->cmd,
 			 "%s belongs to a witness: it has no history, only the "
@@ -356,6 +359,29 @@ check_start(const struct dump *d, struct rk_client *client,
 	return RK_OK;
 }
 
+/* Follow the log: from its end with -n 0, or else as the options say. */
+static enum rk_code
+follow_cluster(struct dump *d, struct rk_client *client, struct rk_error *err)
+{
+	rk_index last;
+	enum rk_code rc;
+
+	cmd_progress_end(); /* Waiting for entries is not work. */
+	cmd_watch_reader(client);
+	if (check_start(d, client, err))
+		return err->code;
+	if (d->only_new) {
+		if (rk_client_last(client, d->what.level, &last, err))
+			return err->code;
+		d->what.from = (int64_t)last + 1;
+	}
+	rc = read_entries(d, client, NULL, err);
+	if (rc == RK_ABSENT && !d->skips)
+		snprintf(err->hint, sizeof err->hint,
+			 "--skip continues with the entries that are left");
+	return rc;
+}
+
 static enum rk_code
 read_source(struct dump *d, const char *source, struct rk_error *err)
 {
@@ -369,13 +395,8 @@ read_source(struct dump *d, const char *source, struct rk_error *err)
 	cmd_configure(&d->cmd);
 	client = cmd_client(&d->cmd);
 	cmd_progress(&d->cmd, "reading the log");
-	if (d->what.follow) {
-		cmd_progress_end(); /* Waiting for entries is not work. */
-		cmd_watch_reader(client);
-	}
-	rc = d->what.follow ? check_start(d, client, err) : RK_OK;
-	if (!rc)
-		rc = read_entries(d, client, NULL, err);
+	rc = d->what.follow ? follow_cluster(d, client, err)
+			    : read_entries(d, client, NULL, err);
 	if (!rc && !d->what.follow && d->count == 0)
 		(void)check_start(d, client, &(struct rk_error){.code = RK_OK});
 	if (rc && d->what.follow && rk_client_cluster(client)[0] != '\0')
@@ -779,8 +800,9 @@ parse_options(struct dump *d, int argc, char **argv)
 			d->exact = strchr(optarg, ':') == NULL;
 			break;
 		case 'n':
-			d->what.last = cmd_count(&d->cmd, "-n", optarg, 1,
+			d->what.last = cmd_count(&d->cmd, "-n", optarg, 0,
 						 UINT64_C(1) << 53);
+			d->only_new = d->what.last == 0;
 			break;
 		case 'k':
 			d->keys.key = optarg;
@@ -855,6 +877,9 @@ check_options(struct dump *d, int sources, char **argv)
 	if (d->what.follow && (d->mode != 0 || d->what.until_ms != 0))
 		cmd_usage(&d->cmd, "-f cannot be used with --until, --check, "
 				   "--diff, --meta, --print-head or --stats");
+	if (d->only_new && (!d->what.follow || d->keys.latest ||
+			    d->what.from != 0 || d->what.to != 0))
+		cmd_usage(&d->cmd, "-n 0 needs -f, without -i or --latest");
 	if (d->skips && !(d->what.follow && is_cluster(argv[0])))
 		cmd_usage(&d->cmd, "--skip needs -f, and a cluster");
 	if (d->skips &&

@@ -595,6 +595,13 @@ has_checked_key() {
 	run -2 raft-dump --skip -f .
 }
 
+@test "follower: behind forgotten entries it names --skip" {
+	raft-append -k audit one two
+	forget_all
+	run -3 raft-dump -f -k audit -i 2:
+	[[ $output == *'were forgotten'*'--skip continues'* ]]
+}
+
 @test "follower: after an outage it names -t 0" {
 	raft-append a
 	start_follower -t 1s

@@ -151,3 +151,19 @@ begins_with() { # FILE
 	grep -q 'another data directory' out.err
 	cmp out <(printf '%s\n' x y)
 }
+
+@test "raft-dump: -f -n 0 prints only new entries, of a cluster or a directory" {
+	local source
+	cluster_start 1
+	for source in "$RAFT_ENDPOINTS" "$dir/1"; do
+		raft-append old
+		wait_for sh -c "raft-dump -n 1 -J '$dir/1' | grep '\"old\"}'"
+		follow out -n 0 --raw "$source"
+		wait_for sh -c 'raft-append new && grep -q . out out.err'
+		[ ! -s out.err ]
+		end_at new out "$follower"
+		[ "$(uniq out)" = new ]
+	done
+	run -2 raft-dump -f -n 0 --latest
+	run -2 raft-dump -f -n 0 -i 2:
+}
