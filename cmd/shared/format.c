@@ -96,8 +96,12 @@ cmd_format_size(char text[64], uint64_t bytes, const char *gap)
 static void
 print_hex(FILE *to, const unsigned char *p, size_t len)
 {
-	while (len-- > 0)
-		fprintf(to, "%02x", *p++);
+	static const char digit[] = "0123456789abcdef";
+
+	for (; len > 0; p++, len--) {
+		putc_unlocked(digit[*p >> 4], to);
+		putc_unlocked(digit[*p & 15], to);
+	}
 }
 
 static void
