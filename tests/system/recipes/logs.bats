@@ -14,18 +14,6 @@ start_journal() {
 	wait_for on host1 'systemd-cat true'
 }
 
-start_rsyslog() { # HOST
-	local program
-	program=$(realpath "$HOSTS/local/bin/rsyslogd")
-	on "$1" 'cat >/etc/rsyslog.conf' <<-'end'
-		module(load="imuxsock" SysSock.Name="/run/syslog")
-		*.* /var/log/app.log
-	end
-	on "$1" "rsyslogd -n -i /run/rsyslog.pid -M \$(echo ${program%/sbin/*}/lib/*/rsyslog) \
-		>>/var/log/rsyslog.service.log 2>&1 &"
-	wait_for on "$1" 'logger --socket-errors=on -u /run/syslog started'
-}
-
 # Print the numbers of the lines that have arrived under these keys.
 shipped() { # PATTERN
 	on host2 "raft-dump -k '$1' --raw" | grep -o 'line-[0-9]\+' | cut -d - -f 2
@@ -67,55 +55,111 @@ to_journal() { # FIRST LAST
 	[ "$(shipped 'journal/*' | sort -n | uniq -d | wc -l)" -le 10 ]
 }
 
-to_syslog() { # HOST FIRST LAST
-	on "$1" "seq -f \"it's line-%.0f\" $2 $3 | logger -u /run/syslog"
-	wait_for on "$1" "grep -w line-$3 /var/log/app.log*"
+# Start it with default settings, but for its user and its files.
+start_nginx() { # HOST
+	on "$1" 'mkdir -p /etc/nginx /var/{lib,log}/nginx; cat >/etc/nginx/nginx.conf' <<-end
+		master_process off; user root; events {} http { server {} }
+	end
+	on "$1" 'nginx >>/var/log/nginx.service.log 2>&1'
 }
 
-has_collected() { # HOST COUNT
-	on host3 "sqlite3 -cmd '.timeout 60000' /srv/logs.db \
-		\"SELECT line FROM lines WHERE key = 'logs/$(name_of "$1")' ORDER BY id\"" |
-		grep -o "it's line-.*" | cut -d - -f 2 | cmp - <(seq "$2")
+start_shipper() { # HOST
+	# A unit's user owns what root owns here, and chown would fail.
+	on "$1" 'ln -s /bin/true /usr/local/bin/chown'
+	put_file /etc/systemd/system/ship.service "$1"
+	follow useradd "$1"
 }
 
-@test "logs: each line of rsyslog reaches the consumer once, through a minute without a leader" {
-	local host n RECIPE='From log files to a consumer'
-	needs_program rsyslogd
-	hosts_start
-	for host in host1 host2; do
-		put_file /etc/cron.d/ship "$host"
-		put_file /etc/logrotate.d/app "$host"
-		start_rsyslog "$host"
-		to_syslog "$host" 1 100
-		cron_runs "$host" /etc/cron.d/ship
-	done
+start_collector() {
 	put_file /usr/local/bin/collect host3
 	put_file /etc/systemd/system/collect.service host3
 	on host3 'systemctl enable --now collect'
-	wait_for on host3 'test -s /srv/logs.db'
+}
+
+request() { # HOST FIRST LAST
+	on "$1" "curl -sS \"http://127.0.0.1/it's/line-[$2-$3]\" >/dev/null"
+}
+
+query() { # SQL
+	on host3 "/usr/bin/sqlite3 -cmd '.timeout 60000' /srv/logs.db" <<<"$1"
+}
+
+has_collected() { # HOST COUNT
+	query "SELECT line FROM lines WHERE key = 'logs/$(name_of "$1")' ORDER BY id" |
+		grep -o "it's/line-[0-9]*" | cut -d - -f 2 | cmp - <(seq "$2")
+}
+
+kill_unit() { # HOST UNIT
+	on "$1" "kill -KILL \$(</run/units/$2.service.main)"
+}
+
+@test "logs: each line of nginx is in SQLite once, though shipper, leader and consumer are killed" {
+	local host n RECIPE='From log files to a consumer'
+	needs_program nginx
+	hosts_start
+	start_collector
+	for host in host1 host2; do
+		start_nginx "$host"
+		start_shipper "$host"
+		request "$host" 1 100
+		wait_for has_collected "$host" 100
+	done
+	on host1 'grep "^ *$(id -u ship) " "/proc/$(</run/units/ship.service.main)/uid_map"'
+
+	# The consumer dies with the leader, after a commit that its group does not know of.
+	on host3 'raft-member transfer 3'
+	hold host3 sqlite3 after
+	request host1 101 200
+	wait_for test -e "$MNT/host3.held"
 	host_kill host3
+	release host3 sqlite3
+	request host1 201 300
+	kill_unit host1 ship
+	wait_for has_shipped "logs/$(name_of host1)" 300
+
+	# A minute without a leader.
 	on host2 'systemctl stop raftkit@2'
 	on host1 'sed -i /^timeout/d /etc/raftkit/client.conf'
-	for n in {1..6}; do
-		to_syslog host1 "${n}01" "$((n + 1))00"
-		fails cron_runs host1 /etc/cron.d/ship # This takes ten seconds.
-		[ "$n" -ne 2 ] || on host1 'logrotate -f -s /srv/status /etc/logrotate.d/app'
-		[ "$n" -eq 4 ] || continue
-		on host1 'kill "$(</run/rsyslog.pid)"'
-		wait_for on host1 '! pgrep -x rsyslogd'
-		start_rsyslog host1
+	printf '%s\n' '/var/log/nginx/access.log {' 'rotate 14' compress delaycompress create \
+		postrotate 'nginx -s reopen' endscript '}' | on host1 'umask 022; cat >/srv/rotate'
+	for n in {3..8}; do
+		request host1 "${n}01" "$((n + 1))00"
+		sleep 10
+		[ "$n" -ne 4 ] || on host1 'logrotate -f -s /srv/status /srv/rotate'
+		[ "$n" -ne 5 ] || kill_unit host1 ship
 	done
 	on host2 'systemctl start raftkit@2'
 	host_boot host3
-	wait_for cron_runs host1 /etc/cron.d/ship
-	shipped "logs/$(name_of host1)" | cmp - <(seq 700)
-	wait_for has_collected host1 700
+	wait_for has_collected host1 900
+	shipped "logs/$(name_of host1)" | cmp - <(seq 900)
 	has_collected host2 100
 	# A repeated line changes nothing.
-	on host3 'printf again | RAFT_KEY=k RAFT_INDEX=$(raft-dump -n 1 -k "logs/*" --format=%i) collect'
-	follow 'systemctl enable' host3 >"$MNT/collected"
+	on host3 'raft-dump -n 1 -k "logs/*" --format="%i\tagain\t00\n" | collect'
+	follow SELECT host3 >"$MNT/collected"
 	fails grep again "$MNT/collected"
-	grep line-700 "$MNT/collected"
+	grep line-900 "$MNT/collected"
+}
+
+has_rows() { # FILE
+	query 'SELECT id, key, lower(hex(line)) FROM lines' | cmp - "$1"
+}
+
+@test "logs: quotes, NUL and invalid UTF-8 stay data, and a failed batch is tried again" {
+	local key="logs/'); \"é\\" RECIPE='From log files to a consumer'
+	hosts_start
+	printf '%b\n' "'); DROP TABLE lines; --" '"\t\\n' 'a\0b' '\377\303' .quit "$(printf %01000000d 0)" |
+		on host1 'install -D /dev/stdin /var/log/nginx/access.log'
+	start_shipper host1
+	wait_for on host1 'raft-dump -k "logs/*" --raw | cmp - /var/log/nginx/access.log'
+	on host1 "raft-append -k ${key@Q} ''"
+	on host1 'raft-dump -k "logs/*" --format="%i|%k|%x\n"' >"$MNT/rows"
+	on host3 'mkdir /srv/logs.db'
+	start_collector
+	wait_for on host3 'grep "unable to open" /var/log/collect.service.log'
+	on host3 'rmdir /srv/logs.db'
+	wait_for on host3 'test -s /srv/logs.db'
+	wait_for has_rows "$MNT/rows"
+	is_private "$HOSTS/host3/srv/logs.db"
 }
 
 @test "logs: the example of raft-append(1) takes in yesterday's journal once" {
