@@ -501,40 +501,47 @@ warn_if_hidden(const struct node *n, const struct endpoint *p)
 			   p->host, p->number);
 }
 
-static bool
-warn_of_other_port(const struct node *n, const char *url, const char *where)
+/* The port in `url`; 0 if there is none. */
+static unsigned
+port_of(const char *url)
 {
 	char host[LIMIT_URL_BYTES];
 	struct rk_error ignored;
 	uint16_t port;
 
-	if (url == NULL || split_address(url, host, &port, &ignored) ||
-	    port == inbound_port(n->in))
-		return false;
-	trace_line(n->trace, TRACE_WARNING,
-		   "this member has port %u in %s, but listens on port %u, and "
-		   "stays there; "
-		   "to return, start it with -l %s",
-		   (unsigned)port, where, (unsigned)inbound_port(n->in),
-		   url + strlen("http://"));
-	return true;
+	if (url == NULL || split_address(url, host, &port, &ignored))
+		return 0;
+	return port;
 }
 
-/* One start without -l and --members moves a member to the default port. */
+/* One start without -l and --members moves a member to the default port. With
+ * --members it then announces `listed`, whatever -l says. */
 static void
 warn_if_moved(const struct node *n, const struct rk_member *member,
 	      const char *listed)
 {
+	const char *home = listed, *where = "the configuration";
+	unsigned port = inbound_port(n->in);
 	struct addresses addresses = {.count = 0};
 	struct configuration given;
 	struct rk_error ignored;
 
-	if (member->listen == NULL && n->settings.advertise[0] == '\0' &&
-	    !warn_of_other_port(n, listed, "the configuration") &&
-	    member->cluster != NULL &&
-	    !members_parse(member->cluster, &given, &addresses, &ignored))
-		warn_of_other_port(n, addresses_find(&addresses, member->id),
-				   "--members");
+	if (member->cluster != NULL &&
+	    !members_parse(member->cluster, &given, &addresses, &ignored)) {
+		home = addresses_find(&addresses, member->id);
+		where = "--members";
+		port = port_of(listed);
+	}
+	if (home == NULL || port_of(home) == port ||
+	    n->settings.advertise[0] != '\0' ||
+	    (member->listen != NULL && port == inbound_port(n->in)))
+		return;
+	trace_line(n->trace, TRACE_WARNING,
+		   "this member has port %u in %s, but %s port %u, and stays "
+		   "there; to return, start it with -l %s --advertise=%s",
+		   port_of(home), where,
+		   member->listen != NULL ? "announces" : "listens on", port,
+		   home + strlen("http://"), home + strlen("http://"));
 }
 
 enum rk_code

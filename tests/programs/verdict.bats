@@ -189,7 +189,7 @@ stop_3() {
 }
 
 @test "raft-node: it warns at each start if it has left its port in --members" {
-	local members port
+	local members port advice
 	cluster_start 3
 	members=$(sed 's, .*//,=,' "$RAFT_CLUSTER_DIR/members" | paste -sd ,)
 	port=$(free_port)
@@ -202,4 +202,15 @@ stop_3() {
 	stop_3
 	serve_3 --members="$members"
 	grep "in --members, but listens on port $port.* -l ${members##*=}" trace
+	read -ra advice < <(sed -n 's/.*to return, start it with //p' trace)
+	stop_3
+	# With -l alone, nobody finds it.
+	raft-cluster restart 3
+	grep "but announces port $port.* ${advice[*]}" "$RAFT_CLUSTER_DIR/3.trace"
+	raft-cluster kill 3
+	serve_3 --members="$members" "${advice[@]}"
+	wait_for status_has 1 "\"3\":\"$(url_of 3)"
+	stop_3
+	serve_3 --members="$members"
+	fails grep 'to return' trace
 }
