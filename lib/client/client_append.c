@@ -598,6 +598,8 @@ append_pieces(struct client *c, struct piece all, struct rk_appended *done,
 	size_t max_count = LIMIT_REQUEST_ENTRIES;
 	bool is_whole = all.count > 0;
 	struct rk_error last; /* Smaller pieces may all succeed. */
+	struct rk_error doubt;
+	size_t doubt_end = 0; /* A lost request had the entries before this. */
 	enum rk_code rc = RK_OK;
 	struct piece p;
 
@@ -616,8 +618,17 @@ append_pieces(struct client *c, struct piece all, struct rk_appended *done,
 				deadline = client_deadline_begin(c);
 			continue;
 		}
-		if (is_whole || !is_refused_for_content(c, rc))
+		if (is_whole)
 			break;
+		if (rc == RK_UNKNOWN && c->reply.status == 400 &&
+		    all.batch->session != NULL && !all.deletes_singly &&
+		    has_deletion(p)) {
+			/* An older leader has refused the retry. */
+			doubt = last;
+			doubt_end = p.from + p.count;
+		} else if (!is_refused_for_content(c, rc)) {
+			break;
+		}
 		if (!all.deletes_singly && has_deletion(p))
 			all.deletes_singly = true;
 		else if (p.count > 1)
@@ -625,9 +636,10 @@ append_pieces(struct client *c, struct piece all, struct rk_appended *done,
 		else
 			break;
 	}
-	if (rc)
-		*err = last;
-	return rc;
+	if (!rc)
+		return RK_OK;
+	*err = done->count < doubt_end ? doubt : last;
+	return err->code;
 }
 
 /* Send the batch as the one piece `all`; if its count is 0, in any pieces. */
