@@ -41,8 +41,7 @@ add_row(struct table *t, const struct cmd *c, const struct rk_member_status *m)
 					: "learner";
 	const char *role_if_down = m->witness ? "witness" : NULL;
 	const char *remark = m->indirect ? "not reachable from here" : NULL;
-	const char *stream =
-		m->reachable || cmd_lag_is_known(m) ? m->stream.state : "down";
+	const char *stream = m->reachable ? m->stream.state : "down";
 	bool has_scheme = strncmp(m->address, "http://", 7) == 0;
 	char url[CMD_URL_BYTES];
 

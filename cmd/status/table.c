@@ -62,7 +62,7 @@ add_stream(struct table *t, const struct rk_member_status *m)
 	const struct rk_stream_status *s = &m->stream;
 	char text[CELL_BYTES];
 
-	if (!m->reachable && !cmd_lag_is_known(m))
+	if (!m->reachable)
 		snprintf(text, sizeof text, "down");
 	else if (s->snapshot_bytes > 0)
 		snprintf(text, sizeof text, "%s(%.0f%%)", s->state,

@@ -123,6 +123,8 @@ TERM LAST COMMIT APPLIED LAG STREAM SNAPSHOT CONTACT ERROR" ]
 	[ "${#lines[@]}" -eq 5 ]
 	[ "$(grep -c 'connection refused$' <<<"$output")" -eq 1 ]
 	[[ ${lines[4]} == "degraded: member "*": connection refused; "* ]]
+	grep ' down .*connection refused$' <<<"$output"
+	raft-member list | grep ' down .*connection refused$'
 	run_census 1 raft-status --check
 	[[ $output == "RAFT WARNING - "* ]]
 	run -5 --separate-stderr raft-status --wait=healthy -t 2s
