@@ -10,6 +10,16 @@
 # shellcheck disable=SC2086 # Lists of ids and options are split into words.
 set -euf
 
+# The caller may have exported any name that this script assigns. Save the environment,
+# except for what is changed on purpose.
+raft_cluster_environment=$(
+	unset PATH PWD RAFT_CLUSTER RAFT_CLUSTER_DIR RAFT_CONFIG RAFT_ENDPOINTS \
+		RAFT_SOCKET_DIR RAFT_TLS RAFT_TOKEN_FILE
+	# shellcheck disable=SC3045 # Only bash has these read-only variables.
+	command export -n BASHOPTS SHELLOPTS EUID PPID UID 2>/dev/null || true
+	export -p
+)
+
 program=raft-cluster
 usage="usage: raft-cluster up [-sw] [-n N] [-d DIR] [-o OPTIONS] [-- PROGRAM [ARG...]]
        raft-cluster down|env|status [-d DIR]
@@ -37,6 +47,11 @@ shell_quote() { # TEXT
 	*\'*) printf '%s\n' "$1" | sed "s/'/'\\\\''/g; 1s/^/'/; \$s/\$/'/" ;;
 	*) printf "'%s'\n" "$1" ;;
 	esac
+}
+
+exec_in_environment() { # COMMAND [ARG...]
+	eval "$raft_cluster_environment"
+	exec "$@"
 }
 
 # Sets $text to the lines of FILE.
@@ -243,7 +258,7 @@ exec_member() { # ID
 	cd "$work_dir" || exit
 	# The sockets of this host are for its real cluster.
 	export RAFT_SOCKET_DIR=
-	exec flock -F "$dir/$1.lock" raft-node serve -D "$dir/$1" --id="$1" \
+	exec_in_environment flock -F "$dir/$1.lock" raft-node serve -D "$dir/$1" --id="$1" \
 		-l "$address" --cluster="$cluster" \
 		--tls="${RAFT_TLS:+$RAFT_TLS/member-$1}" --ready-fd=3 $arguments
 }
@@ -423,7 +438,7 @@ run() { # COMMAND [ARG...]
 	up
 	# In the background, because only `wait` lets a trap run at once. The shell
 	# would then ignore SIGINT and SIGQUIT for it, and replace its input.
-	{ env --default-signal=INT,QUIT "$@" <&4 4<&- & } 4<&0
+	{ exec_in_environment env --default-signal=INT,QUIT "$@" <&4 4<&- & } 4<&0
 	command=$!
 	wait "$command"
 }

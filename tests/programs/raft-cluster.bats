@@ -228,6 +228,14 @@ dead() { # ID
 	RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/cluster
 }
 
+@test "raft-cluster: the command and the members get the caller's variables" {
+	local given=(machine=a dir=$'it\'s\n$b' count=c port=d program=e)
+	run -0 env "${given[@]}" raft-cluster run -n 1 -- printenv "${given[@]%%=*}"
+	[ "$output" = "$(printf '%s\n' "${given[@]#*=}")" ]
+	port=mine cluster_start 1
+	grep -zx port=mine "/proc/$(<"$RAFT_CLUSTER_DIR/1.pid")/environ"
+}
+
 @test "raft-cluster: run removes the cluster of a killed run, once it is unused" {
 	local left member
 	export TMPDIR=$BATS_TEST_TMPDIR/tmp
