@@ -200,7 +200,7 @@ static enum rk_code
 set_names(struct worker *w, const char *group, struct rk_error *err)
 {
 	struct worker_lease *l = &w->lease;
-	char random[17], *slash;
+	char random[17], *name, *slash;
 
 	if (group != NULL && group[0] == KEY_RESERVED)
 		return error_set(err, RK_USAGE,
@@ -218,9 +218,10 @@ set_names(struct worker *w, const char *group, struct rk_error *err)
 	rk_session_new(random);
 	snprintf(l->key, sizeof l->key, KEY_WORKERS "%s/%s-%d-%.6s", group,
 		 w->host, (int)w->process, random);
-	l->name = l->key + strlen(KEY_WORKERS) + strlen(group) + 1;
+	name = l->key + strlen(KEY_WORKERS) + strlen(group) + 1;
+	l->name = name;
 	/* With a slash, the key would be that of another group's worker. */
-	while ((slash = strchr(l->name, '/')) != NULL)
+	while ((slash = strchr(name, '/')) != NULL)
 		*slash = '_';
 	return rk_key_check(l->key, err);
 }
