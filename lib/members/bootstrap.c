@@ -205,8 +205,8 @@ refuse_to_run(const struct node *n, const char *old, struct rk_error *err)
 		"if only the address is wrong, remove %.100s/" OLD_CLUSTER
 		" and start it at its own. To return to the old cluster: save "
 		"what only this one has (raft-dump), raft-member remove "
-		"%" PRIu64 ", empty the directory, start with --join=ANOTHER "
-		"MEMBER. To keep the new one: end all members of the old one, "
+		"%" PRIu64 ", empty the directory, " MEMBERS_JOIN_ADVICE
+		". To keep the new one: end all members of the old one, "
 		"then remove that file",
 		n->dir, n->self.id);
 }

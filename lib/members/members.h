@@ -6,6 +6,10 @@
 #include "members/member_change.h"
 #include "node/node.h"
 
+/* For an emptied member, whose address may have come from --members. */
+#define MEMBERS_JOIN_ADVICE                                                    \
+	"start it with --join and -l, without --members or --new-cluster"
+
 struct members *members_new(void);
 void members_free(struct members *m);
 

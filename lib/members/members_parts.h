@@ -13,7 +13,7 @@
  * no other member has them, so they must be saved first. */
 #define MEMBERS_REJOIN_ADVICE                                                  \
 	"save what only this one has (raft-dump), remove the member, empty "   \
-	"its directory and start it with --join"
+	"its directory and " MEMBERS_JOIN_ADVICE
 
 /* A refused member waits this long before it asks again. */
 #define MEMBERS_ASK_AGAIN_MS 10000

@@ -243,13 +243,14 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 		error_set(err, RK_CORRUPT, "%.380s; %s lost", damage.text,
 			  missing);
 		/* Only entries tell a first member that others have joined. */
-		return error_hint(err,
-				  "it knows of no other voter. If there are "
-				  "others: raft-member remove %" PRIu64
-				  ", empty the directory, and start it with "
-				  "--join. If not, try raft-snapshot restore "
-				  "with this directory, or with a backup",
-				  n->self.id);
+		return error_hint(
+			err,
+			"it knows of no other voter. If there are "
+			"others: raft-member remove %" PRIu64
+			", empty the directory, and " MEMBERS_JOIN_ADVICE
+			". If not, try raft-snapshot restore "
+			"with this directory, or with a backup",
+			n->self.id);
 	}
 	if (s->has_vote || is_alone(n))
 		return RK_OK;
@@ -258,7 +259,7 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 	return error_hint(err,
 			  "it could vote twice. While the others have a "
 			  "leader: raft-member remove %" PRIu64
-			  ", empty the directory, and start it with --join",
+			  ", empty the directory, and " MEMBERS_JOIN_ADVICE,
 			  n->self.id);
 }
 

@@ -417,6 +417,12 @@ both_wait_without() { # TEXT
 	run ! raft-cluster restart 1
 	grep -q 'both copies of term and vote are lost' "$RAFT_CLUSTER_DIR/1.trace"
 	grep -q 'raft-member remove 1' "$RAFT_CLUSTER_DIR/1.trace"
+	grep -q 'with --join and -l, without --members' "$RAFT_CLUSTER_DIR/1.trace"
+	raft-cluster restart 2
+	raft-cluster restart 3
+	wait_for raft-member remove 1
+	join 1 --join="$(url_of 2)" -l "$(url_of 1)"
+	wait_for is_kind 1 voter
 }
 
 @test "log repair: identity.json comes back, but one of a newer format stays" {
