@@ -106,9 +106,10 @@ check_address(struct node *n)
 	}
 	trace_line(n->trace, TRACE_WARNING,
 		   "the %s, so others refuse this member. Where the authority "
-		   "is, run `raft-cert member DIR %" PRIu64 " %s'; then copy "
+		   "is, rename any DIR/member-%" PRIu64
+		   ", and run `raft-cert member DIR %" PRIu64 " %s'; then copy "
 		   "cert.pem and key.pem here, and reload",
-		   c->name_fault, n->self.id, host);
+		   c->name_fault, n->self.id, n->self.id, host);
 }
 
 /* ---- the authority ---- */

@@ -24,7 +24,8 @@
 
 #define OTHER_NAMES_HINT                                                       \
 	"Use one of these names, or give the member a certificate from "       \
-	"`raft-cert member DIR ID HOST' or `raft-setup --address'"
+	"`raft-cert member DIR ID HOST' (rename any DIR/member-ID first), "    \
+	"or repeat its `raft-setup' command with --address"
 
 /* A probe to one endpoint. */
 struct probe {

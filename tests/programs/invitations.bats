@@ -181,6 +181,23 @@ add() { # ID
 	wait_for grep 'certificate is for raft1.example, 192.0.2.7, not for 127.0.0.2.*raft-cert member DIR 1 127.0.0.2' 1.trace
 	run -8 raft-dump -e "127.0.0.2:${one#*:}" -t 1s
 	[[ $output == *'other names (raft1.example, 192.0.2.7)'*'raft-cert member'* ]]
+	[[ $output == *'rename any DIR/member-ID'* ]]
+}
+
+@test "start: the advice for a wrong or expired certificate works beside the old files" {
+	local two=127.0.0.2:${one#*:}
+	skewed -5 raft-cert -q new tls
+	skewed -5 raft-cert member --for=1d tls 2 raft2.example
+	run -2 raft-node serve -D 2 --id=2 --tls=tls/member-2 -l "$two"
+	[[ $output == *'expired'*'rename any DIR/member-ID'* ]]
+	mv tls/member-2 expired
+	raft-cert member tls 2 raft2.example
+	serve 2 tls/member-2 "$two" --new-cluster
+	wait_for grep 'rename any DIR/member-2, .*raft-cert member DIR 2 127.0.0.2' 2.trace
+	mv tls/member-2 misnamed
+	raft-cert member tls 2 127.0.0.2
+	kill -HUP "$(<2.pid)"
+	wait_for raft-status -e "$two"
 }
 
 @test "start: a member waits until its certificate is valid, and stops when told to" {
