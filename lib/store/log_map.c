@@ -345,7 +345,7 @@ damaged(const struct log_map *map, const struct log_mark *at,
 		  file_of(map, at->file)->name, (unsigned long long)at->offset,
 		  (unsigned long long)at->index);
 	return error_hint(err, "the disk damaged this file after it was "
-			       "written; see: raft-dump --check");
+			       "written; see: raft-dump --check DIR");
 }
 
 /* Find the record that contains the entry `at->index`, from `at->offset` on. */

@@ -403,6 +403,7 @@ d2_damage_after_the_start_is_noticed_by_the_read(void **state)
 	out.len = 0;
 	assert_int_equal(log_map_read(f->map, 1, 10, 4096, &out, &end, &f->err),
 			 RK_CORRUPT);
+	assert_non_null(strstr(f->err.hint, "raft-dump --check DIR"));
 	assert_non_null(strstr(f->err.text, d->names[0]));
 	assert_int_equal(end, 1);
 	bytes_close(&out);
