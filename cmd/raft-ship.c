@@ -1,6 +1,6 @@
 /* raft-ship.c - append the new lines of a log file and of its rotated files.
  *
- * A pass lists the files (ship/listing.h), finds out where each one continues
+ * A pass lists the files (ship/fileset.h), finds out where each one continues
  * (ship/match.h), and sends the rest of each (ship/send.h). */
 
 #include <errno.h>
@@ -84,7 +84,7 @@ send_files(struct ship *s, struct rk_error *err)
 
 		if (p->phase != PHASE_SKIPPED && p->head_len > 0)
 			newest = i;
-		if (has_work(p) && file_length(p->file) > p->offset)
+		if (has_work(p) && logfile_length(p->file) > p->offset)
 			s->sender.total_bytes +=
 				(uint64_t)(p->file->length - p->offset);
 	}
@@ -99,15 +99,15 @@ send_files(struct ship *s, struct rk_error *err)
 }
 
 static enum rk_code
-try_pass(struct ship *s, struct listing *l, bool is_strict,
+try_pass(struct ship *s, struct fileset *l, bool is_strict,
 	 struct rk_error *err)
 {
 	struct state *state = &s->state;
 	bool waits;
 
-	if (listing_make(l, s->log.text, state, 0, err))
+	if (fileset_make(l, s->log.text, state, 0, err))
 		return err->code;
-	if (listing_digest(l, NAMING_LEARNED, true) == state->digest)
+	if (fileset_digest(l, NAMING_LEARNED, true) == state->digest)
 		return RK_OK;
 	if (match_files(state, s->log.text, is_strict, l, &waits, err))
 		return err->code;
@@ -119,7 +119,7 @@ try_pass(struct ship *s, struct listing *l, bool is_strict,
 	if (send_files(s, err))
 		return err->code;
 	if (!waits)
-		state->digest = listing_digest(l, NAMING_LEARNED, true);
+		state->digest = fileset_digest(l, NAMING_LEARNED, true);
 	return RK_OK;
 }
 
@@ -134,10 +134,10 @@ send_all(struct ship *s, struct rk_error *err)
 	snprintf(s->state.key, sizeof s->state.key, "%s", s->key);
 	for (;;) {
 		const uint64_t before = s->sender.done_bytes;
-		struct listing l;
+		struct fileset l;
 		const enum rk_code rc = try_pass(s, &l, tries < TRIES / 2, err);
 
-		listing_close(&l);
+		fileset_close(&l);
 		tries = s->sender.done_bytes > before ? 0 : tries + 1;
 		if (!rc || s->state.pending_len > 0 || tries == TRIES)
 			return rc;
@@ -213,8 +213,8 @@ hash_stamp(const char *path)
 {
 	struct file f;
 
-	if (file_init(&f, path, NAMING_OTHER))
-		file_close(&f);
+	if (logfile_init(&f, path, NAMING_OTHER))
+		logfile_close(&f);
 	return hash_bytes(&f.stamp, sizeof f.stamp);
 }
 

@@ -19,7 +19,7 @@
 
 struct match {
 	struct state *state;
-	struct listing *l;
+	struct fileset *l;
 	/* The new positions. They borrow the paths and notes until commit(). */
 	struct position *begin, *end;
 	struct position *was_live; /* NULL: there was no FILE. */
@@ -71,7 +71,7 @@ has_head(struct file *f, const struct position *p)
 	/* A note has no head. The time spares reading all old archives. */
 	if (p->note != NULL)
 		return !is_older(&f->stamp, &p->stamp);
-	return file_load(f) && f->head_len >= p->head_len &&
+	return logfile_load(f) && f->head_len >= p->head_len &&
 	       hash_bytes(f->head, p->head_len) == p->head_hash;
 }
 
@@ -80,7 +80,7 @@ has_tail(struct file *f, const struct position *p)
 {
 	if (p->note != NULL)
 		return migrate_has_tail(f, p);
-	return p->offset > 0 ? file_hash_before(f, p->offset) == p->tail_hash
+	return p->offset > 0 ? logfile_hash_before(f, p->offset) == p->tail_hash
 			     : has_head(f, p);
 }
 
@@ -96,22 +96,23 @@ heads_agree(const struct file *f, const char *head, size_t len)
 static bool
 begins_with(struct file *whole, struct file *part)
 {
-	if (!file_load(part) || part->head_len == 0 || !file_load(whole) ||
+	if (!logfile_load(part) || part->head_len == 0 ||
+	    !logfile_load(whole) ||
 	    !heads_agree(whole, part->head, part->head_len))
 		return false;
 	if (whole->head_len >= part->head_len &&
 	    (part->head_len < FILE_WINDOW ||
 	     (part->packing != whole->packing && !is_settled(part))))
 		return true;
-	return file_length(part) >= 0 &&
-	       file_hash_before(whole, part->length) ==
-		       file_hash_before(part, part->length);
+	return logfile_length(part) >= 0 &&
+	       logfile_hash_before(whole, part->length) ==
+		       logfile_hash_before(part, part->length);
 }
 
 static bool
 is_archive_of(const struct file *f, const char *path)
 {
-	const size_t len = file_plain_len(f->path);
+	const size_t len = logfile_plain_len(f->path);
 
 	return f->path[len] != '\0' && strlen(path) == len &&
 	       strncmp(path, f->path, len) == 0;
@@ -122,21 +123,22 @@ is_archive_of(const struct file *f, const char *path)
 static struct file *
 find_source(const struct match *m, struct file *f)
 {
-	const bool is_readable = file_load(f) && f->packing != PACKING_OTHER;
+	const bool is_readable = logfile_load(f) && f->packing != PACKING_OTHER;
 	struct file *g;
 
 	if (f->packing == PACKING_NONE)
 		return NULL;
 	for (g = m->l->files; g < m->l->files + m->l->count; g++) {
 		if (g == f || g == m->l->live ||
-		    file_is_archive_name(g->name) ||
+		    logfile_is_archive_name(g->name) ||
 		    (g->naming == NAMING_OTHER && g->position == NULL) ||
 		    is_older(&f->stamp, &g->stamp))
 			continue;
-		if (is_readable ? file_load(g) && g->packing == PACKING_NONE &&
-					  g->head_len == f->head_len &&
-					  begins_with(g, f)
-				: is_archive_of(f, g->path))
+		if (is_readable
+			    ? logfile_load(g) && g->packing == PACKING_NONE &&
+				      g->head_len == f->head_len &&
+				      begins_with(g, f)
+			    : is_archive_of(f, g->path))
 			return g;
 	}
 	return NULL;
@@ -161,7 +163,7 @@ find_by_inode(struct match *m)
 	bool are_all_found = m->was_live != NULL;
 
 	for (p = m->end; p > m->begin;) {
-		struct file *f = listing_find(m->l, &(--p)->stamp);
+		struct file *f = fileset_find(m->l, &(--p)->stamp);
 
 		/* After copytruncate, FILE has the inode of earlier files. */
 		if (f == m->l->live && p->absence > 0 && p->phase != PHASE_LIVE)
@@ -190,10 +192,10 @@ is_candidate(const struct position *p, const struct file *f, bool of_others)
 	if (!of_others || p->absence > 0)
 		return !of_others;
 	if (p->phase >= PHASE_FINISHED)
-		return file_is_archive_name(f->name) &&
-		       !file_is_archive_name(name);
+		return logfile_is_archive_name(f->name) &&
+		       !logfile_is_archive_name(name);
 	return f->stamp.birth_ns >= p->stamp.mtime_ns ||
-	       file_is_archive_name(f->name) ||
+	       logfile_is_archive_name(f->name) ||
 	       strncmp(f->name, name, strlen(name)) == 0;
 }
 
@@ -222,8 +224,8 @@ has_same_bytes(const struct match *m, const struct position *p, struct file *f)
 	if (p->phase == PHASE_SKIPPED)
 		return p->note != NULL || f->head_len == p->head_len;
 	/* Only a plain file that was there can have got more lines. */
-	return p->phase != PHASE_FINISHED || file_length(f) == p->offset ||
-	       (p->absence == 0 && !file_is_archive_name(p->path));
+	return p->phase != PHASE_FINISHED || logfile_length(f) == p->offset ||
+	       (p->absence == 0 && !logfile_is_archive_name(p->path));
 }
 
 /* Lines were shipped between the copy and the truncation of FILE. */
@@ -231,11 +233,11 @@ static bool
 is_shorter_copy(const struct match *m, const struct position *p, struct file *f)
 {
 	return f->stamp.mtime_ns + SETTLED_NS > p->stamp.mtime_ns &&
-	       file_load(f) &&
+	       logfile_load(f) &&
 	       heads_agree(f, m->state->head, m->state->head_len) &&
 	       (f->head_len > 0 || (f->naming != NAMING_OTHER &&
 				    f->stamp.mtime_ns <= p->stamp.mtime_ns)) &&
-	       find_source(m, f) == NULL && file_length(f) >= 0 &&
+	       find_source(m, f) == NULL && logfile_length(f) >= 0 &&
 	       (f->length < p->offset || f->head_len < p->head_len);
 }
 
@@ -306,11 +308,11 @@ find_by_content(const struct match *m)
 
 	p = m->was_live;
 	if (p != NULL && p->file == NULL && p->head_len > 0 &&
-	    listing_find(m->l, &p->stamp) != NULL &&
+	    fileset_find(m->l, &p->stamp) != NULL &&
 	    (search(m, p, is_shorter_copy, false) ||
 	     search(m, p, is_shorter_copy, true))) {
 		p->offset = p->offset > 0 ? p->file->length : 0;
-		p->tail_hash = file_hash_before(p->file, p->offset);
+		p->tail_hash = logfile_hash_before(p->file, p->offset);
 	}
 }
 
@@ -322,7 +324,7 @@ find_empty(const struct match *m)
 	struct position *p;
 
 	for (p = m->begin; p < m->end; p++) {
-		struct file *f = listing_find(m->l, &p->stamp);
+		struct file *f = fileset_find(m->l, &p->stamp);
 
 		if (has_bytes(p) || f == NULL || f->position != NULL)
 			continue;
@@ -356,7 +358,7 @@ learn_names(const struct match *m, const char *log)
 		if (f->naming == NAMING_OTHER &&
 		    f->stamp.mtime_ns > last->stamp.mtime_ns &&
 		    !is_older(&f->stamp, &last->file->stamp) &&
-		    listing_are_alike(f, last->file, base))
+		    fileset_are_alike(f, last->file, base))
 			f->naming = NAMING_LEARNED;
 	}
 }
@@ -474,7 +476,7 @@ add_rotated(struct match *m, struct file *f)
 		add(m, f, PHASE_SKIPPED);
 	} else if ((f->packing == PACKING_OTHER &&
 		    (f->error == 0 || is_old(m, f))) ||
-		   (file_length(f) < 0 && f->error == EBADMSG)) {
+		   (logfile_length(f) < 0 && f->error == EBADMSG)) {
 		skip_unreadable(m, f);
 	} else if (!m->may_have_rotated && f->head_len > 0 && is_old(m, f)) {
 		state_miss(m->state,
@@ -533,7 +535,7 @@ update_found(const struct match *m, struct position *p, struct rk_error *err)
 		return RK_OK;
 	else if (p->phase != PHASE_SKIPPED)
 		p->phase = PHASE_ROTATED;
-	if (file_load(f) && p->note != NULL)
+	if (logfile_load(f) && p->note != NULL)
 		migrate_position(p);
 	p->stamp = f->stamp;
 	match_mark_head(p);
@@ -613,8 +615,8 @@ begin(struct match *m, const char *log, unsigned flags, struct rk_error *err)
 	const struct state *s = m->state;
 	size_t i;
 
-	listing_close(m->l);
-	if (listing_make(m->l, log, s, flags | LISTING_HEAD, err))
+	fileset_close(m->l);
+	if (fileset_make(m->l, log, s, flags | FILESET_HEAD, err))
 		return err->code;
 	m->end = m->begin =
 		mem_resize(m->begin, s->count + m->l->count, sizeof *m->begin);
@@ -632,7 +634,7 @@ try_match(struct match *m, const char *log, bool is_strict,
 	  struct rk_error *err)
 {
 	const enum naming least = is_strict ? NAMING_OTHER : NAMING_LEARNED;
-	struct listing after;
+	struct fileset after;
 	struct position *p;
 	unsigned flags = 0;
 	uint64_t digest;
@@ -641,12 +643,12 @@ try_match(struct match *m, const char *log, bool is_strict,
 	if (begin(m, log, flags, err))
 		return err->code;
 	if (!find_by_inode(m)) {
-		flags = LISTING_OTHERS;
+		flags = FILESET_OTHERS;
 		if (begin(m, log, flags, err))
 			return err->code;
 		find_by_inode(m);
 	}
-	digest = listing_digest(m->l, least, false);
+	digest = fileset_digest(m->l, least, false);
 	find_by_content(m);
 	find_empty(m);
 	learn_names(m, log);
@@ -657,19 +659,19 @@ try_match(struct match *m, const char *log, bool is_strict,
 		else if (update_found(m, p, err))
 			return err->code;
 	}
-	if (m->l->live != NULL && !file_check_intact(m->l->live))
+	if (m->l->live != NULL && !logfile_check_intact(m->l->live))
 		return match_fail(m->l->live, err);
-	rc = listing_make(&after, log, m->state, flags, err);
-	if (!rc && listing_digest(&after, least, false) != digest)
+	rc = fileset_make(&after, log, m->state, flags, err);
+	if (!rc && fileset_digest(&after, least, false) != digest)
 		rc = cmd_error(err, RK_FAILED, NULL,
 			       "the files of %s keep changing their names",
 			       log);
-	listing_close(&after);
+	fileset_close(&after);
 	return rc;
 }
 
 enum rk_code
-match_files(struct state *s, const char *log, bool is_strict, struct listing *l,
+match_files(struct state *s, const char *log, bool is_strict, struct fileset *l,
 	    bool *waits, struct rk_error *err)
 {
 	const size_t missed_len = strlen(s->missed);

@@ -11,7 +11,7 @@
 #ifndef SHIP_MATCH_H
 #define SHIP_MATCH_H
 
-#include "ship/listing.h"
+#include "ship/fileset.h"
 
 /* List the files of `log` in `l`, which the caller closes in any case. Give
  * each position its file, and each new file a position. Add to `missed` what
@@ -20,7 +20,7 @@
  * After a failure the state is unchanged, and another try may succeed. With
  * `is_strict`, it also fails if files with unrelated names come or go. */
 RK_CHECKED enum rk_code match_files(struct state *s, const char *log,
-				    bool is_strict, struct listing *l,
+				    bool is_strict, struct fileset *l,
 				    bool *waits, struct rk_error *err);
 
 /* Set the hash of the head from the position's file, which is loaded. */

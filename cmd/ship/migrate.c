@@ -36,12 +36,12 @@ read_text(struct state *s, const char *name, char *to, size_t size,
 	struct file f;
 
 	memset(to, 0, size);
-	if (!file_init(&f, path.text, NAMING_OTHER))
+	if (!logfile_init(&f, path.text, NAMING_OTHER))
 		return errno == ENOENT ? RK_OK : state_fail(path.text, err);
 	if (s->archives_ns < f.stamp.mtime_ns)
 		s->archives_ns = f.stamp.mtime_ns;
-	file_read(&f, 0, to, size - 1);
-	file_close(&f);
+	logfile_read(&f, 0, to, size - 1);
+	logfile_close(&f);
 	errno = f.error;
 	return f.error != 0 ? state_fail(path.text, err) : RK_OK;
 }
@@ -206,12 +206,13 @@ migrate_read(struct state *s, const char *log, struct rk_error *err)
 bool
 migrate_has_tail(struct file *f, const struct position *p)
 {
-	const size_t len = file_window_len(p->stamp.size_bytes);
+	const size_t len = logfile_window_len(p->stamp.size_bytes);
 	char window[FILE_WINDOW];
 
-	return file_load(f) &&
-	       file_peek(f, p->stamp.size_bytes - (int64_t)len - f->nul_bytes,
-			 window, len) &&
+	return logfile_load(f) &&
+	       logfile_peek(f,
+			    p->stamp.size_bytes - (int64_t)len - f->nul_bytes,
+			    window, len) &&
 	       state_cksum(window, len) == p->note->sum;
 }
 
@@ -222,7 +223,7 @@ acknowledged_end(const struct position *p)
 	const int64_t left = p->stamp.size_bytes - p->note->start;
 	const size_t size = left < PIECE_BYTES ? (size_t)left : PIECE_BYTES;
 	char *piece = mem_alloc(size, 1);
-	const size_t len = file_read(
+	const size_t len = logfile_read(
 		p->file, p->note->start - p->file->nul_bytes, piece, size);
 	struct rk_data line;
 	size_t at = 0;
@@ -242,7 +243,7 @@ migrate_position(struct position *p)
 	p->offset -= p->file->nul_bytes;
 	if (p->offset < 0 || p->phase == PHASE_SKIPPED)
 		p->offset = 0;
-	p->tail_hash = file_hash_before(p->file, p->offset);
+	p->tail_hash = logfile_hash_before(p->file, p->offset);
 }
 
 void

@@ -228,7 +228,7 @@ has_long_line(const char *text, size_t len)
 static void
 make_pending(struct sender *s, struct position *p, const char *text, size_t len)
 {
-	const size_t window = file_window_len(p->offset + (int64_t)len);
+	const size_t window = logfile_window_len(p->offset + (int64_t)len);
 
 	p->offset += (int64_t)len;
 	p->tail_hash = hash_bytes(text + len - window, window);
@@ -247,20 +247,20 @@ make_pending(struct sender *s, struct position *p, const char *text, size_t len)
 static void
 reopen_last_line(const struct sender *s, struct position *p)
 {
-	const size_t len = file_window_len(p->offset);
+	const size_t len = logfile_window_len(p->offset);
 	struct position next = *p;
 	char window[FILE_WINDOW + 1];
 	size_t cut;
 
 	if (len == 0 ||
-	    !file_peek(p->file, p->offset - (int64_t)len, window, len + 1))
+	    !logfile_peek(p->file, p->offset - (int64_t)len, window, len + 1))
 		return;
 	cut = len - whole_len(window, len);
 	if (cut == 0 || cut == FILE_WINDOW)
 		return;
 	next.offset += window[len] == '\n' ? 1 : -(int64_t)cut;
-	next.tail_hash = file_hash_before(p->file, next.offset);
-	if (!file_check_intact(p->file))
+	next.tail_hash = logfile_hash_before(p->file, next.offset);
+	if (!logfile_check_intact(p->file))
 		return;
 	if (next.offset < p->offset)
 		cmd_warn(s->cmd,
@@ -275,12 +275,12 @@ send_rest(struct sender *s, struct position *p, bool is_closed,
 	  struct rk_error *err)
 {
 	struct file *f = p->file;
-	size_t window = file_window_len(p->offset), held = 0;
+	size_t window = logfile_window_len(p->offset), held = 0;
 	int64_t at = p->offset - (int64_t)window;
 	bool has_warned = false;
 
 	/* A power failure must not take back what was shipped. */
-	if (!file_sync(f))
+	if (!logfile_sync(f))
 		return match_fail(f, err);
 	while (at < f->length) {
 		const char *text = s->buffer + window;
@@ -288,12 +288,12 @@ send_rest(struct sender *s, struct position *p, bool is_closed,
 
 		if (f->length - at < (int64_t)len)
 			len = (size_t)(f->length - at);
-		if ((file_read(f, at, s->buffer + held, len) < len ||
+		if ((logfile_read(f, at, s->buffer + held, len) < len ||
 		     (window > 0 &&
 		      hash_bytes(s->buffer, window) != p->tail_hash)) &&
 		    f->error == 0)
 			f->error = ESTALE;
-		if (!file_check_intact(f))
+		if (!logfile_check_intact(f))
 			return match_fail(f, err);
 		at += (int64_t)len;
 		len = (size_t)(at - p->offset);
@@ -309,7 +309,7 @@ send_rest(struct sender *s, struct position *p, bool is_closed,
 		make_pending(s, p, text, len);
 		if (send_pending(s, err))
 			return err->code;
-		window = file_window_len(p->offset);
+		window = logfile_window_len(p->offset);
 		held = window + (size_t)(at - p->offset);
 		memmove(s->buffer, text + len - window, held);
 	}
@@ -322,7 +322,7 @@ send_file(struct sender *s, struct position *p, bool is_closed,
 {
 	struct file *f = p->file;
 
-	if (file_length(f) < 0)
+	if (logfile_length(f) < 0)
 		return match_fail(f, err);
 	if (p->offset < f->length) {
 		reopen_last_line(s, p);
@@ -331,6 +331,6 @@ send_file(struct sender *s, struct position *p, bool is_closed,
 	}
 	if (p->phase == PHASE_ROTATED && p->offset >= f->length)
 		p->phase = PHASE_FINISHED;
-	file_release(f);
+	logfile_release(f);
 	return RK_OK;
 }

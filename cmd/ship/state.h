@@ -20,7 +20,7 @@
 #include "base/path.h"
 #include "raftkit_keys.h"
 #include "shared/cmd.h"
-#include "ship/file.h"
+#include "ship/logfile.h"
 
 /* The number of a line in a session. */
 struct numbering {

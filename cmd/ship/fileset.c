@@ -1,6 +1,6 @@
-/* listing.c - find the files that may belong to a log, by their names. */
+/* fileset.c - find the files that may belong to a log, by their names. */
 
-#include "ship/listing.h"
+#include "ship/fileset.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -57,11 +57,11 @@ judge(const char *base, bool is_pattern, const char *name)
 {
 	const size_t len = strlen(base);
 	const enum naming plain_naming =
-		file_is_archive_name(name) ? NAMING_ROTATED : NAMING_FIRST;
+		logfile_is_archive_name(name) ? NAMING_ROTATED : NAMING_FIRST;
 	char plain[NAME_MAX + 1] = "", *dot;
 
 	memcpy(plain, name, strnlen(name, NAME_MAX));
-	plain[file_plain_len(plain)] = '\0';
+	plain[logfile_plain_len(plain)] = '\0';
 	if (is_pattern && (fits(base, name) || fits(base, plain)))
 		return plain_naming;
 	if (strncmp(plain, base, len) == 0) {
@@ -95,10 +95,10 @@ share_dir(const char *a, const char *b)
 }
 
 bool
-listing_are_alike(const struct file *a, const struct file *b, const char *base)
+fileset_are_alike(const struct file *a, const struct file *b, const char *base)
 {
-	const char *x = a->name, *x_end = x + file_plain_len(x);
-	const char *y = b->name, *y_end = y + file_plain_len(y);
+	const char *x = a->name, *x_end = x + logfile_plain_len(x);
+	const char *y = b->name, *y_end = y + logfile_plain_len(y);
 
 	while (x < x_end && y < y_end) {
 		const size_t end = (size_t)(y - b->name) + strspn(y, DIGITS);
@@ -121,10 +121,10 @@ listing_are_alike(const struct file *a, const struct file *b, const char *base)
 
 /* It is no failure if there is no such file. */
 static bool
-add(struct listing *l, const char *path, enum naming naming)
+add(struct fileset *l, const char *path, enum naming naming)
 {
 	l->files = mem_grow(l->files, &l->cap, l->count + 1, sizeof *l->files);
-	if (!file_init(&l->files[l->count], path, naming))
+	if (!logfile_init(&l->files[l->count], path, naming))
 		return errno == ENOENT;
 	l->count++;
 	return true;
@@ -134,7 +134,7 @@ enum wanted { WANTED_ROTATED, WANTED_MATCHES, WANTED_ALL };
 
 /* Add files from the directory of `path`, by their likeness to its name. */
 static bool
-add_beside(struct listing *l, const char *path, enum wanted wanted)
+add_beside(struct fileset *l, const char *path, enum wanted wanted)
 {
 	const size_t len = dir_len(path);
 	DIR *dir = opendir(path_printf("%.*s", (int)len, path).text);
@@ -163,7 +163,7 @@ add_beside(struct listing *l, const char *path, enum wanted wanted)
 }
 
 static void
-add_positions(struct listing *l, const struct state *s, unsigned flags)
+add_positions(struct fileset *l, const struct state *s, unsigned flags)
 {
 	const char *listed = NULL;
 	size_t i;
@@ -174,7 +174,7 @@ add_positions(struct listing *l, const struct state *s, unsigned flags)
 		if (s->positions[i].absence > 0)
 			continue;
 		add(l, path, NAMING_LEARNED);
-		if ((flags & LISTING_OTHERS) &&
+		if ((flags & FILESET_OTHERS) &&
 		    (listed == NULL || !share_dir(listed, path))) {
 			add_beside(l, path, WANTED_ALL);
 			listed = path;
@@ -232,7 +232,7 @@ by_age(const void *x, const void *y)
 /* An archive may have the time of its compression, which can be after the last
  * line of the next file. The dates in their names then tell the order. */
 static void
-correct_order(struct listing *l)
+correct_order(struct fileset *l)
 {
 	struct file **at, **before = NULL;
 
@@ -241,8 +241,8 @@ correct_order(struct listing *l)
 
 		if (f->naming < NAMING_ROTATED || f == l->live || !has_date(f))
 			continue;
-		if (before != NULL && file_is_archive_name(f->name) &&
-		    !file_is_archive_name((*before)->name) &&
+		if (before != NULL && logfile_is_archive_name(f->name) &&
+		    !logfile_is_archive_name((*before)->name) &&
 		    strverscmp(f->name, (*before)->name) < 0) {
 			*at = *before;
 			*before = f;
@@ -252,7 +252,7 @@ correct_order(struct listing *l)
 }
 
 static void
-sort(struct listing *l, bool is_pattern)
+sort(struct fileset *l, bool is_pattern)
 {
 	const size_t count = l->count;
 	struct file *last = NULL;
@@ -263,7 +263,7 @@ sort(struct listing *l, bool is_pattern)
 	for (i = l->count = 0; i < count; i++) {
 		if (last != NULL && last->device == l->files[i].device &&
 		    compare_ids(&last->stamp, &l->files[i].stamp) == 0) {
-			file_close(&l->files[i]);
+			logfile_close(&l->files[i]);
 			continue;
 		}
 		last = &l->files[l->count];
@@ -282,13 +282,13 @@ sort(struct listing *l, bool is_pattern)
 /* ---- the listing ---- */
 
 enum rk_code
-listing_make(struct listing *l, const char *log, const struct state *s,
+fileset_make(struct fileset *l, const char *log, const struct state *s,
 	     unsigned flags, struct rk_error *err)
 {
 	struct path path, target;
 	bool is_pattern;
 
-	*l = (struct listing){.files = NULL};
+	*l = (struct fileset){.files = NULL};
 	if (!state_resolve(log, &path))
 		return state_fail(log, err);
 	if (realpath(path.text, target.text) == NULL)
@@ -297,8 +297,8 @@ listing_make(struct listing *l, const char *log, const struct state *s,
 	 * the other files by the time they are measured. */
 	if (!add(l, target.text, NAMING_LIVE))
 		return state_fail(log, err);
-	if (l->count > 0 && (flags & LISTING_HEAD))
-		file_load(l->files);
+	if (l->count > 0 && (flags & FILESET_HEAD))
+		logfile_load(l->files);
 	is_pattern = l->count == 0 && strpbrk(strrchr(log, '/'), "*?[") != NULL;
 	if (!add_beside(l, path.text,
 			is_pattern ? WANTED_MATCHES : WANTED_ROTATED))
@@ -317,15 +317,15 @@ listing_make(struct listing *l, const char *log, const struct state *s,
 }
 
 void
-listing_close(struct listing *l)
+fileset_close(struct fileset *l)
 {
 	size_t i;
 
 	for (i = 0; i < l->count; i++)
-		file_close(&l->files[i]);
+		logfile_close(&l->files[i]);
 	mem_free(l->files);
 	mem_free(l->by_age);
-	*l = (struct listing){.files = NULL};
+	*l = (struct fileset){.files = NULL};
 }
 
 static int
@@ -335,13 +335,13 @@ has_id(const void *stamp, const void *file)
 }
 
 struct file *
-listing_find(const struct listing *l, const struct stamp *stamp)
+fileset_find(const struct fileset *l, const struct stamp *stamp)
 {
 	return bsearch(stamp, l->files, l->count, sizeof *l->files, has_id);
 }
 
 uint64_t
-listing_digest(const struct listing *l, enum naming least, bool has_sizes)
+fileset_digest(const struct fileset *l, enum naming least, bool has_sizes)
 {
 	const size_t len = has_sizes ? sizeof(struct stamp)
 				     : offsetof(struct stamp, size_bytes);

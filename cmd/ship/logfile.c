@@ -1,6 +1,7 @@
-/* file.c - the content of one log file, whether it is plain or compressed. */
+/* logfile.c - the content of one log file, whether it is plain or compressed.
+ */
 
-#include "ship/file.h"
+#include "ship/logfile.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -30,7 +31,7 @@ struct reader {
 /* ---- names and stamps ---- */
 
 size_t
-file_plain_len(const char *name)
+logfile_plain_len(const char *name)
 {
 	static const char *const suffixes[] = {
 		".gz",  ".zst",  ".zstd", ".xz", ".bz2", ".lz4", ".lz",
@@ -46,9 +47,9 @@ file_plain_len(const char *name)
 }
 
 bool
-file_is_archive_name(const char *name)
+logfile_is_archive_name(const char *name)
 {
-	return name[file_plain_len(name)] != '\0';
+	return name[logfile_plain_len(name)] != '\0';
 }
 
 static int64_t
@@ -75,7 +76,7 @@ describe(struct file *f, int fd, const char *path)
 }
 
 bool
-file_init(struct file *f, const char *path, enum naming naming)
+logfile_init(struct file *f, const char *path, enum naming naming)
 {
 	*f = (struct file){.naming = naming, .length = -1};
 	if (!describe(f, AT_FDCWD, path))
@@ -86,9 +87,9 @@ file_init(struct file *f, const char *path, enum naming naming)
 }
 
 void
-file_close(struct file *f)
+logfile_close(struct file *f)
 {
-	file_release(f);
+	logfile_release(f);
 	mem_free(f->path);
 	mem_free(f->head);
 }
@@ -125,7 +126,7 @@ open_reader(struct file *f)
 }
 
 void
-file_release(struct file *f)
+logfile_release(struct file *f)
 {
 	if (f->reader == NULL)
 		return;
@@ -228,12 +229,12 @@ skip_to(struct file *f, int64_t at)
 }
 
 size_t
-file_read(struct file *f, int64_t offset, char *to, size_t len)
+logfile_read(struct file *f, int64_t offset, char *to, size_t len)
 {
 	const int64_t at = f->nul_bytes + offset;
 
 	if (f->reader != NULL && f->reader->at > at)
-		file_release(f);
+		logfile_release(f);
 	if (len == 0 || !open_reader(f))
 		return 0;
 	if (!is_stream(f))
@@ -248,7 +249,7 @@ read_packing(struct file *f)
 	char magic[10] = "";
 
 	if (f->stamp.size_bytes > 0)
-		file_read(f, 0, magic, sizeof magic);
+		logfile_read(f, 0, magic, sizeof magic);
 	if (memcmp(magic, "\x1f\x8b\x08", 3) == 0)
 		return PACKING_GZIP;
 	/* pzstd begins with a skippable frame. */
@@ -257,7 +258,7 @@ read_packing(struct file *f)
 		return PACKING_ZSTD;
 	if (memcmp(magic, "\3757zXZ", 5) == 0 ||
 	    memcmp(magic + 4, "1AY&SY", 6) == 0 || /* bzip2 */
-	    file_is_archive_name(f->name))
+	    logfile_is_archive_name(f->name))
 		return PACKING_OTHER;
 	return PACKING_NONE;
 }
@@ -272,7 +273,7 @@ count_nuls(struct file *f)
 		count = lseek(f->reader->fd, 0, SEEK_DATA);
 	count = count > 0 ? count : 0;
 	do {
-		n = file_read(f, count, f->head, FILE_WINDOW);
+		n = logfile_read(f, count, f->head, FILE_WINDOW);
 		for (i = 0; i < n && f->head[i] == '\0'; i++)
 			count++;
 	} while (i == FILE_WINDOW);
@@ -281,7 +282,7 @@ count_nuls(struct file *f)
 }
 
 bool
-file_load(struct file *f)
+logfile_load(struct file *f)
 {
 	size_t len = FILE_WINDOW;
 
@@ -295,54 +296,54 @@ file_load(struct file *f)
 	if (!is_stream(f)) {
 		f->length = f->stamp.size_bytes - f->nul_bytes;
 		f->length = f->length > 0 ? f->length : 0;
-		len = file_window_len(f->length);
+		len = logfile_window_len(f->length);
 	}
-	f->head_len = file_read(f, 0, f->head, len);
+	f->head_len = logfile_read(f, 0, f->head, len);
 	if (!is_stream(f) && f->head_len < len)
 		fail(f, ESTALE);
-	file_release(f);
+	logfile_release(f);
 	return f->error == 0;
 }
 
 int64_t
-file_length(struct file *f)
+logfile_length(struct file *f)
 {
-	if (file_load(f) && f->length < 0 && open_reader(f)) {
+	if (logfile_load(f) && f->length < 0 && open_reader(f)) {
 		skip_to(f, INT64_MAX);
 		f->length = f->reader->at - f->nul_bytes;
 	}
-	file_release(f);
+	logfile_release(f);
 	return f->error == 0 ? f->length : -1;
 }
 
 bool
-file_peek(struct file *f, int64_t offset, char *to, size_t len)
+logfile_peek(struct file *f, int64_t offset, char *to, size_t len)
 {
 	const bool is_read =
-		file_load(f) && file_read(f, offset, to, len) == len;
+		logfile_load(f) && logfile_read(f, offset, to, len) == len;
 
-	return file_length(f) >= 0 && is_read;
+	return logfile_length(f) >= 0 && is_read;
 }
 
 size_t
-file_window_len(int64_t offset)
+logfile_window_len(int64_t offset)
 {
 	return offset < FILE_WINDOW ? (size_t)offset : FILE_WINDOW;
 }
 
 uint64_t
-file_hash_before(struct file *f, int64_t offset)
+logfile_hash_before(struct file *f, int64_t offset)
 {
-	const size_t len = file_window_len(offset);
+	const size_t len = logfile_window_len(offset);
 	char window[FILE_WINDOW];
 
-	return file_peek(f, offset - (int64_t)len, window, len)
+	return logfile_peek(f, offset - (int64_t)len, window, len)
 		       ? hash_bytes(window, len)
 		       : 0;
 }
 
 bool
-file_sync(struct file *f)
+logfile_sync(struct file *f)
 {
 	return open_reader(f) &&
 	       (fdatasync(f->reader->fd) == 0 || errno == EINVAL ||
@@ -350,13 +351,13 @@ file_sync(struct file *f)
 }
 
 bool
-file_check_intact(struct file *f)
+logfile_check_intact(struct file *f)
 {
 	char head[FILE_WINDOW];
 
 	if (!is_stream(f) && f->length > 0 &&
-	    (file_read(f, f->length - 1, head, 1) < 1 ||
-	     file_read(f, 0, head, f->head_len) < f->head_len ||
+	    (logfile_read(f, f->length - 1, head, 1) < 1 ||
+	     logfile_read(f, 0, head, f->head_len) < f->head_len ||
 	     memcmp(head, f->head, f->head_len) != 0))
 		fail(f, ESTALE);
 	return f->error == 0;

@@ -1,10 +1,10 @@
-/* file.h - the content of one log file, whether it is plain or compressed.
+/* logfile.h - the content of one log file, whether it is plain or compressed.
  *
  * The content begins after any run of NULs: a writer without O_APPEND leaves
  * those after a truncation. Offsets count from there. */
 
-#ifndef SHIP_FILE_H
-#define SHIP_FILE_H
+#ifndef SHIP_LOGFILE_H
+#define SHIP_LOGFILE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -47,43 +47,45 @@ struct file {
 	 * truncated. EBADMSG: its compressed data are damaged or incomplete. */
 	int error;
 
-	/* Valid after file_load(). PACKING_OTHER is read as it is. */
+	/* Valid after logfile_load(). PACKING_OTHER is read as it is. */
 	enum packing packing;
 	int64_t nul_bytes; /* Before the content. */
 	char *head;        /* The first window. */
 	size_t head_len;
-	int64_t length; /* As of the stamp; -1: see file_length(). */
+	int64_t length; /* As of the stamp; -1: see logfile_length(). */
 	struct reader *reader;
 };
 
 /* Describe the file at `path`, following links. False: see errno, which is
  * ENOENT also for anything but a regular file; the stamp is set even then. */
-bool file_init(struct file *f, const char *path, enum naming naming);
-void file_close(struct file *f);
+bool logfile_init(struct file *f, const char *path, enum naming naming);
+void logfile_close(struct file *f);
 
 /* The length of `name` without the suffix of a compression. */
-size_t file_plain_len(const char *name);
-bool file_is_archive_name(const char *name);
+size_t logfile_plain_len(const char *name);
+bool logfile_is_archive_name(const char *name);
 
 /* Read the head, unless that was done. Returns whether `error` is 0. */
-bool file_load(struct file *f);
+bool logfile_load(struct file *f);
 
 /* The length of the content; -1 on error. Checks a compressed file whole. */
-int64_t file_length(struct file *f);
+int64_t logfile_length(struct file *f);
 
 /* Read exactly `len` bytes, check the rest of a compressed file, and close it.
  */
-bool file_peek(struct file *f, int64_t offset, char *to, size_t len);
+bool logfile_peek(struct file *f, int64_t offset, char *to, size_t len);
 
 /* The hash of the window before `offset`; 0: the file lacks those bytes. */
-uint64_t file_hash_before(struct file *f, int64_t offset);
-size_t file_window_len(int64_t offset);
+uint64_t logfile_hash_before(struct file *f, int64_t offset);
+size_t logfile_window_len(int64_t offset);
 
-/* These keep the file open until file_release(). file_read() returns fewer
- * bytes at the end or on error; going back in a compressed file is slow. */
-size_t file_read(struct file *f, int64_t offset, char *to, size_t len);
-bool file_sync(struct file *f);
-bool file_check_intact(struct file *f); /* Not truncated since file_load(). */
-void file_release(struct file *f);
+/* These keep the file open until logfile_release(). logfile_read() returns
+ * fewer bytes at the end or on error; going back in a compressed file is slow.
+ */
+size_t logfile_read(struct file *f, int64_t offset, char *to, size_t len);
+bool logfile_sync(struct file *f);
+bool
+logfile_check_intact(struct file *f); /* Not truncated since logfile_load(). */
+void logfile_release(struct file *f);
 
-#endif /* SHIP_FILE_H */
+#endif /* SHIP_LOGFILE_H */
