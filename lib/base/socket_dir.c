@@ -6,6 +6,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -342,4 +343,39 @@ socket_dir_find(const char *dir, const char *cluster, struct bytes *endpoints,
 				     endpoints->len > 0 ? "," : "", path);
 	}
 	return RK_OK;
+}
+
+/* A member that still has its link may only be down. */
+static bool
+replaces(const char *dir, const struct entry *e, rk_id old_id)
+{
+	struct entry old = {.id = old_id};
+	char text[PATH_MAX];
+
+	return read_link(dir, &old, text) == NULL ||
+	       strcasecmp(old.url, e->url) == 0;
+}
+
+void
+socket_dir_follow(char path[SOCKET_DIR_BYTES])
+{
+	char copy[SOCKET_DIR_BYTES], real[PATH_MAX];
+	const char *slash = strrchr(path, '/');
+	struct entry entries[ENTRIES_MAX], *e;
+	struct rk_error ignored;
+	size_t count;
+	rk_id id;
+
+	memcpy(copy, path, sizeof copy);
+	if (slash == NULL ||
+	    !bytes_parse_u64(slash + 1, strcspn(slash + 1, "."), LIMIT_NUMBER,
+			     &id) ||
+	    resolve(dirname(copy), real, &ignored))
+		return;
+	count = read_links(real, entries);
+	for (e = entries; e < entries + count; e++) {
+		if (e->id != id && replaces(real, e, id) &&
+		    is_listening(real, e->id) && socket_path(real, e->id, path))
+			return;
+	}
 }

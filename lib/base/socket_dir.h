@@ -53,4 +53,8 @@ RK_CHECKED enum rk_code socket_dir_find(const char *dir, const char *cluster,
 					struct bytes *endpoints,
 					struct rk_error *err);
 
+/* If another member has replaced the one with the socket `path`, write the new
+ * member's socket there. After a restore, it belongs to another cluster. */
+void socket_dir_follow(char path[SOCKET_DIR_BYTES]);
+
 #endif /* BASE_SOCKET_DIR_H */

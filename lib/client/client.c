@@ -390,6 +390,7 @@ clone_new(struct client *c, struct rk_error *err)
 	memcpy(s->endpoints, c->endpoints, sizeof s->endpoints);
 	s->endpoint_count = c->endpoint_count;
 	s->uses_only_given = c->uses_only_given;
+	s->is_local = c->is_local;
 	memcpy(s->members_file, c->members_file, sizeof s->members_file);
 	s->at = c->at;
 	s->timeout_ms = c->timeout_ms;

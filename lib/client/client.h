@@ -119,6 +119,7 @@ struct client {
 	struct endpoint endpoints[CLIENT_ENDPOINTS];
 	size_t endpoint_count;
 	bool uses_only_given;               /* See CLIENT_ONLY. */
+	bool is_local;                      /* See client_follow_sockets(). */
 	char members_file[LIMIT_URL_BYTES]; /* See CLIENT_FILE; "": none. */
 	uint64_t members_ms;                /* When to ask for the members. */
 	uint64_t watch_ms;   /* The same during a stream; 0: none has begun. */
@@ -377,6 +378,10 @@ void client_resolve_all(struct client *c);
 
 /* Whether the endpoint at c->at is a unix socket. */
 bool client_is_at_socket(const struct client *c);
+
+/* A client is local if its endpoints are `unix:DIR/` and then sockets. Point
+ * these to the members that have replaced theirs, if there are any. */
+void client_follow_sockets(struct client *c);
 
 /* Note whether the endpoint at c->at was silent in an attempt. */
 void client_note_silence(struct client *c, bool was_silent);

@@ -415,6 +415,8 @@ note_attempt(struct tries *t, const struct attempt *a, uint64_t took_ms)
 	if (a->outcome == OUTBOUND_OK ? a->c->reply.status / 100 != 2
 				      : !cause_is_absence(a->cause))
 		client_add_addresses(a->c);
+	if (a->outcome == OUTBOUND_UNREACHABLE)
+		client_follow_sockets(a->c);
 	if (a->found != PROBE_NONE && t->failovers < DOUBLINGS_MAX)
 		t->failovers++;
 	/* After a timeout, the next attempt costs a handshake, too. */

@@ -330,7 +330,8 @@ find_sockets(struct config *c, struct rk_error *err)
 {
 	const char *endpoints = c->values[SETTING_ENDPOINTS];
 	const char *cluster = c->values[SETTING_CLUSTER];
-	struct bytes list = {.data = NULL};
+	const char *dir = socket_dir_default();
+	struct bytes list = {.data = NULL}, all = {.data = NULL};
 	char local[LIMIT_SESSION_ID + 1];
 	enum setting s;
 
@@ -340,12 +341,11 @@ find_sockets(struct config *c, struct rk_error *err)
 			return RK_OK;
 	}
 	if (is_set(endpoints) && !is_set(cluster)) {
-		if (!find_local_cluster(socket_dir_default(), endpoints, local))
+		if (!find_local_cluster(dir, endpoints, local))
 			return RK_OK;
 		cluster = local;
 	}
-	if (socket_dir_find(socket_dir_default(),
-			    is_set(cluster) ? cluster : NULL, &list, err))
+	if (socket_dir_find(dir, is_set(cluster) ? cluster : NULL, &list, err))
 		return err->code;
 	if (list.len == 0)
 		return RK_OK;
@@ -353,8 +353,11 @@ find_sockets(struct config *c, struct rk_error *err)
 		if (is_for_connection(s))
 			drop(c, s);
 	}
-	bytes_append_char(&list, '\0');
-	c->values[SETTING_ENDPOINTS] = (char *)list.data;
+	/* With the directory, a client finds the members that replace these. */
+	bytes_printf(&all, URL_OF_PATH "%s/,%.*s%c", dir, (int)list.len,
+		     (const char *)list.data, '\0');
+	bytes_close(&list);
+	c->values[SETTING_ENDPOINTS] = (char *)all.data;
 	return RK_OK;
 }
 
@@ -422,9 +425,9 @@ load(struct config *c, const char *given[SETTING_COUNT], struct rk_error *err)
 			v[s] = mem_strdup(given[s]);
 		}
 	}
+	put_sockets_first(c);
 	if (find_sockets(c, err))
 		return err->code;
-	put_sockets_first(c);
 	c->public = (struct rk_client_config){
 		.options = {.endpoints = v[SETTING_ENDPOINTS],
 			    .timeout_ms = TIMEOUT_DEFAULT_MS,

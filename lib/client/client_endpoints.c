@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/socket_dir.h"
 #include "client/side_call.h"
 #include "wire/codec_members.h"
 
@@ -115,6 +116,17 @@ client_is_at_socket(const struct client *c)
 	return url_is_path(c->endpoints[c->at].url);
 }
 
+void
+client_follow_sockets(struct client *c)
+{
+	struct endpoint *e;
+
+	for (e = c->endpoints; e < c->endpoints + c->endpoint_count; e++) {
+		if (c->is_local && url_is_path(e->url))
+			socket_dir_follow(e->url + strlen(URL_OF_PATH));
+	}
+}
+
 /* The path of a unix socket, or an address that may lack its port. */
 static bool
 read_endpoint(const char *text, size_t len, char url[LIMIT_URL_BYTES])
@@ -157,7 +169,7 @@ client_add_given(struct client *c, const char *list, struct rk_error *err)
 	char url[LIMIT_URL_BYTES];
 	struct slice part;
 	const char *text;
-	bool is_https;
+	bool is_https, is_dir;
 
 	if (list == NULL || list[0] == '\0')
 		list = ENDPOINT_DEFAULT;
@@ -192,14 +204,16 @@ client_add_given(struct client *c, const char *list, struct rk_error *err)
 				"http://HOST:PORT or unix:PATH, with up "
 				"to 107 bytes in PATH",
 				(int)part.len, text);
-		if (url_is_path(url) && url[strlen(url) - 1] == '/' &&
-		    (list == NULL || c->endpoint_count > 0))
+		is_dir = url_is_path(url) && url[strlen(url) - 1] == '/';
+		if (is_dir && (list == NULL || c->endpoint_count > 0))
 			return error_set(
 				err, RK_USAGE,
 				"endpoint '%s': a directory of sockets comes "
 				"first, and before other endpoints",
 				url);
-		if (find_or_add(c, url, 0, true) == CLIENT_ENDPOINTS)
+		if (is_dir && url_is_path(list))
+			c->is_local = true;
+		else if (find_or_add(c, url, 0, true) == CLIENT_ENDPOINTS)
 			return error_set(err, RK_USAGE,
 					 "more than %d endpoints",
 					 CLIENT_ENDPOINTS);

@@ -34,6 +34,7 @@ begin_census(struct client *c)
 		.asks_only_given = c->uses_only_given});
 	size_t i;
 
+	client_follow_sockets(c);
 	for (i = 0; i < c->endpoint_count; i++)
 		census_ask(s, c->endpoints[i].url, c->endpoints[i].is_given);
 	return s;

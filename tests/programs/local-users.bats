@@ -120,6 +120,32 @@ end() { # SIGNAL PID
 	[ "$(as 0 raft-dump --raw)" = $'root\ngroup\nbob\nfile\nid' ]
 }
 
+# Member 1, and a client.conf as from raft-setup. Only root can read the certificates.
+serve_as_set_up() {
+	serve a --require-tls --local-users=append
+	raft-cert -q member a.tls 2 127.0.0.1
+	chmod 700 a.tls
+	export RAFT_CONFIG=$HERE/client.conf
+	printf 'endpoints = unix:%s/,%s\ntls = a.tls\n' "$HERE/run" "${url#*//}" >client.conf
+	chmod 644 client.conf
+}
+
+@test "local users: a running program finds the new socket once the old member is gone" {
+	local reader status=0
+	serve_as_set_up
+	as "$BOB" raft-append first
+	as "$BOB" timeout 60 raft-dump -f --raw >followed 2>&1 3>&- 4>&- &
+	reader=$!
+	wait_for grep first followed
+	end TERM "$node"
+	serve b --require-tls --local-users=append --id=2 --tls=a.tls/member-2
+	run -4 as "$BOB" raft-append -t 500ms 'member 1 is only down'
+	rm run/1.member
+	wait "$reader" || status=$?
+	[ "$status" -eq 8 ]
+	run -4 as "$BOB" raft-append -t 500ms --tls= -e "unix:$HERE/run/1.sock" 'only there'
+}
+
 @test "local users: unix:DIR/ puts the socket first, and the certificates serve without it" {
 	serve a --require-tls
 	export RAFT_CONFIG=$HERE/client.conf
