@@ -39,7 +39,7 @@ load ../system/operations/on_hosts
 }
 
 @test "setup: all addresses change, and a restore keeps clients, tokens and revocations" {
-	on_hosts host1 host2 host3 <<-'end'
+	on_hosts_with_users host1 host2 host3 <<-'end'
 		set_up
 		tls=/var/lib/raftkit/tls
 		on host3 'raft-setup invite app >/mnt/invitation'
@@ -47,6 +47,7 @@ load ../system/operations/on_hosts
 		on host2 "raft-cert token $tls bot >/mnt/token && raft-cert client $tls gone &&
 			raft-cert revoke $tls gone && cp -r $tls/gone $tls/ca.pem /mnt && cp -r $tls /mnt/old-member"
 		on host1 'until raft-dump --raw /var/lib/raftkit/1 | grep before; do sleep 0.1; done'
+		services_begin host1 host2 4s # Root's try the old addresses for so long.
 		sed -i s/10.9.0/10.8.0/ hosts
 		for name in client host1 host2 host3; do
 			on $name "ip address flush dev eth0 && sed -i s/10.9.0/10.8.0/ /etc/hosts &&
@@ -54,8 +55,10 @@ load ../system/operations/on_hosts
 		done
 		follow_setup 'Snapshots, clones and restored machines'
 		on host3 'raft-status --wait=healthy && raft-status -t 60s -v 2>&1 | grep "members 14, 15, 16 can sign"'
+		services_end host1 125 8 125 8
 		on client 'echo host2:7400 >/etc/raftkit/members && raft-append after'
-		on client "raft-dump --tls= --cacert=/mnt/ca.pem --token-file=/mnt/token --raw | xargs | grep -x 'before after'"
+		on client "raft-dump --tls= --cacert=/mnt/ca.pem --token-file=/mnt/token --raw |
+			grep -v service | xargs | grep -x 'before after'"
 		on client 'for dir in gone old-member; do raft-append --tls=/mnt/$dir x; [ $? = 8 ] || exit; done'
 		on host1 'raft-setup -q restore --authority=/srv/authority.tar /var/lib/raftkit/1.old-* | grep "nothing to do"'
 	end
@@ -160,13 +163,15 @@ load ../system/operations/on_hosts
 }
 
 @test "setup: a host that is installed again is told to remove its old member, and then works" {
-	on_hosts host1 host2 host3 <<-'end'
+	on_hosts_with_users host1 host2 host3 <<-'end'
 		set_up
+		services_begin host3 host1
 		lose host3
 		on host1 'raft-setup invite >/mnt/invitation'
 		on host3 'RAFT_TIMEOUT=2s raft-setup join - </mnt/invitation 2>/mnt/told; [ $? = 5 ]'
 		grep "raft-setup remove 3" mnt/told
 		on host1 'raft-setup -q remove 3 && raft-status --wait=voter=4'
+		services_end host3 works works works works
 		# The join that timed out has left nothing undone.
 		on host3 'systemctl stop raftkit@4 && raft-append x'
 	end

@@ -34,11 +34,13 @@ load ../system/operations/on_hosts
 }
 
 @test "operations: all hosts are upgraded, one by one" {
-	on_hosts host1 host2 host3 <<-'end'
+	on_hosts_with_users host1 host2 host3 <<-'end'
 		set_up
 		load_begin
+		services_begin host1 host2
 		for name in host1 host2 host3; do follow Upgrade "$name"; done
-		load_end
+		services_end host1 works works works works
+		load_end service
 	end
 }
 

@@ -26,11 +26,12 @@ cp -RP --preserve=mode "${own[@]}" "$name/etc" 2>/dev/null # Not what only root 
 cp hosts "$name/etc/hosts"
 rm -rf "$name/etc/raftkit"
 mkdir "$name/etc/raftkit"
-# These namespaces have only one user, so the others are names for root.
+# These namespaces may have only one user, so the others are names for root.
 for user in raftkit prometheus; do
 	sed -i "/^$user:/d" "$name/etc/passwd"
 	echo "$user:x:0:0::/:/bin/false" >>"$name/etc/passwd"
 done
+[ -z "${HAS_USERS-}" ] || sed -i -e '1i raftkit:x:61000:' -e '/^raftkit:/d' "$name/etc/group"
 # The checkout may be below a directory that is covered next.
 mount --rbind -o X-mount.mkdir "$SOURCES" "$name/sources" || exit
 SOURCES=$shared/$name/sources

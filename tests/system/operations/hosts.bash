@@ -219,3 +219,14 @@ load_end() { # [OTHER]
 	on client "raft-dump --raw | grep -v '${1:-none}' | cmp - /srv/lines &&
 		[ -s /srv/lines ] && cp /srv/lines /mnt/"
 }
+
+# Start the programs of services.bash there. HOLDER has the locks that they wait for.
+services_begin() { # NAME HOLDER [TIMEOUT]
+	on "$2" '. tests/system/operations/services.bash && hold_locks'
+	on "$1" ". tests/system/operations/services.bash && ${3:+RAFT_TIMEOUT=$3} start_services"
+}
+
+# Give each of them work. An outcome is `works', or an exit status.
+services_end() { # NAME WORKER LATEST WAITER SHIPPER
+	on "$1" "check_services '${*:2}'"
+}

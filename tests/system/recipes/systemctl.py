@@ -109,7 +109,8 @@ class Unit:
                 argv.append(re.sub(r"\$\$|\$\{(\w+)\}",
                                    lambda m: env.get(m[1], "") if m[1] else "$", word))
         user = self.one("User", "root")
-        if user != "root" and "+" not in line[:2]:  # It owns what root owns outside.
+        # It owns what root owns outside. But there a member cannot tell real users apart.
+        if user != "root" and "+" not in line[:2] and not os.getenv("HAS_USERS"):
             argv = ["unshare", "--map-user=" + user, "--map-group=1"] + argv
         return subprocess.Popen(argv, env=env, cwd=self.one("WorkingDirectory", "/"),
                                 start_new_session=True)
