@@ -105,12 +105,32 @@ on_status(void *user, const struct rk_cluster_status *s)
 	return false;
 }
 
+/* A socket needs no certificate, but the leader's address may. */
+static void
+print_leader(const struct cmd *c, const struct rk_cluster_status *s)
+{
+	const char *given = c->client.endpoints;
+	const struct rk_member_status *m;
+	char url[CMD_URL_BYTES];
+	bool has_tls = false;
+
+	for (m = s->members; m < s->members + s->count; m++)
+		has_tls |= rk_member_value(m, "certificate_until", url,
+					   sizeof url);
+	if (has_tls && given != NULL && strstr(given, "unix:") != NULL &&
+	    !cmd_is_encrypted(&c->tls) &&
+	    strncmp(s->leader_url, "http://", 7) == 0)
+		printf("https://%s\n", s->leader_url + 7);
+	else
+		puts(cmd_url(c, s->leader_url, url));
+}
+
 /* Wait until the cluster is in the state `w->state`; then, with
  * `prints_leader`, print the leader's URL. Returns the exit status. */
 static int
 wait_for(struct rk_client *client, struct wait *w, bool prints_leader)
 {
-	char state[STATE_BYTES], url[CMD_URL_BYTES];
+	char state[STATE_BYTES];
 	struct rk_cluster_status *s;
 	struct rk_error err;
 	enum rk_code rc = rk_client_status_wait(client, on_status, w, &s, &err);
@@ -122,7 +142,7 @@ wait_for(struct rk_client *client, struct wait *w, bool prints_leader)
 			       "timed out waiting for %s; %s", w->text,
 			       describe(s, state));
 	else if (prints_leader)
-		puts(cmd_url(w->cmd, s->leader_url, url));
+		print_leader(w->cmd, s);
 	rk_cluster_status_free(s);
 	return rc ? cmd_fail(w->cmd, &err) : RK_OK;
 }

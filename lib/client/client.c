@@ -135,6 +135,9 @@ use_tls(struct client *c, const struct rk_tls *tls, struct rk_error *err)
 		rc = err->code;
 	else if (has_token)
 		outbound_use_token(c->out, token);
+	if (rc && client_is_forbidden(files.key))
+		error_hint(err, "on a member's host, leave out -e and "
+				"RAFT_ENDPOINTS; or " CLIENT_CERT_HINT);
 	tls_files_free(&files);
 	explicit_bzero(token, sizeof token);
 	return rc;

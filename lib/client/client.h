@@ -40,6 +40,9 @@
  * doubles after each round through all endpoints. */
 #define CLIENT_ATTEMPT_MS 2000U
 
+/* The end of a hint for a user who has only the sockets of this host. */
+#define CLIENT_CERT_HINT "get a certificate with `raft-setup client'"
+
 #define CLIENT_NEVER UINT64_MAX
 
 struct endpoint {
@@ -346,6 +349,9 @@ struct rk_client_config;
 RK_CHECKED enum rk_code
 client_open_config(const struct rk_client_config *config,
 		   struct rk_client **client, struct rk_error *err);
+
+/* Whether this user lacks the permission to read `path`, which may be NULL. */
+bool client_is_forbidden(const char *path);
 
 /* Encrypt all calls. The reference to `trust` is taken over. RK_USAGE: a file
  * of it is wrong. If the first endpoint is a socket, that shows only when

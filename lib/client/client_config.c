@@ -266,8 +266,8 @@ describe(struct config *c, const char *path)
 
 /* ---- the sockets of this host ---- */
 
-static bool
-is_forbidden(const char *path)
+bool
+client_is_forbidden(const char *path)
 {
 	return is_set(path) &&
 	       faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) < 0 &&
@@ -283,12 +283,12 @@ has_foreign_credentials(const struct config *c)
 	char key[PATH_MAX] = "";
 
 	if (is_set(v[SETTING_TOKEN_FILE]))
-		return is_forbidden(v[SETTING_TOKEN_FILE]);
+		return client_is_forbidden(v[SETTING_TOKEN_FILE]);
 	if (is_set(v[SETTING_KEY]))
-		return is_forbidden(v[SETTING_KEY]);
+		return client_is_forbidden(v[SETTING_KEY]);
 	if (is_set(v[SETTING_TLS]))
 		snprintf(key, sizeof key, "%s/key.pem", v[SETTING_TLS]);
-	return is_forbidden(key);
+	return client_is_forbidden(key);
 }
 
 static bool
@@ -340,12 +340,13 @@ find_sockets(struct config *c, struct rk_error *err)
 		    (c->lines[s] == 0 || !has_foreign_credentials(c)))
 			return RK_OK;
 	}
-	if (is_set(endpoints) && !is_set(cluster)) {
-		if (!find_local_cluster(dir, endpoints, local))
-			return RK_OK;
-		cluster = local;
-	}
-	if (socket_dir_find(dir, is_set(cluster) ? cluster : NULL, &list, err))
+	if ((is_set(cluster) || !is_set(endpoints)) &&
+	    socket_dir_find(dir, is_set(cluster) ? cluster : NULL, &list, err))
+		return err->code;
+	/* If `cluster` is not that of this member, its refusal will say so. */
+	if (list.len == 0 && is_set(endpoints) &&
+	    find_local_cluster(dir, endpoints, local) &&
+	    socket_dir_find(dir, local, &list, err))
 		return err->code;
 	if (list.len == 0)
 		return RK_OK;

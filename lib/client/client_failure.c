@@ -106,6 +106,8 @@ unreachable(const struct client *c, const struct client_request *q,
 			advice = "Check the address, and the TLS settings of "
 				 "the server there";
 	}
+	if (c->is_local)
+		advice = "Start this host's member, or " CLIENT_CERT_HINT;
 	describe_endpoints(c, &text);
 	error_set(err, RK_UNREACHABLE, "%s %.*s",
 		  c->endpoint_count == 1 ? "cannot reach"

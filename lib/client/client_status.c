@@ -115,6 +115,10 @@ deliver(struct client *c, const struct outcome *o,
 	}
 	if (o->status == NULL) {
 		*err = o->err;
+		if (c->is_local && err->code == RK_UNREACHABLE &&
+		    !o->failure.is_partial)
+			error_hint(err, "start this host's member, "
+					"or " CLIENT_CERT_HINT);
 		return err->code;
 	}
 	*out = o->status;

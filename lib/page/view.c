@@ -229,34 +229,57 @@ write_to_do(struct bytes *out, const struct view *v)
 	bytes_append_text(out, "</dl></section>");
 }
 
+/* With certificates, addresses alone are not enough. They would also keep a
+ * local user away from the socket. */
 static void
-write_commands(struct bytes *out, const struct view *v)
+write_settings(struct bytes *out, const struct view *v)
 {
 	const struct rk_cluster_status *s = v->status;
 	const struct rk_member_status *m;
 	const char *comma = "";
-	rk_id learner = 0;
-	size_t voters = 0;
 
-	bytes_printf(out,
-		     "<section id=commands><h2>Commands</h2><dl><dt>Point "
-		     "the commands on this page at this cluster%s" COMMAND
-		     "export RAFT_ENDPOINTS=",
-		     v->is_encrypted ? "; also set RAFT_TLS" : "");
+	if (v->is_encrypted) {
+		bytes_append_text(out,
+				  "<dt>Run the commands on this page on a "
+				  "member's host, or set up a client" COMMAND
+				  "man raft-client.conf" END);
+		return;
+	}
+	bytes_append_text(
+		out,
+		"<dt>Point the commands on this page at this cluster" COMMAND
+		"export RAFT_ENDPOINTS=");
 	for (m = s->members; m < s->members + s->count; m++) {
 		if (m->id == 0)
 			continue;
 		bytes_append_text(out, comma);
 		markup_shell(out, status_short_url(m->address));
 		comma = ",";
+	}
+	bytes_append_text(out, END);
+}
+
+static void
+write_commands(struct bytes *out, const struct view *v)
+{
+	const struct rk_cluster_status *s = v->status;
+	const struct rk_member_status *m;
+	rk_id learner = 0;
+	size_t voters = 0;
+
+	for (m = s->members; m < s->members + s->count; m++) {
+		if (m->id == 0)
+			continue;
 		voters += m->voter;
 		if (!m->voter && !m->joining)
 			learner = m->id;
 	}
-	bytes_append_text(out, END "<dt>Watch the cluster" COMMAND
-				   "raft-status -w" END
-				   "<dt>List jobs, queues and locks" COMMAND
-				   "raft-status --work" END);
+	bytes_append_text(out, "<section id=commands><h2>Commands</h2><dl>");
+	write_settings(out, v);
+	bytes_append_text(out,
+			  "<dt>Watch the cluster" COMMAND "raft-status -w" END
+			  "<dt>List jobs, queues and locks" COMMAND
+			  "raft-status --work" END);
 	/* A fourth voter would only slow down three. */
 	if (s->verdict == RK_HEALTHY && learner != 0 && voters % 2 == 0)
 		bytes_printf(out,

@@ -134,7 +134,7 @@ serve_as_set_up() {
 	local reader status=0
 	serve_as_set_up
 	as "$BOB" raft-append first
-	as "$BOB" timeout 60 raft-dump -f --raw >followed 2>&1 3>&- 4>&- &
+	as "$BOB" timeout 60 raft-dump -f --raw >followed 3>&- 4>&- &
 	reader=$!
 	wait_for grep first followed
 	end TERM "$node"
@@ -144,6 +144,31 @@ serve_as_set_up() {
 	wait "$reader" || status=$?
 	[ "$status" -eq 8 ]
 	run -4 as "$BOB" raft-append -t 500ms --tls= -e "unix:$HERE/run/1.sock" 'only there'
+}
+
+@test "local users: a program for another cluster is told the id of this one" {
+	serve_as_set_up
+	run -8 as "$BOB" raft-append --cluster-id=old no
+	[[ $output == *"this is cluster $(readlink run/1.member | cut -d, -f1), not old"* ]]
+}
+
+@test "local users: the page and --leader name nothing that refuses the user" {
+	serve_as_set_up
+	[ "$(as "$BOB" raft-status --leader)" = "https://${url#*//}" ]
+	run -0 curl -sf -H 'Accept: text/html' --unix-socket run/1.sock localhost/
+	[[ $output == *'man raft-client.conf'* ]]
+	[[ $output != *RAFT_ENDPOINTS* ]]
+}
+
+@test "local users: a user who needs another member is told to get a certificate" {
+	serve_as_set_up
+	end TERM "$node"
+	run -4 as "$BOB" raft-append -t 500ms no
+	[[ $output == *'raft-setup client'* ]]
+	run -4 as "$BOB" raft-status
+	[[ $output == *'raft-setup client'* ]]
+	run -2 as "$BOB" raft-append -e "$url" no
+	[[ $output == *'Permission denied'*'raft-setup client'* ]]
 }
 
 @test "local users: unix:DIR/ puts the socket first, and the certificates serve without it" {
