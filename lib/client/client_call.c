@@ -136,7 +136,7 @@ after_denial(struct tries *t, const struct attempt *a, const char *leader,
 		return STEP_FAIL;
 	}
 	c->endpoints[c->at].has_denied = true;
-	if (before->code == RK_NO_LEADER)
+	if (before->code == RK_NO_LEADER && !call_all_deny(c, a->request))
 		/* "No leader" from a member says more about the cluster. */
 		t->last = *before;
 	if (problem_is(client_body(c), PROBLEM_WRONG_CLUSTER)) {

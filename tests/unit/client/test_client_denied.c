@@ -98,6 +98,41 @@ denied_while_others_are_down_is_no_end(void **state)
 	assert_non_null(strstr(err.text, "127.0.0.1:1: "));
 }
 
+static enum fake_action
+stop_then_deny(void *user, const struct fake_request *r, struct bytes *out)
+{
+	int *count = user;
+
+	(void)r;
+	if ((*count)++ == 0)
+		fake_reply(out, 503, "",
+			   "{\"type\":\"/v1/problems/no-leader\","
+			   "\"status\":503,\"detail\":\"stopping\"}");
+	else
+		fake_reply(out, removed.status, "", removed.body);
+	return FAKE_REPLY;
+}
+
+static void
+denied_by_all_replaces_an_earlier_no_leader(void **state)
+{
+	int count = 0;
+	struct fake_server *s = fake_server_start(stop_then_deny, &count);
+	const struct rk_client_options options = {
+		.endpoints = fake_server_url(s), .timeout_ms = 60000};
+	const struct rk_data entry = {"x", 1};
+	const struct rk_batch batch = {.entries = &entry, .count = 1};
+	struct rk_appended done;
+	struct rk_client *c;
+	struct rk_error err;
+
+	(void)state;
+	assert_int_equal(rk_client_open(&options, &c, &err), RK_OK);
+	assert_int_equal(rk_client_append(c, &batch, &done, &err), RK_DENIED);
+	rk_client_close(c);
+	fake_server_stop(s);
+}
+
 int
 main(void)
 {
@@ -105,6 +140,7 @@ main(void)
 		cmocka_unit_test(next_endpoint_is_asked),
 		cmocka_unit_test(denied_by_all_is_the_end),
 		cmocka_unit_test(denied_while_others_are_down_is_no_end),
+		cmocka_unit_test(denied_by_all_replaces_an_earlier_no_leader),
 	};
 
 	return unit_run("client_denied", tests, LEN(tests));
