@@ -70,17 +70,40 @@ leader_with_a_hanging_disk_steps_down(void **state)
 	assert_int_equal(core_role(l->core), ROLE_PRE_CANDIDATE);
 }
 
-/* Of a cluster of one: no heartbeats ask for the time. */
+/* Heartbeats are rare, so only the disk asks for the time. */
 static void
-lead_alone(struct lone *l)
+lead_quietly(struct lone *l)
 {
+	core_free(l->core);
+	l->settings.check_quorum = false;
+	l->settings.heartbeat_interval_ms = 600000;
+	l->settings.election_timeout_min_ms = 3000000;
+	l->settings.election_timeout_max_ms = 3600000;
+	l->settings.request_timeout_ms = 3600000;
+	lone_start(l);
+	lone_lead(l);
+	lone_persist(l);
+}
+
+static void
+sole_voter_leads_on_while_its_disk_hangs(void **state)
+{
+	struct lone *l = *state;
+	int i;
+
 	lone_close(l);
 	lone_init(l, 1);
 	lone_start(l);
 	lone_pass(l, 0);
 	lone_persist(l);
-	assert_int_equal(core_role(l->core), ROLE_LEADER);
+	lone_propose(l, 1);
+	for (i = 0; i < 10; i++) {
+		lone_pass(l, l->settings.disk_timeout_ms);
+		assert_int_equal(core_role(l->core), ROLE_LEADER);
+		assert_true(l->effects.deadline_ms > l->now_ms);
+	}
 	lone_persist(l);
+	assert_int_equal(l->effects.results[0].status, RESULT_COMMITTED);
 }
 
 /* It wakes to a clock that is far ahead, and hears of its disk only then. */
@@ -90,12 +113,11 @@ disk_does_not_hang_while_its_leader_is_stopped(void **state)
 	struct lone *l = *state;
 	uint64_t patience_ms = l->settings.disk_timeout_ms;
 
-	lead_alone(l);
+	lead_quietly(l);
 	lone_propose(l, 1);
 	lone_pass(l, 100 * patience_ms);
 	assert_int_equal(core_role(l->core), ROLE_LEADER);
 	lone_persist(l);
-	assert_int_equal(l->effects.results[0].status, RESULT_COMMITTED);
 	/* But one that hangs as well is found out. */
 	lone_propose(l, 1);
 	lone_pass(l, 100 * patience_ms);
@@ -112,7 +134,7 @@ events_do_not_hide_a_disk_that_hangs(void **state)
 	struct lone *l = *state;
 	uint64_t since_ms;
 
-	lead_alone(l);
+	lead_quietly(l);
 	lone_propose(l, 1);
 	for (since_ms = l->now_ms; l->now_ms < since_ms + 10000;) {
 		l->now_ms += 50;
@@ -270,6 +292,7 @@ main(void)
 		TEST(leader_with_a_hanging_disk_steps_down),
 		TEST(disk_does_not_hang_while_its_leader_is_stopped),
 		TEST(events_do_not_hide_a_disk_that_hangs),
+		TEST(sole_voter_leads_on_while_its_disk_hangs),
 		TEST(write_that_was_never_begun_is_not_confirmed),
 		TEST(message_for_somebody_else_is_refused),
 		TEST(what_was_committed_before_the_start_is_applied_at_once),
