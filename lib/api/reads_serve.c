@@ -270,7 +270,8 @@ serve_range(struct node *n, struct read *read)
 			return false;
 		}
 	}
-	if (read->poll_ms != 0 || done)
+	if (done || (read->poll_ms != 0 &&
+		     inbound_query(read->held.request, "stream") == NULL))
 		reply_range(n, read, &body);
 	else
 		stream_range(n, read, body);

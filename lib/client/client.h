@@ -45,6 +45,12 @@
 
 #define CLIENT_NEVER UINT64_MAX
 
+/* What the callback of a read really gets. */
+struct client_entry {
+	struct rk_entry entry;
+	const struct line *line;
+};
+
 struct endpoint {
 	char url[LIMIT_URL_BYTES];
 	/* A name with several addresses has an endpoint for each; see struct

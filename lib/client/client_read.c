@@ -108,7 +108,7 @@ deliver(struct reader *r, const struct line *l, const uint8_t *text)
 		r->session[l->session_len] = '\0';
 		e.session = r->session;
 	}
-	return r->entry(r->user, &e);
+	return r->entry(r->user, &(struct client_entry){e, l}.entry);
 }
 
 bool
@@ -162,10 +162,8 @@ take_position(struct reader *r, const uint8_t *text, size_t len)
 
 /* Handle a complete line; false ends the read. */
 static bool
-take_line(struct reader *r, const uint8_t *text, size_t len)
+take_line(struct reader *r, const uint8_t *text, size_t len, struct line *l)
 {
-	struct line l;
-
 	if (len == 1)
 		/* An empty line is a keepalive. */
 		return true;
@@ -173,21 +171,21 @@ take_line(struct reader *r, const uint8_t *text, size_t len)
 	r->has_more = r->most > 0 && is_line(text, len, MORE_LINE);
 	if (r->has_ended || r->has_more || take_position(r, text, len))
 		return true;
-	r->is_bad = !line_scan(text, len, true, &l) || l.index < r->next;
+	r->is_bad = !line_scan_next(text, len, true, l) || l->index < r->next;
 	if (r->is_bad)
 		return false;
-	r->last = l.index;
-	r->next = l.index + 1;
+	r->last = l->index;
+	r->next = l->index + 1;
 	if (r->known != NULL)
-		key_set_note(r->known, l.key, l.type != RK_ENTRY_DELETE);
-	if (!is_selected(r, &l) || l.index < r->unseen)
+		key_set_note(r->known, l->key, l->type != RK_ENTRY_DELETE);
+	if (!is_selected(r, l) || l->index < r->unseen)
 		return true;
 	if (r->skip > 0) {
 		r->skip--;
 		return true;
 	}
 	r->node = r->c->reply.node;
-	r->is_stopped = !deliver(r, &l, text) || r->c->use == CLIENT_CLOSING;
+	r->is_stopped = !deliver(r, l, text) || r->c->use == CLIENT_CLOSING;
 	return !r->is_stopped;
 }
 
@@ -195,6 +193,7 @@ static bool
 on_data(void *user, struct slice piece)
 {
 	struct reader *r = user;
+	struct line line = {0};
 	const uint8_t *end;
 	size_t len;
 
@@ -208,10 +207,11 @@ on_data(void *user, struct slice piece)
 		len = (size_t)(end + 1 - piece.data);
 		if (r->line.len > 0) {
 			bytes_append(&r->line, piece.data, len);
-			if (!take_line(r, r->line.data, r->line.len))
+			if (!take_line(r, r->line.data, r->line.len,
+				       &(struct line){0}))
 				return false;
 			r->line.len = 0;
-		} else if (!take_line(r, piece.data, len)) {
+		} else if (!take_line(r, piece.data, len, &line)) {
 			return false;
 		}
 		piece.data += len;
@@ -320,6 +320,8 @@ path_encode(const struct reader *r, struct bytes *path)
 		bytes_printf(path, "&limit=%llu&wait=%llums&partial=1",
 			     (unsigned long long)r->most,
 			     (unsigned long long)r->wait_ms);
+	if (r->most > 1 && r->to > 0)
+		bytes_append_text(path, "&stream=1");
 	bytes_append_char(path, '\0');
 }
 

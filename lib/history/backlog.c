@@ -78,9 +78,19 @@ walk_some(struct walk *w, struct rk_error *err)
 	if (c == NULL || w->at < end)
 		return read_piece(w, end < w->to ? end : w->to, err);
 	end = c->to < w->to ? c->to : w->to;
-	if (!summary_count(c, w->selection, &count) ||
-	    (count > 0 && (w->most != 0 || w->at > c->from || end < c->to)))
+	if (!summary_count(c, w->selection, &count))
 		return read_piece(w, end, err);
+	/* If all entries are selected, only the last one need be read. */
+	if (count == c->to - c->from && w->count + 1 < w->most) {
+		count = w->most - w->count - 1;
+		count = count < end - w->at ? count : end - w->at;
+		w->first = w->count == 0 ? w->at : w->first;
+		end = w->at + count;
+		w->last = end - 1;
+	} else if (count > 0 &&
+		   (w->most != 0 || w->at > c->from || end < c->to)) {
+		return read_piece(w, end, err);
+	}
 	w->count += count;
 	w->at = end;
 	return RK_OK;

@@ -5,6 +5,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "client/client.h"
+#include "entry/line.h"
 #include "records/selection_text.h"
 #include "worker/worker.h"
 
@@ -26,15 +28,17 @@ on_entry(void *user, const struct rk_entry *entry)
 					   .time_ms = entry->time_ms,
 					   .data = entry->data,
 					   .len = entry->len};
+	const struct line *line = ((const struct client_entry *)entry)->line;
 	struct worker *w = user;
-	char key[RK_KEY_BYTES + 1], author[RK_AUTHOR_BYTES + 1];
+	char key[RK_KEY_BYTES + 1] = "", author[RK_AUTHOR_BYTES + 1] = "";
 
 	w->claim.has_fetched = true;
 	if (entry->type != RK_ENTRY_DATA)
 		return true;
-	if (!rk_entry_key(entry, key))
-		key[0] = '\0';
-	rk_entry_author(entry, author);
+	if (line->key.len != 0)
+		line_key(line, key);
+	if (line->by.len != 0)
+		memcpy(author, line->by.data, line->by.len);
 	if (worker_is_job(w, key))
 		job_queue_add(&w->queue, key, author, &value);
 	return true;

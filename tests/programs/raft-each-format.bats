@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# raft-each -g with -J and --format.
+# raft-each -g with -J, --format and large batches.
 
 load helpers
 
@@ -95,4 +95,16 @@ jobs_as_json() {
 	[[ $output == *'-J needs '* ]]
 	run -125 raft-each -g g --f x # This abbreviates --failed.
 	[[ $output == *"INDEX: 'x' is not a number"* ]]
+}
+
+@test "raft-each --batch: megabytes of jobs come in one reply, at any member" {
+	local id url
+	cluster_start 3
+	seq -f %0200.0f 20000 | tee want | raft-append -k jobs/a --print=none
+	for id in 1 2 3; do
+		url=$(url_of "$id")
+		drain "g$id" -e "only=$url" --batch=10000 cat | cmp - want
+		curl -sSf "$url/v1/log?key=jobs/a&raw&wait=1s&stream=1" | cmp - want
+	done
+	[ "$(curl -sSf "$url/v1/log?key=jobs/a&raw&wait=1s" | wc -l)" -lt 2000 ]
 }

@@ -399,6 +399,65 @@ search_reads_nothing_twice_after_a_start(void **state)
 	assert_true(search(f, "mail/*", "u3", &bytes) > ENTRIES / 2);
 }
 
+/* Runs of one key, each longer than two chunks. */
+static void
+append_runs(struct fixture *f)
+{
+	static const uint8_t data[DATA_BYTES] = {0};
+	struct rk_entry entry = {.data = data, .len = sizeof data};
+	struct bytes lines = {0};
+	struct rk_error err;
+
+	for (entry.index = 1; entry.index <= ENTRIES; entry.index++) {
+		struct known *k = &f->known[++f->last];
+		const char *key =
+			lines.len / (3 * SUMMARY_BYTES) == 1 ? "other" : "mail";
+
+		snprintf(k->key, sizeof k->key, "%s", key);
+		k->is_job = true;
+		line_encode_keyed(&lines, &entry,
+				  &(struct line_keyed){.key = slice_of(key)});
+	}
+	assert_true(lines.len > 7 * SUMMARY_BYTES);
+	assert_int_equal(machine_apply(f->machine,
+				       (struct slice){lines.data, lines.len},
+				       ENTRIES, NULL, &err),
+			 RK_OK);
+	bytes_close(&lines);
+}
+
+static void
+jobs_are_found_exactly_in_long_runs_of_one_key(void **state)
+{
+	static const struct group mail = {"m", "mail"};
+	struct fixture *f = *state;
+	struct selection s;
+	struct rk_error err;
+	int round;
+
+	append_runs(f);
+	erase(f, 1 + pick(f, ENTRIES));
+	assert_true(selection_init(&s, mail.name, mail.key));
+	for (round = 0; round < 100; round++) {
+		struct backlog_search found = {.at = 1 + pick(f, ENTRIES)};
+		struct backlog_search want = found;
+		const rk_index to = found.at + pick(f, ENTRIES + 2 - found.at);
+		const uint64_t most = 1 + pick(f, round % 2 ? ENTRIES : 3);
+
+		for (; want.at < to && want.count < most; want.at++) {
+			if (!is_selected(&f->known[want.at], &mail))
+				continue;
+			want.first = want.count++ == 0 ? want.at : want.first;
+			want.last = want.at;
+		}
+		while (found.at < to && found.count < most)
+			assert_int_equal(backlog_search(&found, f->history, &s,
+							to, most, &err),
+					 RK_OK);
+		assert_memory_equal(&found, &want, sizeof want);
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int
@@ -409,6 +468,7 @@ main(void)
 		TEST(count_follows_appends_erasures_and_forgetting),
 		TEST(count_takes_a_step_for_each_chunk_and_none_if_repeated),
 		TEST(count_is_right_without_memory_for_summaries),
+		TEST(jobs_are_found_exactly_in_long_runs_of_one_key),
 		TEST(search_skips_no_entry_of_any_type),
 		TEST(search_reads_nothing_twice_after_a_start),
 	};
