@@ -10,6 +10,9 @@
 
 #ifdef __SSE2__
 #include <emmintrin.h>
+#define STRIDE 16
+#else
+#define STRIDE 8
 #endif
 
 /* Text is escaped in blocks of this size, so that the memory reserved for the
@@ -83,6 +86,18 @@ plain_run(const uint8_t *p)
 		(backslash - all(1)) | w;
 	found &= all(0x80);
 	return found == 0 ? 8 : (size_t)__builtin_ctzll(found) / 8;
+}
+
+/* Copy STRIDE bytes, and return how many at their start are plain. */
+static inline size_t
+copy_plain(uint8_t *to, const uint8_t *p)
+{
+	memcpy(to, p, STRIDE);
+#ifdef __SSE2__
+	return plain_run_16(p);
+#else
+	return plain_run(p);
+#endif
 }
 
 /* The first byte from `p` on that is not plain; `end` if there is none. */
@@ -184,14 +199,11 @@ escape_block(const uint8_t **from, const uint8_t *stop, const uint8_t *end,
 	size_t run;
 
 	while (p < stop) {
-		if (end - p >= 8) {
-			/* Copy all eight bytes, but keep only the plain ones at
-			 * the start. */
-			run = plain_run(p);
-			memcpy(to, p, 8);
+		if (end - p >= STRIDE) {
+			run = copy_plain(to, p);
 			p += run;
 			to += run;
-			if (run == 8)
+			if (run == STRIDE)
 				continue;
 		} else if (is_plain(*p)) {
 			*to++ = *p++;
@@ -227,8 +239,9 @@ line_text_escape(struct bytes *out, const void *data, size_t len)
 		p = plain_end;
 		if (p == stop)
 			continue;
-		to = bytes_reserve(
-			out, LINE_TEXT_ESCAPED_MAX * (size_t)(stop - p) + 16);
+		to = bytes_reserve(out,
+				   LINE_TEXT_ESCAPED_MAX * (size_t)(stop - p) +
+					   2 * STRIDE);
 		to = escape_block(&p, stop, end, to);
 		if (to == NULL) {
 			out->len = len_before;

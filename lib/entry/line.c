@@ -338,14 +338,15 @@ put_counter(uint8_t *to, const struct counter *c)
 
 void
 line_encode_all(struct bytes *out, const struct rk_entry *first,
-		struct slice by, const struct slice *data, uint64_t count,
-		uint32_t *sizes)
+		const struct line_keyed *keyed, const struct slice *data,
+		uint64_t count, uint32_t *sizes)
 {
 	struct rk_entry entry = *first;
 	struct counter index;
 	struct counter seq;
 	uint8_t buffer[FRAME_BYTES];
 	struct bytes head = {.data = buffer, .cap = sizeof buffer};
+	struct bytes key = {.data = NULL};
 	const char *middle;
 	size_t middle_len;
 	uint64_t i;
@@ -355,7 +356,9 @@ line_encode_all(struct bytes *out, const struct rk_entry *first,
 	assert(first->seq + count <= LIMIT_NUMBER + 1);
 	assert(first->index + count <= LIMIT_NUMBER + 1);
 	entry.len = 0;
-	append_head(&head, &entry, by);
+	append_head(&head, &entry, keyed->by);
+	if (keyed->key.len != 0)
+		append_key(&key, keyed);
 	counter_set(&index, entry.index);
 	counter_set(&seq, entry.seq);
 	middle = (char *)head.data + INDEX_AT + (COUNTER_BYTES - index.at);
@@ -364,7 +367,8 @@ line_encode_all(struct bytes *out, const struct rk_entry *first,
 		middle_len -= COUNTER_BYTES - seq.at;
 	for (i = 0; i < count; i++) {
 		size_t before = out->len;
-		uint8_t *to = bytes_reserve(out, FRAME_BYTES + data[i].len);
+		uint8_t *to =
+			bytes_reserve(out, FRAME_BYTES + key.len + data[i].len);
 
 		to = put(to, "{\"index\":");
 		to = put_counter(to, &index);
@@ -372,6 +376,8 @@ line_encode_all(struct bytes *out, const struct rk_entry *first,
 		to += middle_len;
 		if (entry.session != NULL)
 			to = put_counter(to, &seq);
+		if (key.len != 0)
+			to = mempcpy(to, key.data, key.len);
 		out->len = (size_t)(to - out->data);
 		to = put(to, ",\"data\":\"");
 		if (line_text_copy(to, data[i].data, data[i].len)) {
@@ -387,6 +393,7 @@ line_encode_all(struct bytes *out, const struct rk_entry *first,
 		counter_next(&index);
 		counter_next(&seq);
 	}
+	bytes_close(&key);
 }
 
 void
@@ -602,57 +609,88 @@ line_is_reserved(const struct line *line)
 	return line->key.len > 0 && line->key.data[0] == KEY_RESERVED;
 }
 
+/* Decode a key, in which only `"` and `\` can be escaped. 0: it is too long,
+ * or has another escape. */
+static size_t
+decode_key(struct slice text, char key[LIMIT_KEY_BYTES + 1])
+{
+	size_t len = 0, i;
+
+	for (i = 0; i < text.len; i++) {
+		if (len == LIMIT_KEY_BYTES ||
+		    (text.data[i] == '\\' && text.data[++i] != '\\' &&
+		     text.data[i] != '"'))
+			return 0;
+		key[len++] = (char)text.data[i];
+	}
+	return len;
+}
+
 size_t
 line_key(const struct line *line, char key[LIMIT_KEY_BYTES + 1])
 {
-	uint8_t decoded[KEY_TEXT_BYTES];
-	struct bytes out = {.data = decoded, .cap = sizeof decoded};
+	size_t len = line->key.len;
 
-	assert(line->key.len > 0);
-	assert(line->key.len <= KEY_TEXT_BYTES);
-	line_text_unescape(&out, line->key);
-	assert(out.len <= LIMIT_KEY_BYTES);
-	memcpy(key, out.data, out.len);
-	key[out.len] = '\0';
-	return out.len;
+	if (len > LIMIT_KEY_BYTES || memchr(line->key.data, '\\', len) != NULL)
+		len = decode_key(line->key, key);
+	else
+		memcpy(key, line->key.data, len);
+	assert(len > 0);
+	key[len] = '\0';
+	return len;
 }
 
-/* Whether the escaped key is valid. Most keys have no escapes. */
-static bool
-is_key(const struct line *line)
+/* Not inline: `key` would be zeroed for every line. */
+static __attribute__((noinline)) bool
+is_escaped_key(struct slice text)
 {
-	uint8_t decoded[KEY_TEXT_BYTES];
-	struct bytes key = {.data = decoded, .cap = sizeof decoded};
+	char key[LIMIT_KEY_BYTES + 1];
 
-	if (memchr(line->key.data, '\\', line->key.len) == NULL)
-		return key_is_valid(line->key.data, line->key.len);
-	line_text_unescape(&key, line->key);
-	return key_is_valid(key.data, key.len);
+	return key_is_valid(key, decode_key(text, key));
+}
+
+/* The length of the escaped key up to its quote; 0 if it is not valid. */
+static size_t
+measure_key(struct cursor c)
+{
+	struct slice text = {c.p, 0};
+	const uint8_t *quote =
+		line_text_end(c.p, (size_t)(c.end - c.p) > KEY_TEXT_BYTES
+					   ? c.p + KEY_TEXT_BYTES + 1
+					   : c.end);
+
+	if (quote == NULL)
+		return 0;
+	text.len = (size_t)(quote - c.p);
+	if (memchr(text.data, '\\', text.len) != NULL)
+		return is_escaped_key(text) ? text.len : 0;
+	return key_is_valid(text.data, text.len) ? text.len : 0;
 }
 
 /* Read the key and its lease. */
 static bool
 scan_key(struct cursor *c, struct line *line)
 {
-	size_t left = (size_t)(c->end - c->p);
-	const uint8_t *quote;
+	const struct slice before = line->key;
 
 	line->key.len = 0;
 	line->ttl_ms = 0;
 	line->was = 0;
-	if (!skip(c, ",\"key\":\""))
+	if (!skip(c, ",\"key\":\"")) {
+		line->is_alike &= before.len == 0;
 		return line->type != RK_ENTRY_DELETE;
+	}
 	if (line->type == RK_ENTRY_NOOP || line->type == RK_ENTRY_CONFIGURATION)
 		return false;
-	if (left > KEY_TEXT_BYTES + 9)
-		left = KEY_TEXT_BYTES + 9;
-	quote = line_text_end(c->p, c->p + left - 8);
-	if (quote == NULL)
+	/* The key of the previous line was checked, and ends with a quote. */
+	line->is_alike = before.len > 0 &&
+			 (size_t)(c->end - c->p) > before.len &&
+			 memcmp(c->p, before.data, before.len + 1) == 0;
+	line->key = (struct slice){c->p, line->is_alike ? before.len
+							: measure_key(*c)};
+	if (line->key.len == 0)
 		return false;
-	line->key = (struct slice){c->p, (size_t)(quote - c->p)};
-	if (!is_key(line))
-		return false;
-	c->p = quote + 1;
+	c->p += line->key.len + 1;
 	if (line->type == RK_ENTRY_DELETE)
 		return true;
 	if (skip(c, ",\"ttl_ms\":") && (!scan_number(c, 1, &line->ttl_ms) ||
@@ -668,7 +706,8 @@ scan_head(struct cursor *c, struct line *line)
 {
 	if (!skip(c, "{\"index\":") || !scan_number(c, 1, &line->index))
 		return false;
-	if (!skip_middle(c, line) && !scan_middle(c, line))
+	line->is_alike = skip_middle(c, line);
+	if (!line->is_alike && !scan_middle(c, line))
 		return false;
 	if (line->session != NULL && !scan_number(c, 1, &line->seq))
 		return false;

@@ -59,6 +59,7 @@ struct line {
 	 * to what follows the time and the author if there is no `seq`.
 	 * line_scan_next() and line_step() compare it. */
 	struct slice middle;
+	bool is_alike; /* The previous line has the same middle and key. */
 };
 
 /* Append the canonical line of `entry` to `out`. Uses index, term, type,
@@ -79,11 +80,11 @@ void line_encode_keyed(struct bytes *out, const struct rk_entry *entry,
 
 /* Like line_encode(), for `count` entries. Index and seq start at those of
  * `first` and increase by one, `data` holds each entry's data, and the other
- * fields are those of `first`. All have the author `by`, which may be empty.
+ * fields are those of `first` and `keyed`.
  * `sizes` receives the length of each line. */
 void line_encode_all(struct bytes *out, const struct rk_entry *first,
-		     struct slice by, const struct slice *data, uint64_t count,
-		     uint32_t *sizes);
+		     const struct line_keyed *keyed, const struct slice *data,
+		     uint64_t count, uint32_t *sizes);
 
 /* Read the line that starts at `text`; its newline must be within `len` bytes.
  * False if the line is not canonical. `may_repeat` allows `repeat`. */

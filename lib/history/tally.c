@@ -94,30 +94,33 @@ share_of(const struct summary *c, const struct stem *s,
 }
 
 /* Not inline: `key` would be zeroed for entries without a key, too. */
-static __attribute__((noinline)) void
-add_key(struct summary *c, const struct line *line, bool is_counted)
+static __attribute__((noinline)) uint32_t *
+add_key(struct summary *c, const struct line *line)
 {
 	char key[LIMIT_KEY_BYTES + 1];
 	const size_t len = line_key(line, key);
 
-	stems_add(&c->keys, (struct slice){(const uint8_t *)key, len})
-		->counts[kind_of(key, len)] += is_counted;
+	return &stems_add(&c->keys, (struct slice){(const uint8_t *)key, len})
+			->counts[kind_of(key, len)];
 }
 
 void
 summary_add(struct summary *c, const struct line *line, bool is_repeat)
 {
 	const bool is_counted = line->type == RK_ENTRY_DATA && !is_repeat;
+	const bool is_known = line->is_alike && c->to > c->from;
 
 	c->to++;
 	c->line_bytes += line->len;
-	if (line->by.len != 0)
+	if (line->by.len != 0 && !is_known)
 		stems_add(&c->authors, line->by);
 	if (line->key.len == 0) {
 		c->unkeyed += is_counted;
 		return;
 	}
-	add_key(c, line, is_counted);
+	if (!is_known)
+		c->last_count = add_key(c, line);
+	*c->last_count += is_counted;
 }
 
 bool

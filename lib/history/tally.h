@@ -50,9 +50,10 @@ struct summary {
 	uint32_t unkeyed;
 	struct stems keys;
 	struct stems authors;
+	uint32_t *last_count; /* In `keys`: where the last key was counted. */
 };
 
-/* Add the entry `c->to`. */
+/* Add the entry `c->to`. The previous one in `line` was added last. */
 void summary_add(struct summary *c, const struct line *line, bool is_repeat);
 bool summary_is_full(const struct summary *c);
 void summary_close(struct summary *c);

@@ -300,6 +300,18 @@ encode_keyed(struct node *n, const struct append_body *b, struct rk_entry entry,
 	}
 }
 
+/* Whether these are new entries that differ only in their data. */
+static bool
+is_uniform(const struct append_body *b)
+{
+	if (!b->keys.is_used || b->each_by.len != 0)
+		return b->each_by.len == 0;
+	return b->count > 1 && b->keys.each == NULL &&
+	       b->keys.deletes == NULL && b->keys.type == RK_ENTRY_DATA &&
+	       !b->keys.is_delayed && !b->keys.is_delivery &&
+	       b->keys.was == 0 && b->keys.time_ms == 0;
+}
+
 /* Encode the next entries of `w`: about BATCH_BYTES of them. `offset` is the
  * position of its first entry in the batch. */
 static void
@@ -316,6 +328,8 @@ encode_some(struct node *n, struct proposal *w, uint64_t offset)
 				       .session =
 					       has_session ? b->session : NULL,
 				       .seq = has_session ? b->seq + from : 0};
+	const struct line_keyed all = {append_body_key(b, 0), b->keys.ttl_ms, 0,
+				       authors_for_line(n, b->by)};
 	uint32_t *sizes;
 	size_t bytes = 0;
 
@@ -324,11 +338,11 @@ encode_some(struct node *n, struct proposal *w, uint64_t offset)
 	a->sizes = mem_grow(a->sizes, &a->sizes_cap,
 			    (size_t)(offset + w->encoded), sizeof *a->sizes);
 	sizes = a->sizes + offset + from;
-	if (b->keys.is_used || b->each_by.len != 0)
+	if (!is_uniform(b))
 		encode_keyed(n, b, entry, from, w->encoded - from, sizes);
 	else
-		line_encode_all(&a->lines, &entry, authors_for_line(n, b->by),
-				b->entries + from, w->encoded - from, sizes);
+		line_encode_all(&a->lines, &entry, &all, b->entries + from,
+				w->encoded - from, sizes);
 }
 
 static void

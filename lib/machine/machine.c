@@ -24,7 +24,6 @@ struct machine {
 	size_t reply_cap;
 	struct bytes marked;
 	size_t marked_from; /* How many bytes of the lines are in `marked`. */
-	bool has_keys;      /* One of the lines being applied changes a key. */
 	uint64_t time_ms;   /* Time of the last line. */
 	struct sums_times times;
 };
@@ -66,6 +65,19 @@ mark(struct machine *m, struct slice lines, size_t at, size_t len,
 	m->marked_from = at + len;
 }
 
+/* In a run of one key, only the last entry counts. But each delivery ends
+ * another wait, and a copy keeps the lease that it finds. */
+static void
+note_change(const struct line *line, struct machine_reply *reply)
+{
+	const bool is_delivery =
+		later_is_session(line->session, line->session_len);
+
+	reply->changes_keys = line->key.len > 0 || is_delivery;
+	if (line->is_alike && !is_delivery && line->was == 0)
+		reply[-1].changes_keys = false;
+}
+
 /* Apply the entry that follows `*line`. */
 static enum rk_code
 apply_one(struct machine *m, struct slice lines, rk_index index,
@@ -80,7 +92,8 @@ apply_one(struct machine *m, struct slice lines, rk_index index,
 			"apply: entry %" PRIu64
 			" is not a canonical line, or has the wrong index",
 			index);
-	*reply = (struct machine_reply){SESSION_FRESH, index};
+	*reply = (struct machine_reply){
+		.verdict = SESSION_FRESH, .index = index, .at = at};
 	if (line->session != NULL)
 		reply->verdict = sessions_note(m->sessions, line->session,
 					       line->session_len, line->seq,
@@ -91,8 +104,8 @@ apply_one(struct machine *m, struct slice lines, rk_index index,
 		mark(m, lines, at, line->len, line->was);
 	tally_note(m->tally, line,
 		   reply->verdict != SESSION_FRESH || line->was != 0);
-	m->has_keys |= line->key.len > 0 ||
-		       later_is_session(line->session, line->session_len);
+	if (reply->verdict == SESSION_FRESH)
+		note_change(line, reply);
 	m->time_ms = line->time_ms;
 	if (m->pending_len == 0 || m->times.first_ms > m->time_ms)
 		m->times.first_ms = m->time_ms;
@@ -140,8 +153,6 @@ machine_apply(struct machine *m, struct slice lines, uint64_t count,
 	assert(lines.len >= m->pending_len);
 	if (count == 0)
 		return RK_OK;
-	if (m->pending == 0)
-		m->has_keys = false;
 	if (prepare(m, lines, count, err))
 		return err->code;
 	if (m->marked_from > 0)
@@ -162,12 +173,6 @@ bool
 machine_is_pending(const struct machine *m)
 {
 	return m->pending > 0;
-}
-
-bool
-machine_has_keys(const struct machine *m)
-{
-	return m->has_keys;
 }
 
 rk_index

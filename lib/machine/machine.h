@@ -21,6 +21,8 @@ struct machine_reply {
 	 * a repeat of itself. A copy of an older entry (entry/line.h) is marked
 	 * as a repeat of that entry. */
 	rk_index index;
+	size_t at;         /* Where its line begins among those of the call. */
+	bool changes_keys; /* The table of keys must see that line. */
 };
 
 /* Takes ownership of `history` and `sessions`. The caller frees the result. */
@@ -46,9 +48,6 @@ RK_CHECKED enum rk_code machine_apply(struct machine *m, struct slice lines,
 
 /* Whether machine_apply() failed and must be called again. */
 bool machine_is_pending(const struct machine *m);
-
-/* Whether an entry of the last machine_apply() has a key. */
-bool machine_has_keys(const struct machine *m);
 
 rk_index machine_applied(const struct machine *m);
 /* Time of the last applied entry; 0: none was applied since machine_new(). */

@@ -168,7 +168,8 @@ assert_encodes_all(const struct rk_entry *first, const struct slice *data,
 	uint64_t i;
 
 	assert_true(count <= LEN(sizes));
-	line_encode_all(&all, first, (struct slice){0}, data, count, sizes);
+	line_encode_all(&all, first, &(struct line_keyed){.was = 0}, data,
+			count, sizes);
 	for (i = 0; i < count; i++) {
 		entry.data = data[i].data;
 		entry.len = data[i].len;

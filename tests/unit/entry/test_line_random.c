@@ -221,9 +221,9 @@ any_data_is_encoded_alike_among_many(void **state)
 			s.entry.type = RK_ENTRY_DATA;
 		data = (struct slice){s.entry.data, s.entry.len};
 		one.len = all.len = 0;
-		line_encode_keyed(&one, &s.entry,
-				  &(struct line_keyed){.by = s.keyed.by});
-		line_encode_all(&all, &s.entry, s.keyed.by, &data, 1, &size);
+		s.keyed.key.data = (const uint8_t *)s.key;
+		line_encode_keyed(&one, &s.entry, &s.keyed);
+		line_encode_all(&all, &s.entry, &s.keyed, &data, 1, &size);
 		assert_int_equal(size, one.len);
 		assert_int_equal(all.len, one.len);
 		assert_memory_equal(all.data, one.data, one.len);

@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/mem.h"
 #include "base/prng.h"
+#include "entry/line.h"
 #include "machine/machine.h"
 #include "sample.h"
 
@@ -43,6 +45,44 @@ history_is(struct machine *m, const struct bytes *want)
 	assert_int_equal(file.len, want->len);
 	assert_memory_equal(file.data, want->data, want->len);
 	bytes_close(&file);
+}
+
+static void
+last_fresh_entry_of_a_run_changes_its_key(void **state)
+{
+	static const struct {
+		const char *key;
+		uint64_t seq, was;
+		bool changes_keys;
+	} rows[] = {
+		{"a", 1, 0, false}, {"a", 2, 0, true}, {"a", 1, 0, false},
+		{"ab", 3, 0, true}, {"a", 4, 0, true}, {"", 5, 0, false},
+		{"a", 6, 0, true},  {"a", 7, 7, true}, {"a\"", 8, 0, true},
+	};
+	struct machine_reply replies[LEN(rows)];
+	char *dir = sample_dir();
+	struct machine *m = open_empty(dir);
+	struct bytes lines = {.data = NULL};
+	size_t at[LEN(rows)], i;
+
+	(void)state;
+	for (i = 0; i < LEN(rows); i++) {
+		const struct rk_entry entry = {
+			.index = i + 1, .session = "s", .seq = rows[i].seq};
+		const struct line_keyed keyed = {.key = slice_of(rows[i].key),
+						 .was = rows[i].was};
+
+		at[i] = lines.len;
+		line_encode_keyed(&lines, &entry, &keyed);
+	}
+	apply(m, &lines, LEN(rows), replies);
+	for (i = 0; i < LEN(rows); i++) {
+		assert_int_equal(replies[i].at, at[i]);
+		assert_int_equal(replies[i].changes_keys, rows[i].changes_keys);
+	}
+	bytes_close(&lines);
+	machine_free(m);
+	sample_dir_remove(dir);
 }
 
 static void
@@ -382,6 +422,7 @@ main(void)
 			apply_that_failed_is_completed_by_the_same_again),
 		cmocka_unit_test(line_that_does_not_follow_is_corrupt),
 		cmocka_unit_test(many_entries_are_applied),
+		cmocka_unit_test(last_fresh_entry_of_a_run_changes_its_key),
 	};
 
 	return unit_run("machine", tests, LEN(tests));
