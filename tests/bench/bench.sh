@@ -19,9 +19,10 @@ threads_client=$tests/bench-threads
 metered=$tests/metered.so
 etcd_client=$tests/bench-etcd
 libraft_client=$tests/bench-libraft
+nats_client=$tests/bench-nats
 TMPDIR=${TMPDIR:-/var/tmp}
 export PATH LENGTH TMPDIR delay idle_client threads_client metered
-export etcd_client libraft_client
+export etcd_client libraft_client nats_client
 # The settings and sockets of this host are for its real cluster.
 export RAFT_CONFIG='' RAFT_SOCKET_DIR='' RAFT_TLS='' RAFT_CLUSTER='' RAFT_TOKEN_FILE=''
 
@@ -35,7 +36,7 @@ if [ "${OLD:-}" ]; then
 		exit 2
 	}
 	# Only the members are old; all clients are those of this tree, but
-	# for the commands of loop.sh and short.sh.
+	# for the commands of loop.sh, pipe.sh and short.sh.
 	mkdir "$work/old"
 	ln -s "$(realpath "$OLD/raft-node")" "$work/old/raft-node"
 fi
@@ -62,7 +63,7 @@ measure_old() ( # As measure.
 	name=$1
 	shift
 	case $name in
-	etcd* | libraft* | redis*) return ;;
+	etcd* | libraft* | nats* | redis*) return ;;
 	cpu) return ;; # It takes turns with the old programs by itself.
 	esac
 	[ "${OLD:-}" ] || return 0

@@ -93,6 +93,25 @@ fill() { # COUNT
 	lines "$1" | raft-append -t 60s --print=none
 }
 
+# A web server's log of about 100 bytes a line: some clients and pages are frequent,
+# and times, ids and sizes vary.
+log_lines() { # COUNT
+	awk -v count="$1" 'BEGIN {
+		srand(1)
+		n = split("items users orders search cart images reviews invoices", page)
+		for (i = 0; i < count; i++) {
+			t += rand() / 20
+			client = int(rand() ^ 3 * 2000)
+			printf "10.%d.%d.%d - - [12/Mar/2024:14:%02d:%02d +0000] ",
+				client % 7, client % 199, client % 251, t / 60 % 60, t % 60
+			printf "\"%s /api/v2/%s/%d HTTP/1.1\" %d %d %.3f\n",
+				rand() < 0.8 ? "GET" : "POST", page[1 + int(rand() ^ 2 * n)],
+				rand() ^ 2 * 100000, rand() < 0.95 ? 200 : 404,
+				200 + rand() ^ 3 * 50000, rand() ^ 4
+		}
+	}'
+}
+
 # What the disk below the cluster has been given so far, by whomever: what
 # /proc/PID/io counts is whole folios of the cache, however little is dirty.
 disk_bytes() {

@@ -4,7 +4,7 @@
 #   make bench ROWS='1 64' ROUNDS=3   some of them; rows.txt names them all
 #   make bench LENGTH=10s             how long a load takes
 #   make bench OLD=DIR                also with DIR/raft-node, in turns
-#   make bench-peers                  with what etcd and libraft do, in turns
+#   make bench-peers                  with what etcd, libraft and NATS do, in turns
 #   make bench-frugal                 what rare entries cost a disk; as root
 #
 # By hand: move.sh, a long history moved to a new member under load.
@@ -35,6 +35,10 @@ $B/tests/bench-libraft: $B/tests/bench/libraft.o
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $^ -lraft -luv
 
+$B/tests/bench-nats: $B/tests/bench/nats.o
+	$(call begin,LINK)
+	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $^ -lnats
+
 export ROWS ROUNDS LENGTH OLD
 bench: links $B/tests/bench-delay $B/tests/bench-idle $B/tests/bench-threads \
 	$B/tests/metered.so
@@ -52,15 +56,17 @@ PEER_ROWS = 1 etcd-1 etcd-64 64 etcdhttp-64 keys64 libraft-64 \
 	catchup etcd-catchup snapshot beside besidelog \
 	etcdhttp-read64 read64 stale64 etcdhttp-stale64 \
 	etcdhttp-fread64 fread64 fstale64 etcdhttp-fstale64 \
-	follow8 follow8at1000 any64 64of5 64of7 64of16 tls64 \
+	follow8 follow8at1000 any64 64of5 64of7 64of16 tls64 $(PIPE_ROWS) \
 	idle10000 idle5000tls grow10M $(if $(filter 0,$(shell id -u)),$(LINK_ROWS))
+PIPE_ROWS = pipe-nokey pipe-key nats-pipe-key pipe-keys \
+	nats-pipe-dump pipe-dump pipe-each pipe-json pipe-ship pipe-delay
 LINK_ROWS = $(foreach row,random2M lines2M random10M lines10M quiet3 quiet7,$(row) etcd-$(row)) \
 	$(foreach row,log1M log10M log100M snapshot1M snapshot10M snapshot100M,\
 		$(row) $(row)-30ms $(row)-300ms)
 bench-peers: ROWS = $(PEER_ROWS)
 bench-peers:
 	@sh tests/tools/deps.sh build test full peers
-	@$(MAKE) --no-print-directory links $B/tests/bench-etcd \
+	@$(MAKE) --no-print-directory links $B/tests/bench-etcd $B/tests/bench-nats \
 		$B/tests/bench-libraft $B/tests/bench-delay $B/tests/bench-idle
 	@sh tests/bench/bench.sh
 

@@ -15,12 +15,12 @@ def beside($peer; $samples; f):
 	($peer + "-" + (.[0].row |
 		if $peer == "old" then . else ltrimstr("keys") end)) as $row
 	| ($samples | map(select(.row == $row) | f) | median) as $its
-	| if $its then (map(f) | median) / $its else null end | figures;
+	| if $its > 0 then (map(f) | median) / $its else null end | figures;
 
 (["row", "unit", "median", "worst", "floor", "x floor", "p50 ms", "x floor",
 	"p99 ms", "x floor", "CPU s/1000", "x floor", "of the leader",
 	"syncs/1000", "x floor", "bytes/entry", "peak RSS MB", "errors",
-	"x etcd", "CPU x etcd", "x etcd's HTTP", "x libraft", "x old",
+	"x etcd", "CPU x etcd", "x etcd's HTTP", "x libraft", "x NATS", "x old",
 	"CPU x old", "n"]
 	| "| " + join(" | ") + " |", (map("---") | "|" + join("|") + "|")),
 (. as $samples | reduce .[] as $s ([]; if any(.[]; .[0].row == $s.row)
@@ -40,6 +40,7 @@ def beside($peer; $samples; f):
 	beside("etcd"; $samples; .cpu_s_per_1000),
 	beside("etcdhttp"; $samples; .value),
 	beside("libraft"; $samples; .value),
+	beside("nats"; $samples; .value),
 	beside("old"; $samples; .value),
 	beside("old"; $samples; .cpu_s_per_1000),
 	(length | tostring)]
