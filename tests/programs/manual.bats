@@ -10,14 +10,14 @@ setup() {
 
 @test "manual: README stays short and narrow, and its picture small" {
 	[ "$(wc -l <README.md)" -le 175 ]
-	prints_nothing awk 'length > 100' README.md
+	prints_nothing awk 'length > 100' README.md man/README.md
 	[ "$(wc -c <man/status-page.png)" -le 80000 ]
 }
 
-@test "manual: README names every page outside the library's reference, and its links exist" {
+@test "manual: the guide names every page outside the library's reference, and README's links exist" {
 	for page in man/*.[157]; do
 		name=${page#man/}
-		grep -qE "^\\| .*\`(man )?${name%.*}\`" README.md
+		grep -qE "^\\| .*\`(man )?${name%.*}\`" man/README.md
 	done
 	grep -o '](\([^)]*\))' README.md | tr -d ']()' | xargs ls
 }

@@ -1,11 +1,9 @@
 #!/usr/bin/env bats
 #
-# The commands of README, as printed there. Those that build and install are run by
-# .ci/run and tests/system/install.
+# The commands of README and the guide, as printed there. Those that build and install are
+# run by .ci/run and tests/system/install.
 
-load helpers
-
-ROOT=$BATS_TEST_DIRNAME/../..
+load library/examples
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
@@ -23,8 +21,22 @@ examples() { # HEADING
 }
 
 # The lines of all sessions: commands after a $, and their output.
-sessions() {
-	awk '/^    \$ / { on = 1 } !/^    / { on = 0 } on { print substr($0, 5) }' "$ROOT/README.md"
+sessions() { # FILE
+	awk '/^    \$ / { on = 1 } !/^    / { on = 0 } on { print substr($0, 5) }' "$ROOT/$1"
+}
+
+# Run the commands of the file `session', and write printed.log.
+print_session() {
+	{
+		# A busy machine adds messages about waiting.
+		echo 'exec 2>messages.log'
+		# shellcheck disable=SC2016 # For that shell.
+		sed -n 's/^\$ //p' session | sed 's/ &$/ \& echo $! >>pids/'
+		echo wait
+	} >commands
+	# On a terminal, as some output differs there.
+	env -u RAFT_CLUSTER_DIR SHELL=/bin/sh script -qec \
+		'stty cols 80 -onlcr; bash -eo pipefail commands' /dev/null </dev/null >printed.log 3>&-
 }
 
 # Copy a session, with the indexes in FILE in place of those that raft-append prints.
@@ -91,18 +103,9 @@ ran_the_same() {
 	mkdir -p build/plain
 	ln -s "$bin" build/plain/bin
 	export RAFT_CLUSTER_DIR=$PWD/raft-cluster
-	sessions | sed "s/127.0.0.1:7400/127.0.0.1:$(free_port)/g" >session
+	sessions README.md | sed "s/127.0.0.1:7400/127.0.0.1:$(free_port)/g" >session
 	grep -q 'raft-cluster kill leader' session
-	{
-		# A busy machine adds messages about waiting.
-		echo 'exec 2>messages.log'
-		# shellcheck disable=SC2016 # For that shell.
-		sed -n 's/^\$ //p' session | sed 's/ &$/ \& echo $! >>pids/'
-		echo wait
-	} >commands
-	# On a terminal, as some output differs there.
-	env -u RAFT_CLUSTER_DIR PATH="${PATH#*:}" SHELL=/bin/sh script -qec \
-		'stty cols 80 -onlcr; bash -eo pipefail commands' /dev/null </dev/null >printed.log 3>&-
+	PATH=${PATH#*:} print_session
 	gzip -dc backup.snap.gz | raft-snapshot extract - | grep -c '"data":"1000"'
 
 	# A busy machine may also add an election, whose entry shifts the later indexes.
@@ -114,6 +117,17 @@ ran_the_same() {
 		with_indexes indexes <session >shifted
 		mv shifted session
 	fi
+	diff <(grep -v '^\$ ' session) printed.log
+}
+
+@test "guide: the sessions print what they show, one after the other in one shell" {
+	export RAFT_CLUSTER_DIR=$PWD/raft-cluster
+	provide_library
+	# A block of code begins with the name of its file.
+	awk '/^```./ { getline; file = $2 } /^```$/ { file = "" } file { print >file }' \
+		"$ROOT/man/README.md"
+	sessions man/README.md >session
+	print_session
 	diff <(grep -v '^\$ ' session) printed.log
 }
 

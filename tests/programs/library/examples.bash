@@ -1,8 +1,8 @@
 # examples.bash - compilers and Python, as if the library were installed
 
-load ../helpers
+load "${BASH_SOURCE[0]%/*}/../helpers"
 
-ROOT=$(cd "$BATS_TEST_DIRNAME/../../.." && pwd)
+ROOT=$(cd "${BASH_SOURCE[0]%/*}/../../.." && pwd)
 export EXAMPLES=$ROOT/cmd/files/share/doc/raftkit/examples/client
 
 # A script in the test's PATH that runs COMMAND with its arguments.
@@ -19,7 +19,7 @@ sanitizer_runtime() {
 	esac
 }
 
-setup() {
+provide_library() {
 	local c=${RAFTKIT_CC:-cc} strict='-Wall -Wextra -Wno-unused-parameter -Werror'
 	cd "$BATS_TEST_TMPDIR" || return
 	LD_LIBRARY_PATH=$(dirname "$(command -v raft-append)")/../lib
@@ -33,6 +33,10 @@ setup() {
 	provide python3 "env ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD=$(sanitizer_runtime) \
 		$(python3 -c 'import sys; print(sys.executable)')"
 	PATH=$PWD/bin:$PATH
+}
+
+setup() {
+	provide_library
 }
 
 # What a test has started is a job of its shell.
