@@ -1,6 +1,7 @@
 /* raft-append.c - append entries to the log. */
 
 #include <ctype.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -411,6 +412,7 @@ static const struct cmd_spec spec = {
 	.takes_data = true,
 	.groups = CMD_CLIENT | CMD_JSON | CMD_NULL | CMD_FORMAT,
 	.options = options,
+	.repeatable = {OPTION_IF},
 	.args = "[ENTRY...]",
 	.usage = "Usage: raft-append [-k KEY | -K SEP] [OPTION]... [ENTRY...]\n"
 		 "   or: raft-append --delete -k KEY | --cancel INDEX...\n"
@@ -695,7 +697,10 @@ append_all(struct append *a, struct rk_error *err)
 		rc = cmd_error(err, RK_FAILED, a->cmd.done,
 			       "line %" PRIu64 ": read standard input: %s",
 			       a->input.passed + a->input.passing + 1,
-			       strerror(a->input.error));
+			       a->input.error == EFBIG
+				       ? "an entry has at most 1 MiB, or 8 MiB "
+					 "with raft-node --max-entry-bytes"
+				       : strerror(a->input.error));
 	if (!rc && a->signals.count == 0 && !cmd_has_lost_reader())
 		rc = resume_end(&a->resume, err);
 	return rc;
@@ -923,6 +928,7 @@ main(int argc, char **argv)
 				: '\n',
 		   a.is_whole || a.keyed.is_single);
 	a.input.key_separator = a.keyed.keyed.separator;
+	a.notes.key = a.keyed.keyed.key;
 	a.input.is_json = a.cmd.json && argv[optind] == NULL;
 	if (a.input.is_json)
 		rk_client_ignore_reserved_keys(a.client, warn_ignored_key, &a);

@@ -495,6 +495,7 @@ static const struct cmd_spec spec = {
 	.usual = "scope keys for endpoints json",
 	.groups = CMD_JSON,
 	.options = options,
+	.repeatable = {OPTION_KEYS, OPTION_NAME},
 	.commands = commands,
 	.usage = "Usage: raft-cert [OPTION]... COMMAND\n"
 		 "Create the keys and certificates that authenticate the "

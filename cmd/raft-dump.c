@@ -45,6 +45,7 @@ struct dump {
 	bool exact;           /* Print nothing after its data. */
 	bool is_probe;        /* Count entries, but do not print them. */
 	bool skips;           /* Continue after entries that were forgotten. */
+	bool until_is_day;    /* --until has no time of day. */
 	bool only_new;        /* -n 0 */
 	uint64_t count;       /* Entries read. */
 	rk_index newest;      /* The highest index among them. */
@@ -765,6 +766,7 @@ static const struct cmd_spec spec = {
 		 "format stats verify endpoints request-timeout",
 	.groups = CMD_CLIENT | CMD_JSON | CMD_NULL | CMD_FORMAT,
 	.options = options,
+	.repeatable = {'y'},
 	.args = "[DIR|FILE|URL...]",
 	.usage =
 		"Usage: raft-dump [-f] [-k KEY] [--latest] [-i RANGE] [-n N] "
@@ -839,6 +841,9 @@ parse_options(struct dump *d, int argc, char **argv)
 		case OPTION_UNTIL:
 			d->what.until_ms =
 				cmd_time_ms(&d->cmd, "--until", optarg);
+			d->until_is_day = strchr(optarg, ':') == NULL &&
+					  (strchr(optarg, '-') != NULL ||
+					   strstr(optarg, "day") != NULL);
 			break;
 		default:
 			if (d->mode != 0 && d->mode != option)
@@ -877,6 +882,9 @@ check_options(struct dump *d, int sources, char **argv)
 	if (d->what.follow && (d->mode != 0 || d->what.until_ms != 0))
 		cmd_usage(&d->cmd, "-f cannot be used with --until, --check, "
 				   "--diff, --meta, --print-head or --stats");
+	if (d->until_is_day && d->what.since_ms >= d->what.until_ms)
+		cmd_note(&d->cmd, "--until: a date alone means 00:00; for the "
+				  "whole day, give the next date");
 	if (d->only_new && (!d->what.follow || d->keys.latest ||
 			    d->what.from != 0 || d->what.to != 0))
 		cmd_usage(&d->cmd, "-n 0 needs -f, without -i or --latest");

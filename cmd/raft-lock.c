@@ -237,7 +237,7 @@ prepare_kept(struct lock *l, bool *is_busy, struct rk_error *err)
 			   cmd_boot_ms() >= end_ms;
 		if (*is_busy)
 			return RK_REJECTED;
-		cmd_progress(&l->cmd, "waiting for the lock");
+		cmd_hold_note_waiting(h);
 		cmd_hold_wait(h, cmd_boot_ms() + NEIGHBOUR_MS);
 		cmd_hold_set_deadline(h, end_ms);
 	}
@@ -254,6 +254,9 @@ acquire(struct lock *l)
 
 	if (l->wait_ms != CMD_NEVER)
 		cmd_hold_set_deadline(&l->hold, cmd_boot_ms() + l->wait_ms);
+	else if (l->cmd.has_timeout && l->cmd.client.timeout_ms != 0)
+		l->hold.wait_note = "waiting for the lock; -w limits this "
+				    "wait, and --timeout only each request";
 	if (l->hold.lease.is_kept)
 		rc = prepare_kept(l, &is_busy, &err);
 	if (!rc && l->slots > 1)

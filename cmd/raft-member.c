@@ -289,6 +289,7 @@ static const struct cmd_spec spec = {
 	.usual = "dry-run voter learner json endpoints request-timeout",
 	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
+	.repeatable = {OPTION_KEYS},
 	.commands = commands,
 	.usage = "Usage: raft-member [OPTION]... COMMAND\n"
 		 "Show and change the members of a cluster, or transfer "

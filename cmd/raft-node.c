@@ -534,7 +534,6 @@ parse_option(struct config *c, int option)
 {
 	struct rk_setting s;
 	struct rk_error err;
-	const char **value;
 	size_t i = 0;
 
 	if (option >= OPTION_SETTING) {
@@ -552,12 +551,7 @@ parse_option(struct config *c, int option)
 		*(bool *)field(c, i) = true;
 		return;
 	}
-	value = field(c, i);
-	if (*value != getenv("RAFT_DATA_DIR"))
-		warn_ignored(c, "option",
-			     value == &c->cluster ? "members" : own[i].row.name,
-			     *value, optarg);
-	*value = optarg;
+	*(const char **)field(c, i) = optarg;
 }
 
 /* Read `true`, `no` and the like. Returns false if `text` is another word. */

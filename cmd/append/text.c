@@ -81,6 +81,33 @@ judge_key(const struct input *in, struct rk_data entry)
 	return NULL;
 }
 
+static const char *
+skip_blanks(const char *at, const char *end)
+{
+	while (at < end && isspace((unsigned char)*at))
+		at++;
+	return at;
+}
+
+/* Whether a line of JSON has a key that is not `key`. The name of the field
+ * cannot occur within a string, where quotes are escaped. */
+static bool
+has_other_key(struct rk_data line, const char *key)
+{
+	const char *at = line.data, *const end = at + line.len;
+	const size_t len = strlen(key);
+
+	while ((at = memmem(at, (size_t)(end - at), "\"key\"", 5)) != NULL) {
+		at = skip_blanks(at + 5, end);
+		if (at == end || *at != ':')
+			continue;
+		at = skip_blanks(at + 1, end);
+		return (size_t)(end - at) < len + 2 || at[len + 1] != '"' ||
+		       memcmp(at + 1, key, len) != 0;
+	}
+	return false;
+}
+
 /* Returns whether there was something to note. */
 static bool
 note(const struct cmd *c, const struct input *in, const struct rk_data *entries,
@@ -108,6 +135,15 @@ text_check(struct text_notes *notes, const struct cmd *c,
 	for (i = 0; in->is_json && !notes->has_data && i < count; i++)
 		notes->has_data =
 			note(c, in, entries, i, judge_json(entries[i]));
+	for (i = 0;
+	     in->is_json && notes->key != NULL && !notes->has_key && i < count;
+	     i++) {
+		if (has_other_key(entries[i], notes->key))
+			notes->has_key =
+				note(c, in, entries, i,
+				     "its own key overrides -k; jq -c "
+				     "'del(.key)' removes the keys of lines");
+	}
 	for (i = 0; in->key_separator != NULL && !notes->has_key && i < count;
 	     i++)
 		notes->has_key =

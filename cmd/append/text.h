@@ -7,8 +7,9 @@
 
 #include "append/input.h"
 
-/* What was noted so far. Initialize with zeros. */
+/* What was noted so far. */
 struct text_notes {
+	const char *key; /* Of -k; or NULL. */
 	bool has_data;
 	bool has_key;
 };

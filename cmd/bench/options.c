@@ -258,6 +258,7 @@ static const struct cmd_spec spec = {
 		 "json endpoints",
 	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
+	.repeatable = {OPTION_CHECK},
 	.args = "",
 	.usage = "Usage: raft-bench [OPTION]...\n"
 		 "Append or read entries as fast as a cluster allows, and "

@@ -2,21 +2,38 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "each/each.h"
 #include "each/relay.h"
 #include "each/slots.h"
+#include "records/group_key.h"
 #include "shared/progress.h"
 
 /* A slot that cannot join leaves the first one this long to fail, too, and to
  * stop the others. Otherwise each would report the same cause. */
 #define FIRST_SLOT_MS 5000
 
+/* How long to ask whether the group is new, only for a note. */
+#define EXPLAIN_MS 2000
+
+/* How often --drain reports its progress on a terminal. */
+#define PROGRESS_MS 3000
+
+/* All slots share this. */
+struct drained {
+	atomic_size_t entries;
+	atomic_uint shown; /* The last period of PROGRESS_MS with a report. */
+	uint64_t began_ms;
+};
+
 struct work {
+	struct drained *drained; /* NULL: no progress is shown. */
 	const struct each *each;
 	struct slots slots;
 	struct relay relay;
@@ -132,6 +149,19 @@ end_of(const struct work *w)
 	return WIFSIGNALED(h->result.status) ? RK_JOB_SIGNAL : RK_JOB_STATUS;
 }
 
+/* Commands write to the same terminal, so no line can be redrawn there. */
+static void
+show_progress(const struct work *w, size_t count)
+{
+	struct drained *d = w->drained;
+	const size_t entries = atomic_fetch_add(&d->entries, count) + count;
+	const unsigned now =
+		(unsigned)((cmd_now_ms() - d->began_ms) / PROGRESS_MS);
+
+	if (atomic_exchange(&d->shown, now) < now)
+		cmd_note(w->each->cmd, "jobs done so far: %zu", entries);
+}
+
 static void
 run_job(struct work *w, const struct rk_job *job)
 {
@@ -144,6 +174,8 @@ run_job(struct work *w, const struct rk_job *job)
 	if (h->run_signal != 0)
 		each_note_interrupted(w->each, job->index,
 				      "a worker will run it again");
+	else if (status == 0 && w->drained != NULL)
+		show_progress(w, job->count);
 	/* A command that is told to stop may exit 0 before its work is done. */
 	if (status == 0 && h->run_signal == 0)
 		rc = rk_worker_done(client_of(w), w->worker, &err);
@@ -206,6 +238,14 @@ prepare(struct work *w, struct each *e)
 	e->options.notice = on_notice;
 	e->options.gate = on_gate;
 	e->options.user = w;
+	if (e->options.drain && isatty(STDERR_FILENO)) {
+		w->drained =
+			mmap(NULL, sizeof *w->drained, PROT_READ | PROT_WRITE,
+			     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+		if (w->drained == MAP_FAILED)
+			abort();
+		w->drained->began_ms = cmd_now_ms();
+	}
 	if (e->slots > 1) {
 		/* So that a wrong setting is reported once. */
 		rk_client_close(cmd_client(e->cmd));
@@ -220,6 +260,30 @@ prepare(struct work *w, struct each *e)
 	cmd_hold_open(&w->hold, e->cmd, NULL, NULL, e->command);
 }
 
+/* A command that misses its input succeeds, and so empties the queue. */
+static void
+explain_input(const struct each *e, const char *group)
+{
+	struct rk_key_value position;
+	char key[2 * RK_KEY_BYTES];
+	struct rk_client *client;
+	struct rk_error ignored;
+
+	if (!isatty(STDERR_FILENO) || e->adds_newline || e->options.batch > 1 ||
+	    e->cmd->json || e->cmd->format != NULL ||
+	    strcmp(e->command[0], "xargs") == 0 ||
+	    cmd_open_client(&e->cmd->client, &e->cmd->tls, &client, &ignored))
+		return;
+	snprintf(key, sizeof key, KEY_POSITIONS "%s", group);
+	rk_client_set_timeout(client, EXPLAIN_MS);
+	if (rk_client_key_get(client, key, RK_LEADER, 0, 0, &position,
+			      &ignored) == RK_ABSENT)
+		cmd_note(e->cmd, "each job arrives on standard input, without "
+				 "a newline; for `read', add --newline; for an "
+				 "argument, use xargs -0 COMMAND");
+	rk_client_close(client);
+}
+
 void
 each_work(struct each *e, const char *group)
 {
@@ -228,6 +292,7 @@ each_work(struct each *e, const char *group)
 	enum rk_code rc;
 	int status;
 
+	explain_input(e, group);
 	prepare(&w, e);
 	cmd_progress(e->cmd, "waiting for the cluster");
 	rc = rk_worker_open(client_of(&w), group, &e->options, &w.worker, &err);

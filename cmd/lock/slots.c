@@ -100,7 +100,7 @@ await_deletion(struct search *s, struct rk_error *err)
 	enum rk_code rc;
 
 	slots_pattern(pattern, s->name);
-	cmd_progress(s->hold->cmd, "waiting for the lock");
+	cmd_hold_note_waiting(s->hold);
 	rc = rk_client_fetch(s->hold->lease.client, &what,
 			     &(struct rk_key_read){.key = pattern},
 			     ENTRIES_MOST, WAIT_MS, on_deletion, s, &s->next,

@@ -373,6 +373,7 @@ cmd_try_configure(struct cmd *c, struct rk_error *err)
 
 	if (c->is_configured)
 		return RK_OK;
+	cmd_note_replaced(c);
 	note_given_options(c);
 	if (rk_client_config_read(c->client.endpoints, c->client.cluster,
 				  &c->tls, &config, err))

@@ -37,6 +37,7 @@ struct cmd_spec {
 	bool takes_data;
 	unsigned groups;
 	const struct cmd_option *options; /* Those that are not common. */
+	int repeatable[3]; /* The options whose values add up, and then 0. */
 	const struct cmd_command *commands;
 	const char *args;
 	/* The exit status of every error, for a program in which RK_USAGE and

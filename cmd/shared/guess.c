@@ -2,7 +2,6 @@
 
 #include "shared/guess.h"
 
-#include <ctype.h>
 #include <stdint.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,8 +10,6 @@
 
 #define NAME_BYTES   64
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
-#define ROW_INDENT   6 /* Of an option without a letter; no row has more. */
-#define NEAREST_MOST 5
 
 static size_t
 least(size_t a, size_t b)
@@ -70,63 +67,21 @@ find_meant(const char *at, const char *end, const char *typed)
 	return meant;
 }
 
-/* The next line that is indented by at most `indent`. */
+/* The next line that is not indented. */
 static const char *
-next_line(const char *at, size_t indent)
+next_line(const char *at)
 {
 	do {
 		at += strcspn(at, "\n");
 		at += *at != '\0';
-	} while (strspn(at, " ") > indent);
+	} while (*at == ' ');
 	return at;
-}
-
-/* A letter is near the same one in the other case. A name is near the names
- * that begin it, and the rows that mention it. */
-static bool
-is_near(const char *row, const char *end, const char *option)
-{
-	const char *name = strstr(row, "--"), *at;
-
-	row += strspn(row, " ");
-	if (row[0] != '-')
-		return false;
-	if (option[1] != '-')
-		return strncasecmp(option, row, 2) == 0;
-	if (name != NULL && name < end &&
-	    strncmp(option, name, strspn(name, NAME_LETTERS)) == 0)
-		return true;
-	option += 2;
-	for (at = row + 1; option[0] != '\0' && at < end; at++) {
-		if (!isalpha((unsigned char)at[-1]) &&
-		    strncmp(at, option, strlen(option)) == 0)
-			return true;
-	}
-	return false;
 }
 
 static void
 print_part(FILE *to, const char *from, const char *end)
 {
 	fprintf(to, "%.*s", (int)(end - from), from);
-}
-
-/* Returns false if no row in [row, end) is near. */
-static bool
-print_nearest(FILE *to, const char *row, const char *end, const char *option)
-{
-	const char *next;
-	unsigned count = 0;
-
-	for (; row < end && count < NEAREST_MOST; row = next) {
-		next = next_line(row, ROW_INDENT);
-		if (!is_near(row, next, option))
-			continue;
-		if (count++ == 0)
-			fputs("; the nearest options are:\n", to);
-		print_part(to, row, next);
-	}
-	return count > 0;
 }
 
 static const char *
@@ -152,10 +107,9 @@ guess_explain(FILE *to, const char *help, const char *option)
 			(int)strspn(meant, NAME_LETTERS), meant);
 	} else if (journal_prefix(STDERR_FILENO, LOG_ERR)[0] != '\0') {
 		fputc('\n', to); /* Each line would be an error of its own. */
-	} else if (option[0] == '\0' ||
-		   !print_nearest(to, second, last, option)) {
+	} else {
 		fputc('\n', to);
-		print_part(to, help, next_line(help, 0));
+		print_part(to, help, next_line(help));
 		if (second < last && second[strspn(second, " ")] != '-')
 			print_part(to, second, next_paragraph(second) - 1);
 		fputs(last, to);

@@ -2,7 +2,7 @@
  *
  * It is taken from the text of --help=all, and knows no particular words. That
  * text has paragraphs: the usage, perhaps the commands, the options, and last
- * the examples. A row of a list is indented, and its further lines more so. */
+ * the examples. */
 
 #ifndef SHARED_GUESS_H
 #define SHARED_GUESS_H
@@ -10,8 +10,8 @@
 #include <stdio.h>
 
 /* Finish the message about a wrong command line. If `option` is a misspelling,
- * name the right one; or else list the nearest options. If there are none, or
- * `option` is "", print the usage lines, the commands and the examples. */
+ * name the right one. Otherwise print the usage lines, the commands and the
+ * examples. */
 void guess_explain(FILE *to, const char *help, const char *option);
 
 #endif /* SHARED_GUESS_H */

@@ -28,6 +28,10 @@ static const struct hint {
 	{"raft-dump", " -c --cursor --cursor-file --after-cursor ",
 	 "-i INDEX: begins at an index; to resume by itself: raft-each -g NAME "
 	 "-- cat"},
+	{"raft-dump", " -F ", "-f follows the log, through failovers too"},
+	{"raft-dump", " -o --output ",
+	 "-J, --raw and --format choose the output"},
+	{"raft-dump", " --count ", "--stats counts the entries"},
 	{"raft-dump", " -D --directory --file ",
 	 "give the directory or file as an argument: raft-dump DIR"},
 	{"raft-dump", " -g --grep ", "use raft-dump | grep, or -k for a key"},

@@ -258,12 +258,19 @@ cmd_hold_wait(struct cmd_hold *h, uint64_t until_ms)
 
 /* ---- acquiring and releasing a lock ---- */
 
+void
+cmd_hold_note_waiting(struct cmd_hold *h)
+{
+	if (h->wait_note != NULL)
+		cmd_note(h->cmd, "%s", h->wait_note);
+	h->wait_note = NULL;
+	cmd_progress(h->cmd, "waiting for the lock");
+}
+
 static void
 on_waiting(void *user)
 {
-	const struct cmd_hold *h = user;
-
-	cmd_progress(h->cmd, "waiting for the lock");
+	cmd_hold_note_waiting(user);
 }
 
 /* How long to wait for another holder. */

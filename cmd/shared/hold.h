@@ -76,7 +76,11 @@ struct cmd_hold {
 	bool is_borrower;  /* Its locks come from cmd_hold_borrow(). */
 	bool is_cancelled; /* A call was cancelled: the client is unusable. */
 	char holder[HOLDER_BYTES]; /* HOST PID */
+	const char *wait_note;     /* To print when a wait begins; or NULL. */
 };
+
+/* Tell the user that another process has the lock. */
+void cmd_hold_note_waiting(struct cmd_hold *h);
 
 /* Prepare to run `command` while this program holds the key `name` below
  * `tree`. Set `h->lease.ttl_ms` first, and `h->lease.data` unless it is to be

@@ -694,6 +694,65 @@ cmd_check_key_file(const struct cmd *c)
 			  rk_shell_word(path, word, sizeof word));
 }
 
+/* The last value of each option, and one that it has replaced. */
+static struct given {
+	struct cmd_option row;
+	const char *value, *replaced;
+} given[OPTIONS_MAX];
+
+/* The rows below a heading are settings, which the library merges. */
+static bool
+is_repeatable(const struct cmd *c, const struct option_set *o,
+	      const struct cmd_option *row)
+{
+	const struct cmd_option *above;
+	const int *code;
+
+	for (above = o->rows; above < row; above++) {
+		if (above->code == 0 && above->name == NULL)
+			return true;
+	}
+	for (code = c->spec->repeatable; *code != 0; code++) {
+		if (*code == row->code)
+			return true;
+	}
+	return false;
+}
+
+static void
+remember_value(const struct cmd *c, const struct option_set *o, int option)
+{
+	const struct cmd_option *row = find_row(o, option);
+	struct given *g = &given[row - o->rows];
+
+	if (row->value == NULL || optarg == NULL || is_repeatable(c, o, row))
+		return;
+	if (g->value != NULL && strcmp(g->value, optarg) != 0)
+		g->replaced = g->value;
+	g->row = *row;
+	g->value = optarg;
+}
+
+void
+cmd_note_replaced(const struct cmd *c)
+{
+	struct given *g;
+
+	for (g = given; g < given + OPTIONS_MAX; g++) {
+		const char letter[] = {(char)g->row.code, '\0'};
+		const bool is_short = g->row.code < 128;
+
+		if (g->replaced != NULL)
+			cmd_note(c,
+				 "%s%s takes one value: '%s' is ignored, and "
+				 "'%s' applies",
+				 is_short ? "-" : "--",
+				 is_short ? letter : g->row.name, g->replaced,
+				 g->value);
+		g->replaced = NULL;
+	}
+}
+
 /* Returns false if the option is one of the program's own. */
 static bool
 handle_common(struct cmd *c, const struct option_set *o, int option)
@@ -758,6 +817,10 @@ cmd_option(struct cmd *c, int argc, char **argv)
 		if (option == '?')
 			refuse_option(c, &o,
 				      optopt != 0 ? "" : argv[optind - 1]);
+		if (option != -1)
+			remember_value(c, &o, option);
+		else if (!c->spec->runs_command)
+			cmd_note_replaced(c);
 		if (option == -1 || !handle_common(c, &o, option))
 			return option;
 	}

@@ -53,6 +53,11 @@ const struct cmd_command *cmd_command(const struct cmd *c, int argc,
  * accepts; exits if it is none of them. */
 size_t cmd_choice(const struct cmd *c, const char *option, const char *text);
 
+/* Note each option whose value a later one has replaced. cmd_option() does this
+ * after the last option; in a program that runs a command, cmd_configure()
+ * does, as -q may follow the name. */
+void cmd_note_replaced(const struct cmd *c);
+
 /* If --key names no file, suggest -k and exit. */
 void cmd_check_key_file(const struct cmd *c);
 

@@ -78,9 +78,10 @@ cmd_time_ms(const struct cmd *c, const char *what, const char *text)
 	if (parse_date(text, &time_ms) || parse_unix(text, &time_ms) ||
 	    parse_day(text, (time_t)(now_ms / 1000), &time_ms))
 		return time_ms;
-	if (!isdigit((unsigned char)*text) || strchr(text, '-') != NULL)
+	if (!isdigit((unsigned char)*text) || strpbrk(text, "-:") != NULL)
 		cmd_usage(c,
-			  "%s: '%s' is not a time like 2026-11-23, "
+			  "%s: '%s' is not a time like 2026-11-23, '2026-11-23 "
+			  "22:00', "
 			  "2026-11-23T07:12:13Z, @1795417933, yesterday, "
 			  "today, or 10m for ten minutes ago",
 			  what, text);

@@ -52,7 +52,7 @@ add_entry(struct json_lines *j, const json_t *root, struct rk_error *err)
 		return err->code;
 	if (has_key && (json_get_data(root, "key", &key, err) ||
 			key_check(key.data, key.len, err)))
-		return err->code;
+		return error_hint(err, "correct the key, or leave it out");
 	bytes_append(&j->keys, key.data, key.len);
 	j->entries =
 		mem_grow(j->entries, &j->cap, j->count + 1, sizeof *j->entries);

@@ -11,38 +11,51 @@ teardown() {
 	cluster_stop
 }
 
-@test "guesses: a habit from another program gets a hint, an option or an example with the right way" {
+@test "guesses: a habit from another program gets a hint of its own" {
 	local wanted command
 	while read -r wanted command; do
 		# shellcheck disable=SC2086 # Words of a command.
 		run ! $command </dev/null
+		output=${output%%Usage:*}
 		[[ ${output#*: } == *"$wanted"* && $output != *'did you mean'* ]]
 	done <<-'end'
 		sh raft-lock name -c true
 		124 raft-lock -E 1 name true
 		--slots raft-lock -s name true
-		--release raft-lock -u name
-		--work raft-lock --list
-		--work raft-lock --status
-		-j4 raft-each -g g -P 4 true
 		xargs raft-each -g g -I{} true
 		--batch raft-each -g g -n1 true
-		--work raft-each -g g --count
-		[-n raft-dump -3
-		--follow raft-dump -F
+		-f raft-dump -F
 		tac raft-dump -r
 		-i raft-dump -c 5
 		DIR raft-dump -D dir
 		--format raft-dump -o json
-		[-n raft-dump --tail 3
 		grep raft-dump --grep=x
 		--stats raft-dump --count
 		--latest raft-dump --keys
 		-k raft-dump --prefix=a
 		raft-each raft-dump --cursor-file=x
 		-k raft-dump jobs
-		--work raft-status jobs
 		--delete raft-forget -k a
+	end
+}
+
+@test "guesses: the usage or an example answers other habits" {
+	local wanted command
+	while read -r wanted command; do
+		# shellcheck disable=SC2086 # Words of a command.
+		run ! $command </dev/null
+		[[ $output == *Usage:*"$wanted"* ]]
+	done <<-'end'
+		--release raft-lock -u name
+		--work raft-lock --list
+		--work raft-lock --status
+		-j4 raft-each -g g -P 4 true
+		--work raft-each -g g --count
+		[-n raft-dump -3
+		[-n raft-dump --tail 3
+		--work raft-status jobs
+		[-i raft-dump --from=3
+		[-n raft-dump --limit=3
 	end
 }
 
@@ -94,16 +107,11 @@ programs() {
 	[ "$command" = restore ]
 }
 
-@test "guesses: an unknown option lists those that mention it, in scripts too" {
-	run -125 raft-each --list
-	[ "${lines[0]}" = 'raft-each: unknown option --list; the nearest options are:' ]
-	[[ ${lines[1]} == '      --failed '* && ${lines[2]} == '      --waiting '* ]]
-	[ "${#lines[@]}" -eq 4 ]
+@test "guesses: a word from a description suggests no option, in scripts too" {
+	run -2 raft-dump --from=3
+	[ "${output#*$'\n'}" = "$(raft-dump --zzzzqq 2>&1 | sed 1d)" ]
 	run -2 raft-cluster up --members=5
-	[ "${lines[0]}" = 'raft-cluster: unknown option --members; the nearest options are:' ]
-	[[ ${lines[1]} == '  -n, --count=N '* ]]
-	run -2 raft-backup --metrics-directory=m .
-	[[ ${lines[1]} == '  -m, --metrics=DIR '* ]]
+	[[ ${lines[1]} == 'usage: raft-cluster up '*'-n N'* ]]
 }
 
 @test "guesses: raft-lock -n, save FILE and now work" {

@@ -207,7 +207,7 @@ dead() { # ID
 	run -1 --separate-stderr raft-cluster run -o --no-such-option -- true
 	[[ $stderr == *'member 1 did not start' ]] # The directory is gone.
 	run -1 --separate-stderr raft-cluster run -o --time=1 -- true
-	[[ $stderr == 'raft-node: unknown option --time; the nearest options are:'* ]]
+	[[ $stderr == 'raft-node: unknown option --time'*Usage:* ]]
 }
 
 @test "raft-cluster: up exits 6 when its output cannot be written" {

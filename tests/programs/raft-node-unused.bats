@@ -39,7 +39,7 @@ configure() { # LINE...
 	OPTIONS='--keep=1GiB --keep=30d --id=3 --id=2' configure 'keep = 90d' 'id = 1'
 	[[ $stderr == *"option: \`keep = 1GiB' is ignored; \`30d' from option"* ]]
 	[[ $stderr == *"conf:1: \`keep = 90d' is ignored; \`30d' from option"* ]]
-	[[ $stderr == *"option: \`id = 3' is ignored; \`2' applies"* ]]
+	[[ $stderr == *"--id takes one value: '3' is ignored, and '2' applies"* ]]
 	[[ $stderr == *"conf: \`id = 1' is ignored; \`2' applies"* ]]
 }
 
