@@ -623,6 +623,37 @@ later_sector_over_the_header_hides_no_whole_entry(void **state)
 	expect_repaired(l, 1);
 }
 
+/* Here the newest records give a wrong start value, which hides all others. A
+ * repair deletes the entries after `seen` without a copy. */
+static void
+entries_that_a_wrong_start_value_hides_count_as_seen(void **state)
+{
+	struct life *l = *state;
+	struct bytes data = {0};
+	struct log_salvaged s;
+	char path[256];
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 20);
+	at = (l->f.log->at / SECTOR + 1) * SECTOR;
+	while (l->f.log->at < at + SECTOR) {
+		vote(l, 2);
+		write_from(l, 21, 0);
+	}
+	store_close_log(&l->f);
+	store_newest(&l->f, path, sizeof path);
+	store_read_file(path, &data);
+	/* The last sector, which has only votes, lands on the header. */
+	memcpy(data.data, data.data + at, SECTOR);
+	store_write_file(path, &data);
+	clear(path, at, UINT64_MAX);
+	bytes_close(&data);
+	s = salvage(l);
+	assert_int_equal(s.whole.index, 0);
+	assert_int_equal(s.seen, 20);
+}
+
 static void
 read_error_that_passes_is_no_torn_write(void **state)
 {
@@ -830,6 +861,7 @@ main(void)
 		TEST(note_of_a_closed_log_that_went_on_is_stale),
 		TEST(segment_of_a_newer_format_is_refused),
 		TEST(later_sector_over_the_header_hides_no_whole_entry),
+		TEST(entries_that_a_wrong_start_value_hides_count_as_seen),
 		TEST(read_error_that_passes_is_no_torn_write),
 		TEST(last_write_is_lost_only_if_it_was_proven),
 		TEST(repair_that_a_crash_ended_is_done_again),
