@@ -240,6 +240,34 @@ setting_waits_for_a_request_to_be_repeated(void **state)
 }
 
 static void
+new_leader_sleeps_until_it_may_forget(void **state)
+{
+	struct alone *f = *state;
+
+	f->node->settings.keep_ms = 1000;
+	/* It has been due since an earlier term. */
+	f->node->forgetting->next_ms = 1;
+	assert_in_range(alone_count_busy(f), 0, 10);
+	assert_int_equal(f->node->forgetting->next_ms, 1);
+}
+
+static void
+only_stale_reads_get_forgotten_entries_during_a_repair(void **state)
+{
+	struct alone *f = *state;
+
+	write_until(f, 20);
+	/* As while its history is damaged. */
+	f->node->forgetting->mend_ms = UINT64_MAX;
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget", "{\"before_index\":15}"), 200);
+	assert_int_equal(first(f), 1);
+	assert_int_equal(alone_ask(f, "GET /v1/log?from=14", ""), 410);
+	assert_int_equal(alone_ask(f, "GET /v1/log?from=14&level=stale", ""),
+			 200);
+}
+
+static void
 new_leader_erases_what_it_has_not_applied_yet(void **state)
 {
 	struct alone *f = *state;
@@ -283,6 +311,8 @@ main(void)
 		TEST(copies_count_once_their_originals_are_forgotten),
 		TEST(setting_does_not_wait_after_a_finished_request),
 		TEST(setting_waits_for_a_request_to_be_repeated),
+		TEST(new_leader_sleeps_until_it_may_forget),
+		TEST(only_stale_reads_get_forgotten_entries_during_a_repair),
 		TEST(new_leader_erases_what_it_has_not_applied_yet),
 	};
 

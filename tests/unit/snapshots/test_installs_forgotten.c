@@ -15,6 +15,7 @@
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "base/prng.h"
+#include "node/key_table.h"
 #include "offline/archive.h"
 #include "sample.h"
 #include "store/history_files.h"
@@ -414,6 +415,36 @@ member_has_the_log_that_it_keeps_whatever_comes(void **state)
 		walk(w);
 }
 
+/* Install a snapshot of the entries from `first` to `last`. */
+static const struct keys *
+keys_after_snapshot(struct walk *w, rk_index first, rk_index last)
+{
+	const uint64_t until_ms = clock_now_ms() + TAKER_PATIENCE_MS;
+
+	w->kept[last] = first;
+	make_snapshot(w, &w->sent[0], last);
+	taker_finish(w->f, &w->sent[0], 2, 1, 0);
+	while (w->f->node->table.upto < last) {
+		taker_pass(w->f);
+		taker_rest(until_ms);
+	}
+	return key_table(w->f->node);
+}
+
+/* The second snapshot lacks the forgotten entries, but ends before the
+ * configuration that forgets them, and so perhaps before their copies. */
+static void
+keys_are_unknown_without_the_copies_of_forgotten_ones(void **state)
+{
+	struct walk *w = *state;
+
+	w->f->node->addresses.version = VERSION_KEYS;
+	prng_init(&w->prng, w->seed);
+	make_log(w);
+	assert_non_null(keys_after_snapshot(w, 1, 10));
+	assert_null(keys_after_snapshot(w, 20, 30));
+}
+
 /* A member that starts has removed its newest file, which is still open here,
  * and cut the one before: what is behind the gap cannot be reached yet. */
 static void
@@ -535,6 +566,9 @@ main(void)
 		cmocka_unit_test_setup_teardown(
 			member_has_the_log_that_it_keeps_whatever_comes, setup,
 			teardown),
+		cmocka_unit_test_setup_teardown(
+			keys_are_unknown_without_the_copies_of_forgotten_ones,
+			setup, teardown),
 	};
 
 	return unit_run("installs_forgotten", tests, LEN(tests));
