@@ -438,6 +438,27 @@ lost_piece_does_not_keep_others_from_being_mended(void **state)
 }
 
 static void
+lost_piece_is_asked_for_again_while_readers_meet_it(void **state)
+{
+	struct fixture *f = *state;
+	unsigned i;
+
+	damage(f, 5);
+	world.damaged = 5;
+	steps(f, 20);
+	assert_non_null(scrub_trouble(&f->node));
+	world.damaged = 0;
+	/* The regular round must not find it. */
+	f->node.settings.scrub_ms = 0;
+	for (i = 0; i < 40 && scrub_trouble(&f->node) != NULL; i++) {
+		history_note_damage(machine_history(f->node.machine), 5);
+		f->node.now_ms += 1000;
+		step(f);
+	}
+	assert_true(is_whole(f));
+}
+
+static void
 clear(struct fixture *f, uint64_t from, uint64_t to)
 {
 	void *zeros = mem_alloc(1, to - from);
@@ -539,6 +560,24 @@ lost_entries_are_named_and_those_of_the_log_are_saved(void **state)
 	memset(f->lines.data + f->ends[497], 0, f->ends[499] - f->ends[497]);
 	assert_memory_equal(text.data, f->lines.data, f->lines.len);
 	bytes_close(&text);
+}
+
+/* The disk may only have been unable to read the log for a moment. */
+static void
+log_with_entries_of_a_lost_piece_is_kept_for_another_try(void **state)
+{
+	struct fixture *f = *state;
+
+	f->node.addresses.count = 1;
+	damage(f, 5);
+	while (scrub_trouble(&f->node) == NULL)
+		step(f);
+	assert_true(scrub_release_log(&f->node));
+	world.log = f;
+	world.log_first = 1;
+	assert_false(scrub_release_log(&f->node));
+	steps(f, 10);
+	assert_true(is_whole(f));
 }
 
 /* Then the history begins within a block. */
@@ -907,12 +946,14 @@ main(void)
 		TEST(all_pieces_are_mended),
 		TEST(too_many_open_files_delay_it),
 		TEST(lost_piece_does_not_keep_others_from_being_mended),
+		TEST(lost_piece_is_asked_for_again_while_readers_meet_it),
 		TEST(copies_that_are_damaged_at_other_places_are_merged),
 		TEST(line_that_a_damaged_log_cannot_confirm_mends_the_history),
 		TEST(damaged_log_that_begins_within_the_piece_mends_the_history),
 		TEST(released_members_give_lines),
 		TEST(any_piece_of_a_member_alone_comes_from_its_log),
 		TEST(lost_entries_are_named_and_those_of_the_log_are_saved),
+		TEST(log_with_entries_of_a_lost_piece_is_kept_for_another_try),
 		TEST(unreadable_page_is_mended_although_only_a_part_is_written),
 		TEST(page_is_not_cleared_before_all_of_it_is_written),
 		TEST(page_is_cleared_only_after_eight_failed_reads),

@@ -138,6 +138,21 @@ everywhere_waits_for_the_disk_of_the_leader(void **state)
 	assert_int_equal(witness_everywhere(n), 6);
 }
 
+/* Its last heartbeats may leave after it has stepped down. */
+static void
+former_leader_says_that_nothing_is_everywhere(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 3);
+
+	lone_lead(&f->lone);
+	lone_persist(&f->lone);
+	confirm(f, 3);
+	assert_int_equal(core_commit(n->core), 4);
+	lone_heartbeat(&f->lone, 3, 9, 0);
+	assert_int_equal(witness_everywhere(n), 0);
+}
+
 static void
 new_leader_remembers_what_a_silent_member_had(void **state)
 {
@@ -383,6 +398,7 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(everywhere_waits_for_the_other_data_member),
 		TEST(everywhere_waits_for_the_disk_of_the_leader),
+		TEST(former_leader_says_that_nothing_is_everywhere),
 		TEST(new_leader_remembers_what_a_silent_member_had),
 		TEST(learner_does_not_count_beside_two_data_members),
 		TEST(learner_counts_if_it_is_the_second_copy),
