@@ -172,6 +172,73 @@ empty_log_votes_for_entries_only_if_it_voted_before(void **state)
 	}
 }
 
+static void
+empty_log_of_an_unlisted_member_gives_no_vote_for_entries(void **state)
+{
+	const struct peer_message pm = {
+		.message = {.type = MESSAGE_VOTE,
+			    .from = 2,
+			    .term = 8,
+			    .as.vote = {.last = {1, 1}}},
+	};
+	struct node *n = node_with(3, (struct hard_state){7, 2}, 0);
+
+	(void)state;
+	members_note_vote(n);
+	n->self.id = 4;
+	assert_true(refuses(n, &pm));
+	node_end_of(n);
+}
+
+static void
+blank_directory_takes_no_term_from_a_refusal(void **state)
+{
+	const struct message refusal = {.type = MESSAGE_VOTE_REPLY, .term = 8};
+	struct node *n = node_with(3, (struct hard_state){0, 0}, 0);
+
+	(void)state;
+	assert_false(members_may_step_reply(n, &refusal));
+	members_note_vote(n);
+	assert_true(members_may_step_reply(n, &refusal));
+	node_end_of(n);
+}
+
+/* A member whose removal is not committed may have the longest log, and must
+ * then stand for election (thesis, 4.2.2). */
+static void
+only_a_listed_id_can_mean_another_directory(void **state)
+{
+	struct node *n = node_of(3);
+
+	(void)state;
+	n->identity.joined = true;
+	n->self.id = 3; /* It is listed without an incarnation. */
+	assert_true(members_lists_other_directory(n));
+	n->self.id = 4;
+	assert_false(members_lists_other_directory(n));
+	node_end_of(n);
+}
+
+/* A member that has joined stands for election only if it is named. */
+static void
+each_configuration_names_the_directories_that_have_replied(void **state)
+{
+	const struct peer_message pm = {
+		.incarnation = OTHER,
+		.message = {.type = MESSAGE_APPEND_REPLY, .from = 2}};
+	const struct configuration only_2 = {
+		.voters = {.count = 1, .ids = {2}}};
+	struct node *n = node_of(3);
+	struct bytes text = {0};
+
+	(void)state;
+	assert_true(members_accept_reply(n, &pm));
+	members_encode_own(n, &only_2, NULL, &text);
+	assert_non_null(memmem(text.data, text.len, OTHER, strlen(OTHER)));
+	bytes_close(&text);
+	node_end_of(n);
+}
+
 /* That of an earlier leader, which expects another directory. */
 static void
 hear(struct node *n, struct log_end prev, rk_index commit)
@@ -542,6 +609,12 @@ main(void)
 		cmocka_unit_test(who_elects_itself_may_be_another),
 		cmocka_unit_test(
 			empty_log_votes_for_entries_only_if_it_voted_before),
+		cmocka_unit_test(
+			empty_log_of_an_unlisted_member_gives_no_vote_for_entries),
+		cmocka_unit_test(blank_directory_takes_no_term_from_a_refusal),
+		cmocka_unit_test(only_a_listed_id_can_mean_another_directory),
+		cmocka_unit_test(
+			each_configuration_names_the_directories_that_have_replied),
 		cmocka_unit_test(
 			sole_leader_is_another_if_it_lacks_what_is_committed),
 		cmocka_unit_test(only_voter_hears_no_other_leader),
