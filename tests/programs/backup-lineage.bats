@@ -171,6 +171,16 @@ restore_and_start() { # FILE
 	[ "$(nights)" = 13 ]
 }
 
+@test "lineage: the first backup of a member alone names no directory, and is rotated" {
+	cluster_start 1
+	raft-append one
+	back_up 1
+	head -n 1 "$file" | holds '.incarnation == null and .addresses.incarnations == null'
+	move_on
+	back_up 1
+	[ "$(nights)" = 12 ]
+}
+
 @test "lineage: a file that cannot be read stays, and is not overwritten" {
 	cluster_start 1
 	raft-append one
