@@ -92,6 +92,24 @@ waits_for_member_2() {
 	wait_for fails grep -rqaF 'ine 30.' "$RAFT_CLUSTER_DIR/1"
 }
 
+@test "repair apart: such a snapshot comes even if no log may replace the damaged one" {
+	local index
+	cluster_start 3
+	fill
+	lead_by 2
+	index=$(index_of 'line 30.')
+	raft-cluster kill 1
+	raft-forget --yes --erase "$index"
+	wait_for compacted_by 2 "$index"
+	raft-cluster down
+	# Without member 3, member 1 cannot know which log is new enough.
+	echo --election-timeout-max=10m >"$RAFT_CLUSTER_DIR/options"
+	spoil_both 1 'line 30.'
+	raft-cluster restart 2
+	raft-cluster restart 1
+	wait_for grep -q 'took over its snapshot' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
 erased_by() { # ID TEXT
 	fails grep -rqaF "$2" "$RAFT_CLUSTER_DIR/$1"
 }

@@ -6,10 +6,10 @@
 load helpers
 load repair
 
-# Member 2 is killed in a write, of which only some bytes are on its disk.
-tear_last_write() {
+# The member is killed in a write, of which only some bytes are on its disk.
+tear_last_write() { # ID
 	perl -0777 -pi -e 's/[^\0]\K\0{64}(?=\0*\z)/"\0" x 32 . "a part of the last write" . "\0" x 8/e' \
-		"$RAFT_CLUSTER_DIR"/2/log/*.seg
+		"$RAFT_CLUSTER_DIR/$1"/log/*.seg
 }
 
 # Only member 1 has the entry `paid` whole, behind the lines of `before_paid` if that file
@@ -21,7 +21,7 @@ start_without_member_1() { # [OPTION...]
 	[ ! -e before_paid ] || cp before_paid paid
 	echo 'paid 100 euro' >>paid
 	leave_uncommitted paid "$@"
-	tear_last_write
+	tear_last_write 2
 	raft-cluster restart 3
 	raft-cluster restart 2
 }
@@ -59,6 +59,47 @@ member_1_saves_the_entry() {
 	cat paid >>lines
 	all_are_whole
 	fails compgen -G "$RAFT_CLUSTER_DIR/*/overwritten-*"
+}
+
+@test "torn write: the witness waits for a silent server, though the other has more" {
+	WITNESSED=1 cluster_start 3 "$STEADY"
+	wait_for reply_holds "$(url_of 2)/v1/members" '.committed and .witness["3"]'
+	leave_uncommitted lines
+	tear_last_write 3
+	raft-cluster restart 1
+	raft-cluster restart 3
+	wait_for reply_holds "$(url_of 3)/v1/status" '.uptime_ms > 3000'
+	says 3 'waiting for member 2; to go on now'
+}
+
+# Member 2 is down, and its torn write may have had the last entry of the leader.
+tear_beside_a_leader() {
+	cluster_start 3 "$STEADY"
+	lead_by 1
+	wait_for applied_by 2 "$(raft-append first)"
+	raft-cluster kill 2
+	last=$(raft-append last)
+	tear_last_write 2
+}
+
+@test "torn write: a member owes the write also if there is a leader" {
+	tear_beside_a_leader
+	raft-cluster restart 2
+	wait_for applied_by 2 "$last"
+	grep 'incomplete: entries up to .* may have been confirmed' "$RAFT_CLUSTER_DIR/2.trace"
+}
+
+@test "torn write: a member keeps the write while a full disk cannot note the debt" {
+	local dir
+	needs_strace
+	tear_beside_a_leader
+	dir=$RAFT_CLUSTER_DIR/2
+	strace -D -f -qq -o /dev/null -P "$dir/put-back.tmp" -e inject=openat:error=ENOSPC \
+		raft-node serve -D "$dir" --id=2 -l "$(url_of 2)" \
+		--election-timeout-max=1m 2>trace 3>&- &
+	echo "$!" >"$dir.pid"
+	wait_for grep -E 'may lack entries after|cut a torn batch' trace
+	fails grep 'cut a torn batch' trace
 }
 
 @test "torn write: the operator ends the wait, and the late server saves the entry" {
