@@ -1,7 +1,7 @@
 # sum.awk - sims' output as one: TAP numbered, sums added up, the tally last.
 #
-# Of each kind of fault at least one must have been injected where so many
-# seeds ran that this says something; `least` is how many ought to be.
+# A long run must inject each kind of fault; a short one may miss a rare kind by
+# chance. `least` is how many of each there ought to be; 0 demands nothing.
 
 /^1\.\./ { next }
 /^#count / { counts[$3] += $2; note(count_order, $3); next }
@@ -38,6 +38,7 @@ function object(order, values, i, text) {
 }
 
 BEGIN {
+	LONG_RUN_SEEDS = 1000
 	count_order = "count"
 	fault_order = "fault"
 	check_order = "check"
@@ -59,10 +60,11 @@ END {
 		if (faults[name] < least)
 			few = few " " name
 	}
-	if (least) {
+	if (least)
+		report("every promise was looked at", unchecked > 0)
+	if (least && counts["seeds"] >= LONG_RUN_SEEDS) {
 		report("every fault was injected" (none ? ", but not" none : ""),
 			none != "")
-		report("every promise was looked at", unchecked > 0)
 		if (few)
 			print "# fewer than " least " of" few
 	}
