@@ -82,7 +82,8 @@ bare_decode(struct node *n, const struct bytes *head, struct snapshot_header *h,
 	h->time_ms = whole.time_ms;
 	bytes_append(&h->addresses, whole.addresses.data, whole.addresses.len);
 	/* Only a configuration erases data: there is none to skip if the newest
-	 * one has been passed. */
+	 * one has been passed. A start that asks for a header has no machine
+	 * yet. */
 	if (whole.erased.len != 0 &&
 	    (n->machine == NULL ||
 	     whole.meta.configuration.index > machine_applied(n->machine)))

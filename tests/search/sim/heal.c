@@ -529,6 +529,7 @@ see_it_append(struct world *w)
 			return;
 		if (i >= APPEND_ROUNDS && witness_cannot_help())
 			return;
+		/* A member with a torn write may wait for a silent one. */
 		if (i > APPEND_ROUNDS && w->now_us < repaired_us &&
 		    is_one_repairing(w))
 			i = APPEND_ROUNDS;

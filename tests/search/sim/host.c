@@ -422,6 +422,8 @@ leave_nothing(struct host *h)
 static bool
 must_be_replaced(const struct host *h, const struct rk_error *err)
 {
+	/* Only its lost entries named the others: it was the sole voter, or
+	 * the first member. */
 	if (strstr(err->hint, "knows of no other voter"))
 		return (h->is_damaged && h->was_alone) ||
 		       (h->id == 1 && world_now()->plan.grows && !h->kept.base);

@@ -1,6 +1,6 @@
 #!/bin/sh
-# run.sh - run the simulator: SEED if there is one, else the seeds that ever
-# failed and then COUNT more, on two processors. TAP, and the tally.
+# run.sh - run the simulator: SEED if there is one, else a few short seeds and
+# then COUNT from FROM on, on two processors. TAP, and the tally.
 set -eu
 
 sim=${RAFTKIT_TESTS:-build/plain/tests}/sim-run
@@ -25,10 +25,11 @@ ended() { # STATUS
 	"$sim" --seed=$((from + half)) --steps="$steps" \
 		--count=$((count - half)) >"$out" 2>&1 &
 	other=$!
-	sed '/^#/d' "$here/seeds" | while read -r seed long kind _; do
-		[ "$kind" = witness: ] && option=--witness || option=--no-witness
-		"$sim" --seed="$seed" --steps="$long" "$option" || ended $?
+	# One for each kind of fault that stays: see lasting.c.
+	for seed in 1059 1083 1099 1131 1139 1179 1475; do
+		"$sim" --seed="$seed" --steps=300 --no-witness || ended $?
 	done
+	"$sim" --seed=2003 --steps=1000 --witness || ended $?
 	"$sim" --seed="$from" --steps="$steps" --count="$half" ||
 		ended $?
 	wait "$other" || ended $? >>"$out"
