@@ -38,6 +38,7 @@ function object(order, values, i, text) {
 }
 
 BEGIN {
+	ALL_CHECKS_SEEDS = 90 # Some checks need the one seed of 31 with narrow links.
 	LONG_RUN_SEEDS = 1000
 	count_order = "count"
 	fault_order = "fault"
@@ -60,7 +61,7 @@ END {
 		if (faults[name] < least)
 			few = few " " name
 	}
-	if (least)
+	if (least && counts["seeds"] >= ALL_CHECKS_SEEDS)
 		report("every promise was looked at", unchecked > 0)
 	if (least && counts["seeds"] >= LONG_RUN_SEEDS) {
 		report("every fault was injected" (none ? ", but not" none : ""),
