@@ -379,10 +379,10 @@ log_check_linked(const struct log *log, struct rk_error *err)
 {
 	if (log->fd < 0 || !file_is_deleted(log->fd))
 		return RK_OK;
-	return error_set(err, RK_FAILED,
+	return error_set(err, RK_CORRUPT,
 			 "%s/%s was deleted while the member ran, as by a move "
 			 "to another disk; a copy lacks the entries that came "
-			 "after it",
+			 "after it: see raftkit-operations(7)",
 			 log->log_dir, log->name);
 }
 

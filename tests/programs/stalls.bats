@@ -118,12 +118,15 @@ has_exited() {
 	wait_for has_exited
 }
 
-@test "deleted files: an idle member exits" {
-	cluster_start 1
-	raft-append first
+@test "deleted files: an idle member exits 9, after which systemd starts no stale copy" {
+	local url status=0
+	url=127.0.0.1:$(free_port)
+	timeout 120 raft-node serve -D data --id=1 -l "$url" 3>&- &
+	raft-append -e "$url" first
 	sleep 1 # Until it has written all.
-	move_directory
-	wait_for has_exited
+	rm data/log/*.seg
+	wait "$!" || status=$?
+	[ "$status" = 9 ]
 }
 
 @test "deleted files: a rename within the file system is none" {

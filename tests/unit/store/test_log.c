@@ -41,7 +41,7 @@ deleted_segment_gets_no_successor(void **state)
 	assert_int_equal(store_append(f, 1, 1, 20), RK_OK);
 	assert_int_equal(unlink(path_join(f->log->log_dir, f->log->name).text),
 			 0);
-	assert_int_equal(store_write(f, &roll), RK_FAILED);
+	assert_int_equal(store_write(f, &roll), RK_CORRUPT);
 }
 
 static void
