@@ -100,7 +100,8 @@ check_address(struct node *n)
 	if (cert_dir_has_file(n->settings.tls, TLS_SETUP)) {
 		trace_line(n->trace, TRACE_WARNING,
 			   "the %s, so others refuse this member. To move it, "
-			   "use the option --address of raft-setup",
+			   "put the old `advertise' back, and repeat its "
+			   "raft-setup command with --address",
 			   c->name_fault);
 		return;
 	}

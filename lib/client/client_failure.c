@@ -124,14 +124,17 @@ no_leader(struct client *c, const struct client_request *q,
 {
 	char word[sizeof err->hint / 2];
 	uint64_t waited_ms = clock_now_ms() - deadline->start_ms;
+	size_t up = 0;
 
+	while (up + 1 < c->endpoint_count && c->endpoints[up].why[0] != '\0')
+		up++;
 	client_no_leader(c, t->last.text, err);
 	return error_hint(
 		err,
 		"%s. Waited %" PRIu64 ".%" PRIu64 "s; see: raft-status -e %s",
 		failure_nothing_done(q), waited_ms / 1000,
 		waited_ms % 1000 / 100,
-		rk_shell_word(c->endpoints[0].url, word, sizeof word));
+		rk_shell_word(c->endpoints[up].url, word, sizeof word));
 }
 
 /* Whether the certificate of any endpoint is for other hosts. */

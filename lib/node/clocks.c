@@ -171,8 +171,9 @@ clocks_need_majority(const struct node *n, struct rk_error *err)
 	if (clocks_reached_ms(n) + CLOCKS_SLACK_MS >= now_ms)
 		return RK_OK;
 	error_set(err, RK_REJECTED, "no majority of the clocks agrees");
-	return error_hint(err, "correct the clock that raft-status names, and "
-			       "start the members that are down");
+	return error_hint(
+		err, "check the clocks of the leader and of the member that "
+		     "raft-status names, and start the members that are down");
 }
 
 bool

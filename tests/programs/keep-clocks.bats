@@ -128,7 +128,7 @@ is_outvoted() { # ID WRONG
 	wait_for says '--keep waits: no majority of the clocks agrees'
 	wait_for has_metric 1 'raftkit_keep_waiting 1'
 	run -7 raft-forget --yes -t 5s --keep=30d
-	[[ $output == *'no majority of the clocks agrees'* ]]
+	[[ $output == *'no majority of the clocks agrees'*'clocks of the leader and'* ]]
 	# These have a time in the future, which holds nothing up.
 	lead_by 1
 	seq 101 200 | raft-append --print=none -k audit

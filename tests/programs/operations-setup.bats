@@ -162,6 +162,18 @@ load ../system/operations/on_hosts
 	end
 }
 
+@test "setup: the advice for an address that was changed by hand works" {
+	on_hosts host1 <<-'end'
+		allow_setup host1
+		on host1 'raft-setup -q new && ip address add 10.9.0.77/24 dev eth0'
+		on host1 'sed -i.old /^advertise/s/0.2:/0.77:/ /etc/raftkit/1.conf
+			systemctl restart raftkit@1
+			until grep "put the old .advertise. back" /var/log/raftkit*; do sleep 0.1; done'
+		on host1 'mv /etc/raftkit/1.conf{.old,} && raft-setup -q new --address=10.9.0.77'
+		on host1 'raft-append -e only=10.9.0.77:7400 x'
+	end
+}
+
 @test "setup: a host that is installed again is told to remove its old member, and then works" {
 	on_hosts_with_users host1 host2 host3 <<-'end'
 		set_up

@@ -214,3 +214,12 @@ stop_3() {
 	serve_3 --members="$members"
 	fails grep 'to return' trace
 }
+
+@test "raft-append: without a leader, its advice names a member that answers" {
+	cluster_start 3
+	raft-cluster kill 1
+	raft-cluster kill 2
+	wait_for reply_holds "$(url_of 3)/v1/status" '.role != "leader"'
+	run_in_vain 5 raft-append -t 3s x
+	[[ $stderr == *"see: raft-status -e $(url_of 3)" ]]
+}
