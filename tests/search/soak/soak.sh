@@ -6,7 +6,8 @@
 # time as there are cores. Each turn appends its tallies to the ledger, with
 # the commit, the date and the seed; what fails is printed whole, and the
 # failures are in the ledger too. The longer histories of the models, and the tests
-# of the packages and of ARM, which CI leaves out, run once.
+# of the packages and of ARM, which CI leaves out, run once; ONCE= names others.
+# Exits 1 if a turn has failed.
 set -eu
 
 usage='usage: soak.sh MINUTES [SUITE...]'
@@ -16,13 +17,14 @@ shift
 once=
 if [ $# -eq 0 ]; then
 	set -- sim crash net work fuzz damage spec bugs sanitize
-	once='model install arm'
+	once=${ONCE-model install arm}
 fi
 slice=${SLICE:-60}
 ledger=${LEDGER:-build/soak/ledger.jsonl}
 mkdir -p build/soak
 commit=$(git -C "$here" rev-parse --short HEAD)
-[ -z "$(git -C "$here" status --porcelain)" ] || commit=$commit+
+changes=$(git -C "$here" status --porcelain)
+[ -z "$changes" ] || commit=$commit+
 end=$(($(date +%s) + minutes * 60))
 work=$(mktemp -d)
 # Those of the make that called this.
@@ -44,7 +46,7 @@ turn() { # SUITE SEED LANE
 	bad=$(failures "$log")
 	[ "${rc:-0}" -eq 0 ] || [ "$bad" -gt 0 ] || bad=1
 	if [ "$bad" -gt 0 ]; then
-		printf 'FAILED: %s with seed %s\n' "$suite" "$seed"
+		printf 'FAILED: %s with seed %s\n' "$suite" "$seed" | tee -a "$work/failed"
 		cat "$log"
 	fi
 	{
@@ -75,7 +77,7 @@ lane() { # NUMBER SUITE...
 	done
 }
 
-lanes=$(nproc)
+lanes=$(nproc) pids=''
 while [ "$lanes" -gt 0 ]; do
 	lanes=$((lanes - 1))
 	{
@@ -84,5 +86,12 @@ while [ "$lanes" -gt 0 ]; do
 		done
 		lane "$lanes" "$@"
 	} &
+	pids="$pids $!"
 done
-wait
+for pid in $pids; do
+	wait "$pid" || echo "FAILED: a lane ended with status $?" >>"$work/failed"
+done
+if [ -e "$work/failed" ]; then
+	cat "$work/failed"
+	exit 1
+fi

@@ -14,14 +14,16 @@ suites: postgresql-deps
 suites-now: links all tools net released work damage $B/tests/sim-run $(CRASH_MEM) \
 	$B/tests/crash-drive $B/tests/crash-kill.so $B/tests/skewed.so
 
+SCOREBOARD = sh tests/search/soak/page.sh >build/soak/SCOREBOARD.md && \
+	echo build/soak/SCOREBOARD.md
+
 soak: suites
 	@$(MAKE) --no-print-directory fuzz sanitize
-	@B=$B sh tests/search/soak/soak.sh $(or $(MINUTES),10) $(SUITES)
-	@$(MAKE) --no-print-directory scoreboard
+	@B=$B sh tests/search/soak/soak.sh $(or $(MINUTES),10) $(SUITES); status=$$?; \
+		$(SCOREBOARD) && exit $$status
 
 scoreboard:
 	@[ -d build/soak ] || { echo 'no ledger yet: run make soak' >&2; exit 1; }
-	@sh tests/search/soak/page.sh >build/soak/SCOREBOARD.md
-	@echo build/soak/SCOREBOARD.md
+	@$(SCOREBOARD)
 
 .PHONY: suites suites-now soak scoreboard
