@@ -41,7 +41,8 @@ shares | awk -v seconds="$((${TIME:-60} * jobs))" '
 			time = int(seconds * share[i] / all)
 			print name[i], time < 2 ? 2 : time
 		}
-	}' | xargs -P "$jobs" -n 2 sh "$here/one.sh" | awk -v began="$began" '
+	}' | xargs -P "$jobs" -n 2 sh "$here/one.sh" |
+	awk -v began="$began" -v targets="$(shares | wc -l)" '
 	/^(not )?ok/ {
 		n++
 		failed += /^not/
@@ -50,6 +51,10 @@ shares | awk -v seconds="$((${TIME:-60} * jobs))" '
 	}
 	{ print; fflush() }
 	END {
+		if (n != targets) {
+			print "not ok " ++n " - each target has a result"
+			failed++
+		}
 		"date +%s" | getline now
 		print "1.." n
 		printf "# tally {\"kind\":\"fuzzing\",\"seconds\":%d," \
