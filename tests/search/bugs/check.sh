@@ -2,7 +2,8 @@
 # check.sh - whether one check catches the bug in DIR/bug.c and DIR/bug.o
 #
 # usage: check.sh DIR FILE KIND ARG...; see run.sh for the kinds. Prints how it
-# went; the check's own output goes to standard error.
+# went; the check's own output goes to standard error. Exits 77 if the check cannot
+# be tried here.
 # shellcheck disable=SC2086 # Much of what suite.mk exports is a list of words.
 set -eu
 
@@ -12,6 +13,12 @@ shift 2
 no() { # WHY
 	printf '%s' "$1"
 	exit 1
+}
+
+skip() { # WHY
+	[ -z "${FORBID_SKIPS:-}" ] || no "unexpected skip: $1"
+	printf '%s' "$1"
+	exit 77
 }
 
 # shellcheck source=tests/search/bugs/link.sh
@@ -112,20 +119,21 @@ product() {
 bats() { # FILE NAME
 	name=$1
 	shift
+	set -- env PATIENCE=20 bats --tap --print-output-on-failure -f "$*" \
+		"tests/programs/$name.bats"
+	! fails 180 "$@" || no 'it fails without the bug'
+	grep -q '^ok' "$dir/out" || no 'it is no such test'
+	grep '^ok' "$dir/out" | grep -qv ' # skip' ||
+		skip "$(sed -n 's/^ok .* # skip *//p' "$dir/out" | head -n 1)"
 	product
-	LD_LIBRARY_PATH=$(realpath "$dir/lib") PATIENCE=20 fails 180 bats --tap \
-		--print-output-on-failure -f "$*" "tests/programs/$name.bats" ||
-		no 'it passes'
+	LD_LIBRARY_PATH=$(realpath "$dir/lib") fails 180 "$@" || no 'it passes'
 	grep -q '^not ok' "$dir/out" || no 'it is no such test'
 	printf 'fails'
 }
 
 work() { # SEED KIND FAULT[,CIRCUMSTANCE...] VIOLATION
 	# Who makes hosts is root, as in tests/search/net.
-	[ "$(id -u)" -eq 0 ] || {
-		printf 'not tried, as that needs root'
-		return
-	}
+	[ "$(id -u)" -eq 0 ] || skip 'that needs root'
 	seed=$1 kind=$2 fault=${3%%,*} with=none
 	[ "$fault" = "$3" ] || with=${3#*,}
 	shift 3
@@ -149,10 +157,7 @@ work() { # SEED KIND FAULT[,CIRCUMSTANCE...] VIOLATION
 }
 
 net() { # SEED WITH NEMESIS FAILURE
-	[ "$(id -u)" -eq 0 ] || {
-		printf 'not tried, as that needs root'
-		return
-	}
+	[ "$(id -u)" -eq 0 ] || skip 'that needs root'
 	link "$dir/lib/libraftkit.so.0" so \
 		'-shared -Wl,-soname,libraftkit.so.0' $BUG_LIB_OBJ
 	link "$dir/tests/net-run" net '' $BUG_NET_OBJ $BUG_LIB_OBJ

@@ -9,7 +9,7 @@ bug=$1
 name=$(basename "$bug" .bug)
 file=$(sed -n '/^---$/q; s/^file: *//p' "$bug")
 dir=$BUG_TREE/bugs/$name
-caught=1
+failed=0 caught=0
 
 ms() {
 	date +%s%3N
@@ -19,11 +19,13 @@ ms() {
 say() {
 	printf '%s - %s is caught by %s: %s, %d ms\n' "$1" "$name" "$2" "$3" \
 		$(($(ms) - began))
-	[ "$1" = ok ] || {
-		caught=0
+	if [ "$1" = ok ]; then
+		caught=1
+	else
+		failed=1
 		tail -n 20 "$dir/said" | sed 's/^/# /'
 		printf '# again: make check-bugs BUGS=%s\n' "$name"
-	}
+	fi
 }
 
 rm -rf "$dir"
@@ -40,16 +42,20 @@ else
 fi
 seeds=0
 while read -r check; do
-	result=ok
+	rc=0
 	# shellcheck disable=SC2086 # A kind and its arguments.
 	how=$(sh "$here/check.sh" "$dir" "$file" $check \
-		</dev/null 2>"$dir/said") || result='not ok'
-	say "$result" "$check" "$how"
+		</dev/null 2>"$dir/said") || rc=$?
+	case $rc in
+	0) say ok "$check" "$how" ;;
+	77) printf 'ok - %s is not tried with %s # SKIP %s\n' "$name" "$check" "$how" ;;
+	*) say 'not ok' "$check" "$how" ;;
+	esac
 	began=$(ms)
 	case $how in
 	*' seeds fail,'*) seeds=$(echo "$how" | sed 's/.* of \([0-9]*\) .*/\1/') ;;
 	esac
 done <"$dir/checks"
 layer=${file#lib/}
-printf 'bug %s %d %d\n' "${layer%%/*}" "$caught" "$seeds"
-[ "$caught" -eq 0 ] || rm -rf "$dir"
+printf 'bug %s %d %d\n' "${layer%%/*}" $((caught && !failed)) "$seeds"
+[ "$failed" -eq 1 ] || rm -rf "$dir"

@@ -35,9 +35,9 @@
 #   bats FILE NAME           that test of tests/programs/FILE.bats; a pattern
 #
 # Prints TAP, a test for each check: `not ok` if the check passes with the bug
-# (a hole in the tests), or fails or hangs otherwise than a check should. What
-# checks say of sound code is for their own suites; but those that cost nothing
-# are run on that, too.
+# (a hole in the tests), or fails or hangs otherwise than a check should. A unit
+# or bats test must first pass without the bug. A check that cannot be tried here
+# is a skip, or with FORBID_SKIPS=1 a failure.
 set -eu
 
 here=$(dirname "$0")
