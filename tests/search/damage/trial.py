@@ -9,7 +9,8 @@ from cluster import IDS, URLS, Cluster
 from damage import damage_entries, damage_files
 from disk import LINE, LOG, REPEAT, Disk, copy, find_files
 
-EIO = f'{os.environ["RAFTKIT_TESTS"]}/damage/eio.so'
+EIO = f'{os.environ["RAFTKIT_TESTS"]}/search/damage/eio.so'
+assert os.path.exists(EIO), 'the dynamic linker would go on without it'
 SCRUB = '--scrub=2s'
 # What is whole nowhere is not waited for as long as the rest.
 HOPELESS_S = 10
