@@ -519,14 +519,18 @@ two_sites() { # HOST...
 	two_sites 5 6 7
 }
 
-@test "most-7: nor does it with four, which the majority needs" {
-	two_sites 4 5 6 7
-}
-
 @test "leader-5: nor does it if the leader of five has only 256 kbit/s" {
 	COMPRESSION=on members_start
 	narrow 1 256 1000 30
 	keeps_locks '2 3 4 5' load_all 1 1500
+}
+
+# These four may elect another leader, and locks may be lost: see raftkit-limits(7).
+@test "most-7: a bulk load finishes and loses no entry with a majority beyond 256 kbit/s" {
+	COMPRESSION=on members_start
+	narrow 4 256 1000 30
+	site 4 5 6 7
+	load_all 0 1500
 }
 
 has_downloads() { # COUNT
