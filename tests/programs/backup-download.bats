@@ -201,7 +201,7 @@ erase_forgotten() { # INDEX
 	fails grep -q 'X\|trailer' backup.snap
 	mkdir backups
 	run -1 raft-backup backups
-	[ -z "$(ls backups)" ]
+	prints_nothing ls backups
 }
 
 # Damage the follower $id so that it cannot locate entry 200. Sets $leader, too.

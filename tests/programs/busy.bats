@@ -163,7 +163,7 @@ json_lines() { # COUNT
 	echo @reserved:x >>body
 	[ "$(post '/v1/keys?split=lines&separator=:' body)" = 400 ]
 	holds '.detail | startswith("entry 65536: ")' reply
-	[ -z "$(raft-dump)" ]
+	prints_nothing raft-dump
 }
 
 @test "busy: a write finds its lock among 20,000 others" {

@@ -177,5 +177,5 @@ takes() { # REQUESTS COMMAND [ARG...]
 	[ "$(raft-once --list -J | jq -r .state)" = 'done' ]
 	raft-cluster restart "$one"
 	raft-lock -e "$(url_of "$one")" name -- raft-cluster kill "$one"
-	[ -z "$(raft-dump --latest -k '@lock/*')" ]
+	prints_nothing raft-dump --latest -k '@lock/*'
 }

@@ -39,7 +39,8 @@ no_file_has() { # TEXT
 	[ "$(raft-dump -k app.conf -n 1 --raw 2>&1)" = 2 ]
 	[ "$(raft-dump -k app.conf --latest --raw 2>&1)" = 2 ]
 	[ "$(raft-dump -k app.conf -q --raw 2>&1)" = 2 ]
-	[ -z "$(raft-dump --since=2100-01-01 --raw 2>&1)" ]
+	run -0 raft-dump --since=2100-01-01 --raw
+	[ -z "$output" ]
 }
 
 @test "raft-dump: omits no kept entry if the log is forgotten between its requests" {

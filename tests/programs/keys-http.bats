@@ -50,7 +50,7 @@ header() { # NAME
 	[ "$(header Raft-Type)" = data ]
 	[ "$(header Raft-Index)" = "$tag" ]
 	[ $(($(date +%s%3N) - $(header Raft-Time-Ms))) -lt 600000 ]
-	[ -z "$(header Raft-Ttl-Ms)" ]
+	prints_nothing header Raft-Ttl-Ms
 }
 
 @test "keys: a value that is JSON has that type if the client accepts it" {

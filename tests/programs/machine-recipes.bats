@@ -61,7 +61,7 @@ answers() {
 		'select 1 /* and' 'create trigger t after insert on part begin select 1;' \
 		.quit '.system touch here' '.trace here' '.testcase here' '.mode json' '#' 'begin;' /
 	[ "$(raft-append 'select count(*) from part;')" = 2 ]
-	[ -z "$(find . -name here)" ]
+	prints_nothing find . -name here
 	seq 50 | sed 's/.*/update part set stock = stock + 1;/' | raft-append --print=none
 	wait_for test -e 1/state
 	members_kill

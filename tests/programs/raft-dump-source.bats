@@ -225,7 +225,7 @@ knows_as_committed() { # ID INDEX
 	done
 	[[ $(meta snapshot "$dir/2") == 10[0-9]-*' bytes 20'*' machine log' ]]
 	[ "$(meta members "$dir/2" | jq -c .voters)" = '[1,2,3]' ]
-	[ -z "$(meta snapshot "$dir/1")" ]
+	prints_nothing meta snapshot "$dir/1"
 	raft-dump --meta -J "$dir/2" | holds '.snapshot.bytes > 0 and
 		.id == 2 and .kind == "directory" and
 		.members.addresses["3"] == "'"$(url_of 3)"'"'

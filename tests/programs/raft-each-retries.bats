@@ -176,7 +176,7 @@ start_busy_worker() {
 		runs=$(wc -l <"runs-$n")
 		[[ $runs == [12] ]]
 	done
-	[ -z "$(keys_of_jobs)" ]
+	prints_nothing keys_of_jobs
 }
 
 @test "waiting: jobs that are due take turns" {
@@ -272,7 +272,7 @@ start_busy_worker() {
 	[ "$(waiting '.time[:19] + "Z" | fromdate > now + 3000')" = true,true,true ]
 	[ "$(raft-each -g g --waiting -J "$b" | jq -r .data)" = b ]
 	# Without an index, these are about the jobs that are set aside.
-	[ -z "$(failed .data)" ]
+	prints_nothing failed .data
 	raft-each -g g --retry
 	raft-each -g g --drop
 	run -3 raft-each -g g --drop "$a" 9999

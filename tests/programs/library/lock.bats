@@ -105,5 +105,6 @@ more_turns() {
 	pid=
 	raft-dump -t 0 --raw | grep -E '^(begin|end) ' | paste - - >turns
 	[ -s turns ]
-	[ -z "$(awk '$1 != "begin" || $3 != "end" || $2 != $4 || seen[$2]++' turns)" ]
+	# shellcheck disable=SC2016 # For awk.
+	prints_nothing awk '$1 != "begin" || $3 != "end" || $2 != $4 || seen[$2]++' turns
 }

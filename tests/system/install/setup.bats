@@ -36,7 +36,8 @@ setup() {
 
 		# The manual's nightly job is silent, and a user's unit stops before the member.
 		sed -n '/^PATH=\/usr/,/^0 3 /p' "$SOURCES/man/raft-once.1" >mnt/job
-		[ -z "$(cron_runs beta /mnt/job 2>&1)" ]
+		mail=$(cron_runs beta /mnt/job 2>&1)
+		[ -z "$mail" ]
 		on beta 'raft-snapshot inspect --verify /mnt/raft-*.snap'
 		on beta 'systemctl show -P After raftkit@2 | grep -w time-sync.target'
 		on beta 'systemd-run -u holder -p User=nobody -p Group=raftkit -p Wants=raftkit.target \

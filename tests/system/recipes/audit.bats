@@ -49,7 +49,8 @@ is_forgotten() { # TEXT
 	release host3 ln
 	fails wait "$late"
 	is_exported
-	[ -z "$(cron_runs host3 /etc/cron.d/audit --check 2>&1)" ]
+	run -0 cron_runs host3 /etc/cron.d/audit --check
+	[ -z "$output" ]
 
 	# Nothing is new, so there is no third file.
 	on host3 save-audit

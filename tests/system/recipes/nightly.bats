@@ -35,7 +35,8 @@ alert_of() { # HOST
 	is_private "$MNT/archive"
 	run -0 on host2 'raft-dump -k @once/site --raw'
 	[ "$(grep -c '^done ' <<<"$output")" -eq 1 ]
-	[ -z "$(alert_of host2)$(alert_of host3)" ]
+	prints_nothing alert_of host2
+	prints_nothing alert_of host3
 
 	# The job is done for this night, also for the host that is back.
 	rm "$MNT"/archive/site-*
@@ -50,7 +51,7 @@ alert_of() { # HOST
 	prints_nothing ls "$MNT/archive"
 	mv "$MNT"/{away,site}
 	follow --force
-	[ -z "$(alert_of host3)" ]
+	prints_nothing alert_of host3
 }
 
 @test "nightly: the units are valid, and run the job every night" {
@@ -66,6 +67,7 @@ alert_of() { # HOST
 	on host3 'systemctl start site'
 	rm "$MNT"/archive/site-*.tar.gz
 	on host2 'systemctl start site'
-	[ -z "$(ls "$MNT/archive")$(alert_of host1)" ]
+	prints_nothing ls "$MNT/archive"
+	prints_nothing alert_of host1
 	grep "not due: $(name_of host3) ran it" "$HOSTS/host2/var/log/site.service.log"
 }

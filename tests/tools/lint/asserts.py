@@ -12,6 +12,7 @@ and      `a && b` whose status is not read: `set -e` ignores a failing `a`.
 ignored  A check whose status is not read, where `set -e` is off: in a
          condition, in $(...), and in a function that is called there or by
          wait_for, run or fails. Add `|| return`.
+empty    `[ -z "$(command)" ]`, also with test or [[: it is true if the command fails.
 jq       As in asserts.sh, but also over several lines or behind quoted arguments.
 
 shfmt parses the files. A here-document that begins with <<-'end' and is valid
@@ -34,11 +35,13 @@ CALLERS = {"wait_for", "run", "fails", "prints_nothing", "run_census", "run_in_v
 CHECK = re.compile(r"(\[|test|cmp|diff|holds|fails|prints_nothing|wait_for|run_census"
                    r"|run_in_vain|run (!|-\d+)|grep -\w*q\w*)( |$)")
 EXIT_STATUS = re.compile(r"-[a-zA-Z]*e[a-zA-Z]*|--exit-status")
+EMPTY = re.compile(r'(\[|\btest|&&) +-z +"?\$\((?!\()')
 HERE_SCRIPT = re.compile(r"<<-'end'.*\n((?:.*\n)*?)\t*end\n")
 ADVICE = {
     "not": "set -e ignores `! command`; use fails",
     "and": "set -e ignores a failing `a` in `a && b`; use two lines, or if",
     "ignored": "set -e is off here, so this check is ignored; add `|| return`",
+    "empty": "this is also true if the command fails; use prints_nothing",
     "jq": "this passes on empty input; use holds",
 }
 
@@ -82,6 +85,7 @@ class Script:
         self.unguarded: set[str] = set()  # Called with `set -e` off.
         with open(path, encoding="utf-8") as file:
             text = file.read()
+        self.lines = text.split("\n")
         self.sequence(parse(text), True, True)
         for found in HERE_SCRIPT.finditer(text):
             with contextlib.suppress(subprocess.CalledProcessError):
@@ -101,6 +105,8 @@ class Script:
             is_read, errexit = True, False
         if not is_read and not errexit and is_check(stmt):
             self.faults.add((line, "ignored"))
+        if is_check(stmt) and EMPTY.search(self.lines[line - 1]):
+            self.faults.add((line, "empty"))
         words = words_of(stmt)
         if "jq" in words and any(map(EXIT_STATUS.fullmatch, words[words.index("jq"):])):
             self.faults.add((line, "jq"))
