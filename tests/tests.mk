@@ -128,11 +128,14 @@ build/compile_commands.json: always
 lint: all
 	@CLANG_FORMAT=$(CLANG_FORMAT) B=$B sh tests/tools/lint/lint.sh
 
+check-release:
+	@.ci/run release
+
 rows:
 	@sh tests/tools/rows.sh
 
 .PHONY: tools check-build check-now check-unit check-scenario check-cmd check-cluster \
-	lint rows
+	check-release lint rows
 
 include $(wildcard tests/*/suite.mk tests/*/*/suite.mk)
 

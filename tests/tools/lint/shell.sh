@@ -3,7 +3,7 @@
 set -eu
 
 # shellcheck disable=SC2046 # File names here hold no spaces.
-shellcheck --external-sources $(git ls-files '*.sh' ':!cmd/*setup*' '.ci/run' '*/ports/shuf' '*/bin/kill')
+shellcheck --external-sources $(git ls-files '*.sh' ':!cmd/*setup*' '.ci/*' '*/ports/shuf' '*/bin/kill')
 shellcheck --external-sources --check-sourced cmd/raft-setup.sh
 bats=$(git ls-files '*.bats' '*.bash')
 # shellcheck disable=SC2086 # A list of files.
