@@ -182,7 +182,7 @@ struct plan {
 	bool has_rule; /* The keys below SIM_KEPT_TREE are kept for ever. */
 };
 
-/* Why a seed ends early, as the manual allows: see tests/README.md. */
+/* Why a seed ends early, as the manual allows: see README.md. */
 enum stop {
 	STOP_NONE,
 	STOP_ONLY_COPY,  /* A witness has dropped entries, and their disk is

@@ -28,7 +28,7 @@ last.commit as $commit | map(select(.commit == $commit)) as $all |
 "\($all | sum(.counts.cluster_ms) / 1000 | hours | figure) simulated cluster-hours; " +
 "\($all | map(select(.failures > 0)) | length) runs failed.",
 "Besides, \($all | sum(.counts | .last_write_given_up, .only_copy_lost, .of_another_cluster)) " +
-"simulated losses were of the kinds that tests/README.md accepts.",
+"simulated losses were of the kinds that tests/search/sim/README.md accepts.",
 ($all | map(select(.kind == "damage").counts) | select(length > 0) |
 	sum(.mended) as $mended | sum(.mendable) as $of | "",
 	"\($mended | figure) of \($of | figure) clusters with damaged " +

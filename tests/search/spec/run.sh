@@ -23,7 +23,7 @@ for seed in $(seq "$from" $((from + count - 1))); do
 	"$RAFTKIT_TESTS/sim-run" --seed="$seed" --steps="${STEPS:-20000}" \
 		--record="seed-$seed" >out || cat out
 	# Such a seed ends with an election that the rules forbid, and that the
-	# simulator accepts: see ../README.md. Check all steps before it.
+	# simulator accepts: see ../sim/README.md. Check all steps before it.
 	if grep -q '^#count 1 last_write_given_up' out; then
 		last=$(grep -n '"vote_reply"' "seed-$seed" | sed -n '$s/:.*//p')
 		[ -z "$last" ] || sed -i "$last,\$d" "seed-$seed"
