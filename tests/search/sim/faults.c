@@ -340,14 +340,14 @@ plan_slow_disks(struct plan *p)
 	snprintf(p->inflight, sizeof p->inflight, "8");
 }
 
-/* Three of 13 seeds: no seed in the file `seeds` is one of these. */
+/* Three of 13 seeds. */
 static bool
 forgets(uint64_t seed)
 {
 	return seed % 13 == 0 || seed % 13 == 9 || seed % 13 == 10;
 }
 
-/* A quarter, likewise. */
+/* A quarter. */
 static bool
 rots(const struct world *w)
 {
@@ -358,14 +358,14 @@ rots(const struct world *w)
 		other == 11);
 }
 
-/* One of 11, likewise. */
+/* One of 11. */
 static bool
 forges(uint64_t seed)
 {
 	return seed % 11 == 10;
 }
 
-/* A fifth of the rest, likewise. */
+/* A fifth of the rest. */
 static bool
 has_keys(const struct world *w)
 {
@@ -395,7 +395,7 @@ plan_forgetting(struct plan *p)
 			 world_draw(KEEP_LEAST_MS, KEEP_MOST_MS));
 }
 
-/* Two of 17 seeds, likewise. Some of them also forget. */
+/* Two of 17 seeds. Some of them also forget. */
 static void
 plan_erasing(struct plan *p)
 {
@@ -405,7 +405,7 @@ plan_erasing(struct plan *p)
 		plan_forgetting(p);
 }
 
-/* Four of 29, likewise. */
+/* Four of 29. */
 static bool
 has_machines(const struct world *w)
 {
