@@ -424,8 +424,8 @@ skip_copy(struct match *m, struct file *f, const struct file *original)
 	const bool stays =
 		is_settled(f) ||
 		(!m->may_have_rotated && f->packing == PACKING_NONE &&
-		 original->packing == PACKING_NONE &&
-		 original->naming == NAMING_FIRST);
+		 (original->packing != PACKING_NONE ||
+		  original->naming == NAMING_FIRST));
 
 	if (!stays || p == NULL ||
 	    (p->phase < PHASE_FINISHED && p->offset < f->length)) {

@@ -254,6 +254,20 @@ load ship
 	has_shipped '1 2'
 }
 
+@test "raft-ship: an archive that is unpacked just before a rotation is not shipped twice" {
+	echo 1 >app.log.8
+	echo 2 >app.log
+	ship
+	gzip app.log.8
+	ship
+	zcat app.log.8.gz >app.log.8
+	run -3 ship
+	mv app.log app.log.1
+	echo 3 >app.log
+	ship_silently
+	has_shipped '1 2 3'
+}
+
 @test "raft-ship: an old copy does not hide a truncation" {
 	seq 1 >app.log.bak
 	touch -d '1 hour ago' app.log.bak
