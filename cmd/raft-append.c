@@ -890,7 +890,8 @@ parse(struct append *a, int argc, char **argv)
 	if (a->one != 0 && (a->cmd.json || a->cmd.null || argv[optind] != NULL))
 		cmd_usage(&a->cmd,
 			  "--one cannot be used with -J, -0 or arguments (put "
-			  "-- before data that begins with -)");
+			  "-- before data that begins with -); for a file: -1 "
+			  "<FILE");
 	if (a->is_whole && a->resume.file.path != NULL)
 		cmd_usage(&a->cmd, "--all-or-nothing cannot be used with "
 				   "--resume; use --session");

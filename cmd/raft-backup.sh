@@ -18,11 +18,16 @@ examples:
 
 . cmd/shared/script.sh
 
+set_keep() { # COUNT
+	[ "${keep-$1}" = "$1" ] || replaced=$keep
+	keep=$1
+}
+
 parse_options() { # ARG...
 	while getopts :k:m:qhV-: option; do
 		case $option:${OPTARG-} in
-		k:*) keep=$OPTARG ;;
-		-:keep=* | -:keep-count=*) keep=${OPTARG#*=} ;;
+		k:*) set_keep "$OPTARG" ;;
+		-:keep=* | -:keep-count=*) set_keep "${OPTARG#*=}" ;;
 		m:*) metrics=$OPTARG ;;
 		-:metrics=*) metrics=${OPTARG#*=} ;;
 		q:* | -:quiet) quiet=-q ;;
@@ -136,9 +141,13 @@ write_metric() (
 )
 
 start_script '--keep-count= --keep= --metrics= --quiet --help --version' DIR "$@"
-keep=14 metrics=${BACKUP_METRICS-} quiet=''
+unset keep
+replaced='' metrics=${BACKUP_METRICS-} quiet=''
 parse_options "$@"
 shift $((OPTIND - 1))
+keep=${keep-14}
+[ -z "$replaced" ] || [ "$quiet" ] ||
+	warn "-k takes one value: '$replaced' is ignored, and '$keep' applies"
 case $keep in
 '' | 0* | *[!0-9]*) usage_error "--keep: '$keep' is not a positive number" ;;
 esac

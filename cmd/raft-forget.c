@@ -315,6 +315,8 @@ static const struct cmd_spec spec = {
 		 "request-timeout",
 	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
+	/* A second limit gets a refusal instead of a note. */
+	.repeatable = {OPTION_BEFORE, OPTION_KEEP},
 	.args = "[INDEX...]",
 	.usage = "Usage: raft-forget [-n] [--yes] --before=INDEX|TIME | "
 		 "--keep=SIZE|AGE\n"

@@ -89,21 +89,42 @@ skip_blanks(const char *at, const char *end)
 	return at;
 }
 
-/* Whether a line of JSON has a key that is not `key`. The name of the field
- * cannot occur within a string, where quotes are escaped. */
+/* The value of the outermost field "key" in a line of JSON, or else `end`. */
+static const char *
+find_key(const char *at, const char *end)
+{
+	int depth = 0;
+
+	while (at < end) {
+		const char *const start = at++;
+
+		depth += (*start == '{') - (*start == '}');
+		if (*start != '"')
+			continue;
+		while (end - at > 1 && *at != '"')
+			at += *at == '\\' ? 2 : 1;
+		at = skip_blanks(at + (at < end), end);
+		if (depth == 1 && at < end && *at == ':' && at - start >= 5 &&
+		    memcmp(start, "\"key\"", 5) == 0)
+			return skip_blanks(at + 1, end);
+	}
+	return end;
+}
+
+/* Keys are compared up to the first escape. */
 static bool
 has_other_key(struct rk_data line, const char *key)
 {
-	const char *at = line.data, *const end = at + line.len;
-	const size_t len = strlen(key);
+	const char *const end = (const char *)line.data + line.len;
+	const char *at = find_key(line.data, end);
 
-	while ((at = memmem(at, (size_t)(end - at), "\"key\"", 5)) != NULL) {
-		at = skip_blanks(at + 5, end);
-		if (at == end || *at != ':')
-			continue;
-		at = skip_blanks(at + 1, end);
-		return (size_t)(end - at) < len + 2 || at[len + 1] != '"' ||
-		       memcmp(at + 1, key, len) != 0;
+	if (at == end || *at++ != '"')
+		return false;
+	for (; at < end && *at != '\\'; at++, key++) {
+		if (*at == '"')
+			return *key != '\0';
+		if (*key == '\0' || *at != *key)
+			return true;
 	}
 	return false;
 }

@@ -29,6 +29,17 @@ on_terminal() { # COMMAND
 	[[ $output == *"'unix:nobody' is ignored"* ]]
 }
 
+@test "notes: raft-backup names a count that a second one replaces" {
+	run -0 --separate-stderr raft-backup --keep=30 -k 1 .
+	[[ $stderr == *"'30' is ignored, and '1' applies"* ]]
+	is_silent raft-backup --keep=30 -k 1 -q .
+}
+
+@test "notes: a repeated option that is refused is not said to apply" {
+	run -2 raft-forget -n --keep=30d --keep=1GiB
+	[[ $output != *applies* ]]
+}
+
 @test "notes: -q anywhere, an equal value and a repeatable option get none" {
 	is_silent raft-dump -k mail -k sms -q
 	is_silent raft-lock --ttl=1m --ttl=2m name -q true
@@ -45,6 +56,8 @@ on_terminal() { # COMMAND
 	[ "$(raft-dump -k copy --raw | xargs)" = 'a b' ]
 	is_silent raft-append -J -k copy <<<'{"data": "key", "key" : "copy"}'
 	is_silent raft-append -J -k copy <<<'{"data": "{\"key\":1}"}'
+	is_silent raft-append -J -k copy <<<'{"data": "x", "more": {"key": "other"}}'
+	is_silent raft-append -J -k 'a"b' <<<'{"key": "a\"b", "data": "x"}'
 }
 
 @test "notes: on a terminal, the first worker of a group says how jobs arrive" {
