@@ -4,7 +4,8 @@
 # libraries are this machine's, and so is glibc when the tests run.
 OLDEST_PACKAGES = gcc_impl_linux-64=10 sysroot_linux-64=2.34 libcurl=7.81
 OLDEST_ROOT = $(abspath build/conda/oldest)
-OLDEST_HEADERS = gnutls jansson.h jansson_config.h zstd.h zstd_errors.h cmocka.h
+OLDEST_HEADERS = gnutls jansson.h jansson_config.h zstd.h zstd_errors.h zlib.h zconf.h \
+	cmocka.h
 OLDEST_BATS = cluster-names forwarded revoke tls
 OLDEST_TESTS = $(filter $B/tests/test_outbound%,$(UNIT_BIN)) \
 	$(OLDEST_BATS:%=tests/programs/%.bats)
@@ -29,7 +30,7 @@ $(OLDEST_ROOT)/others:
 	@rm -rf $(@D) && micromamba create -q -y -p $(@D) -c conda-forge $(OLDEST_PACKAGES)
 	@mkdir $@.new
 	@for name in $(OLDEST_HEADERS); do ln -s /usr/include/$$name $@.new || exit; done
-	@for name in gnutls jansson zstd cmocka; do \
+	@for name in gnutls jansson zstd z cmocka; do \
 		ln -s "$$($(CC) -print-file-name=lib$$name.so)" $@.new || exit; \
 	done
 	@mv $@.new $@
