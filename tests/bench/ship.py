@@ -13,13 +13,16 @@ import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from typing import IO
 
 SHIP = "raft-ship -f -k logs/web1 --state=state access.log"
 EACH = "raft-each -k logs/web1 -g all --batch=10000 -- cat"
 LIMIT_S = 300
 
+Sample = dict[str, object]
 
-def write(log, pieces):
+
+def write(log: IO[bytes], pieces: list[bytes]) -> list[float]:
     """Write a piece each millisecond, and return when each was written."""
     start, times = time.monotonic(), []
     for i, piece in enumerate(pieces):
@@ -30,7 +33,8 @@ def write(log, pieces):
     return times
 
 
-def transit_seconds(log, output, pieces):
+def transit_seconds(log: IO[bytes], output: IO[bytes],
+                    pieces: list[bytes]) -> list[float]:
     """Return how long each piece takes from the log to the output."""
     with ThreadPoolExecutor() as pool:
         written, arrived = pool.submit(write, log, pieces), []
@@ -41,18 +45,18 @@ def transit_seconds(log, output, pieces):
     return [end - start for start, end in zip(written.result(), arrived)]
 
 
-def rate(log, output, lines):
+def rate(log: IO[bytes], output: IO[bytes], lines: list[bytes]) -> Sample:
     [seconds] = transit_seconds(log, output, [b"".join(lines)])
     return {"unit": "entries/s", "value": len(lines) / seconds}
 
 
-def delay(log, output, lines):
+def delay(log: IO[bytes], output: IO[bytes], lines: list[bytes]) -> Sample:
     seconds = transit_seconds(log, output, lines[:5000])
     ms = [s * 1000 for s in statistics.quantiles(seconds, n=100)]
     return {"unit": "ms", "value": ms[49], "p50_ms": ms[49], "p99_ms": ms[98]}
 
 
-def main():
+def main() -> None:
     directory, measure = sys.argv[1], {"rate": rate, "delay": delay}[sys.argv[2]]
     lines = sys.stdin.buffer.readlines()
     signal.signal(signal.SIGALRM, lambda *_: sys.exit("ship.py: timed out"))
@@ -60,6 +64,7 @@ def main():
     with (open(f"{directory}/access.log", "wb") as log,
           subprocess.Popen(SHIP.split(), cwd=directory) as ship,
           subprocess.Popen(EACH.split(), stdout=subprocess.PIPE) as each):
+        assert each.stdout is not None
         try:
             transit_seconds(log, each.stdout, [b"both are connected\n"])
             print(json.dumps(measure(log, each.stdout, lines)))
