@@ -24,8 +24,7 @@ struct passes {
 	int lock_fd;          /* Of the data directory; -1: not locked yet. */
 	uint64_t deadline_ms; /* Of the core. */
 	uint64_t wake_ms;     /* The next pass was to begin by then. */
-	uint64_t
-		held_ms; /* After a pause, the core's timers wait until then. */
+	uint64_t held_ms;     /* The core's timers wait for this time. */
 	bool has_deferred; /* The last pass has skipped the background parts. */
 	rk_index told;     /* Readers were woken for entries up to here. */
 	/* When a member that retires ends at the latest; 0: not begun. */
