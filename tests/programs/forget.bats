@@ -133,7 +133,7 @@ status_of() { # ID PATH
 	exec 4<&-
 	wait "$!" || status=$?
 	[ "$status" -eq 3 ]
-	[[ $(<err) == "raft-dump: entries before "*" were forgotten" ]]
+	[[ $(<err) == "raft-dump: entries before "*$' were forgotten\n  --skip continues '* ]]
 }
 
 @test "forget: it outlives a restart and a new leader" {

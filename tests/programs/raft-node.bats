@@ -175,7 +175,7 @@ catches_both() { # PID
 	[[ $output == *'--join cannot be used with --members'* ]]
 	echo 'members = 1=a:1' >config
 	run -0 raft-node serve --config=config --members=1=b:1 --members=1=c:1 --print-config
-	[[ $output == *"option: \`members = 1=b:1' is ignored"* ]]
+	[[ $output == *"--members takes one value: '1=b:1' is ignored"* ]]
 	[[ $output == *"config: \`members = 1=a:1' is ignored"* ]]
 }
 
