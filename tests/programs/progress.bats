@@ -52,10 +52,11 @@ left_over() {
 
 @test "progress: raft-ship shows how much of a log is in" {
 	cluster_start 1
-	seq 100000 >input
-	raft-cluster pause all
+	seq 1000000 >input
 	on_terminal 'raft-ship --state=state input'
-	wait_for grep -aE 'shipping: 0%, .* of 575' screen
+	wait_for raft-dump -i 10000 # More than one request.
+	raft-cluster pause all
+	wait_for grep -aE 'shipping: [0-9]+%, .* of 6.6 MiB' screen
 	raft-cluster resume all
 	wait "$terminal"
 	fails left_over
