@@ -5,9 +5,11 @@
 
 # ---- the keys, and the rows of raft-status --work that follow from them ----
 
-# The delivery of a delayed entry names that entry by its number.
+# The delivery of a delayed entry names that entry by its number. A copy for a rule of
+# --keep is the only repeat that changes a key: it is the value of @kept until the last
+# copy has been made.
 def apply($e):
-	if $e.repeat or ($e.key | not) then .
+	if $e.repeat and $e.key != "@kept" or ($e.key | not) then .
 	elif $e.type == "delete" then del(.[$e.key])
 	else .[$e.key] = $e end |
 	if $e.session // "" | startswith("._raftkit-later_.") then
