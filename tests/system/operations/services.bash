@@ -37,11 +37,14 @@ give_work() { # UID WORD
 
 # Fails while the service has neither done the work nor exited.
 print_outcome() { # UID NAME WORD
+	# The status first: a service may do the work and exit between the two reads.
+	local status
+	status=$(cat "/srv/$1/$2.status" 2>/dev/null)
 	[ "$2" != shipper ] || raft-dump --raw -k "log$1" >"/srv/$1/shipper.out"
 	if grep -qs "service $3" "/srv/$1/$2.out"; then
 		echo works
 	else
-		grep -s . "/srv/$1/$2.status"
+		grep . <<<"$status"
 	fi
 }
 
