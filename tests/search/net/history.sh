@@ -28,6 +28,9 @@ wait "$child" || failed=1
 if [ "$failed" -eq 1 ]; then
 	grep -q '^not ok' "$out" ||
 		printf 'not ok - %s: no result\n' "$*" >>"$out"
+	# In TAP the reasons follow the result, and summaries look for them there.
+	ordered=$(sed -n '/^not ok/p' "$out" && sed '/^not ok/d' "$out")
+	printf '%s\n' "$ordered" >"$out"
 	printf '# again: %ssh tests/search/net/history.sh %s\n' \
 		"${PROGRAM:+PROGRAM=$PROGRAM }" "$*" >>"$out"
 fi
