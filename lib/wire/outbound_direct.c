@@ -385,9 +385,7 @@ handshake_failed(struct outbound_link *l, const char *why)
 	else if (fault != NULL)
 		link_call_unconnected(c, fault);
 	else
-		link_call_end(c,
-			      c->was_sent ? OUTBOUND_CUT : OUTBOUND_UNREACHABLE,
-			      explain(c, OUTBOUND_NO_TLS, why));
+		link_call_unconnected(c, explain(c, OUTBOUND_NO_TLS, why));
 	c->may_have_moved = true;
 	link_free(l);
 }

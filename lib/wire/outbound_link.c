@@ -285,7 +285,9 @@ link_call_end(struct outbound_call *c, enum outbound_outcome outcome,
 	      const char *why)
 {
 	c->result.outcome = outcome;
-	c->result.why = why;
+	if (why != NULL && why != c->transfer.why)
+		snprintf(c->transfer.why, sizeof c->transfer.why, "%s", why);
+	c->result.why = why != NULL ? c->transfer.why : NULL;
 	c->result.elapsed_us = clock_now_us() - c->started_us;
 	if (c->link != NULL)
 		*place_of(c->link, c) = c->behind;
@@ -297,9 +299,8 @@ link_call_end(struct outbound_call *c, enum outbound_outcome outcome,
 void
 link_call_unconnected(struct outbound_call *c, const char *why)
 {
-	snprintf(c->transfer.why, sizeof c->transfer.why, "%s", why);
 	link_call_end(c, c->was_sent ? OUTBOUND_CUT : OUTBOUND_UNREACHABLE,
-		      c->transfer.why);
+		      why);
 }
 
 bool

@@ -93,12 +93,11 @@ bool link_call_has_address(struct outbound_call *c);
 /* Find a link for a call that has none, and send the request. */
 void link_call_assign(struct outbound_call *c);
 
-/* Set the result of the call, and take it off its link. `why` must outlive
- * it. */
+/* Set the result of the call, and take it off its link. `why` is copied. */
 void link_call_end(struct outbound_call *c, enum outbound_outcome outcome,
 		   const char *why);
 
-/* End a call that has got no connection; `why` is copied. */
+/* End a call that has got no connection. */
 void link_call_unconnected(struct outbound_call *c, const char *why);
 
 #endif /* WIRE_OUTBOUND_LINK_H */

@@ -52,6 +52,13 @@ refuses() { # DIR HOST REASON
 	refuses other 127.0.0.1 'has other names'
 }
 
+@test "trust: the reason of a refusal outlives its connection" {
+	issue other subjectAltName=DNS:other.test extendedKeyUsage=serverAuth
+	# glibc then overwrites all memory that is freed.
+	export GLIBC_TUNABLES=glibc.malloc.perturb=63:glibc.malloc.tcache_count=0
+	refuses other localhost 'has other names'
+}
+
 @test "trust: an expired certificate is refused, and one from the future" {
 	skewed 30 raft-cert -q member tls 2 127.0.0.1
 	refuses tls/member-2 127.0.0.1 'is not valid yet'
