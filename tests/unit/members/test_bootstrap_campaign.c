@@ -54,6 +54,7 @@ start(uint64_t entries)
 static void
 end(struct node *n)
 {
+	contact_close(n);
 	peers_free(n->peers);
 	members_free(n->members);
 	core_free(n->core);

@@ -175,8 +175,10 @@ replies_travel(void **state)
 	pass_reply(&m, &got);
 
 	m = peers_message(MESSAGE_HEARTBEAT_REPLY);
-	m.as.heartbeat_reply =
-		(struct message_heartbeat_reply){3, 9, true, true};
+	m.as.heartbeat_reply.round = 3;
+	m.as.heartbeat_reply.last = 9;
+	m.as.heartbeat_reply.is_of_term = true;
+	m.as.heartbeat_reply.owes = true;
 	pass_reply(&m, &got);
 
 	m = peers_message(MESSAGE_SNAPSHOT_REPLY);
