@@ -163,6 +163,21 @@ voters_are_known() {
 	raft-member promote 2
 }
 
+# bats test_tags=full
+@test "raft-member: after a transfer with an unknown outcome, the advised command names the leader" {
+	local hint
+	cluster_start 3 "$STEADY"
+	lead_by 1
+	raft-cluster pause 2
+	raft-cluster pause 3
+	hint=$(curl -sS -d '{"to":1}' "$(url_of 1)/v1/leader/transfer" | jq -r .hint)
+	[[ $hint == 'raft-status '*' says who leads' ]]
+	raft-cluster resume 2
+	raft-cluster resume 3
+	lead_by 2
+	[ "$(sh -c "${hint% says who leads}")" = "$(url_of 2)" ]
+}
+
 @test "raft-member: transfer to a member that is down changes nothing" {
 	cluster_start 3 "$STEADY"
 	lead_by 1
