@@ -305,7 +305,7 @@ file_sync_and_drop(int fd, struct rk_error *err)
 bool
 file_is_deleted(int fd)
 {
-	struct statx x;
+	struct statx x = {0}; /* The memory sanitizer misses the call. */
 
 	return statx(fd, "", AT_EMPTY_PATH, STATX_NLINK, &x) == 0 &&
 	       (x.stx_mask & STATX_NLINK) != 0 && x.stx_nlink == 0;
