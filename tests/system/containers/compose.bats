@@ -3,6 +3,10 @@
 
 load ../../programs/helpers
 
+# The function `kill' skips the processes of containers, as they do not descend from the test.
+# It is not needed here: podman.sh gives the tests a PID namespace of their own.
+unset -f kill
+
 ROOT=$BATS_TEST_DIRNAME/../../..
 
 # Older versions of podman-compose name the project after its directory.
