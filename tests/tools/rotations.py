@@ -4,8 +4,8 @@ usage: rotations.py WAY SEED
 
 A rotation is a list of steps. At each operation, all steps are done at once; and a random
 span of them, with the earlier ones done before the run. One of the two runs is then killed.
-With DEEPER=1 every span is tried, with and without a kill. No run may fail or print
-anything, and the log must have each line once and in order.
+DEEPER=N takes N random spans, and tries each case with and without a kill. No run may fail
+or print anything, and the log must have each line once and in order.
 """
 
 import gzip
@@ -148,13 +148,15 @@ def main(way: str, seed: str) -> None:
     os.chdir("case")
     count = len(prepare(way, Writer(1))[1])
     spans = list(itertools.combinations(range(1, count + 1), 2))
+    depth = min(int(os.environ.get("DEEPER") or 0), len(spans))
     wanted: dict[bytes, list[bytes]] = {}
     at, is_reached = 0, True
     while is_reached:
         at, is_reached = at + 1, False
         cases = list(zip([(1, count), random.choice(spans)], random.sample([False, True], 2)))
-        if os.environ.get("DEEPER"):
-            cases = list(itertools.product(spans, [False, True]))
+        if depth:
+            chosen = sorted({(1, count), *random.sample(spans, depth)})
+            cases = list(itertools.product(chosen, [False, True]))
         for (first, last), kills in cases:
             enter_new_directory()
             w = Writer(random.choice([1, 5000]))
