@@ -226,9 +226,10 @@ encode_escapes_what_must_be_and_no_more(void **state)
 static void
 encode_escapes_each_byte_at_every_place(void **state)
 {
+	enum { BYTES = 16 + 8 + 3 }; /* Each size of step has its own code. */
 	static const char short_of[] = "\"\"\\\\\bb\ff\nn\rr\tt";
 	struct bytes wanted = {.data = NULL};
-	char data[17] = "";
+	char data[BYTES + 1] = "";
 	const char *letter;
 	int at, c;
 
@@ -236,8 +237,8 @@ encode_escapes_each_byte_at_every_place(void **state)
 	for (c = 1; c < 0x80; c++) {
 		for (letter = short_of; *letter != '\0' && *letter != c;)
 			letter += 2;
-		for (at = 0; at < 16; at++) {
-			memset(data, 'a', 16);
+		for (at = 0; at < BYTES; at++) {
+			memset(data, 'a', BYTES);
 			data[at] = (char)c;
 			wanted.len = 0;
 			bytes_printf(&wanted, "\"data\":\"%.*s", at, data);
@@ -248,7 +249,7 @@ encode_escapes_each_byte_at_every_place(void **state)
 			else
 				bytes_printf(&wanted, "%c", c);
 			bytes_printf(&wanted, "%s\"%c", data + at + 1, '\0');
-			assert_data_is_written(data, 16,
+			assert_data_is_written(data, BYTES,
 					       (const char *)wanted.data);
 		}
 	}
