@@ -630,6 +630,13 @@ begin(struct match *m, const char *log, unsigned flags, struct rk_error *err)
 }
 
 static enum rk_code
+fail_renamed(const char *log, struct rk_error *err)
+{
+	return cmd_error(err, RK_FAILED, NULL,
+			 "the files of %s keep changing their names", log);
+}
+
+static enum rk_code
 try_match(struct match *m, const char *log, bool is_strict,
 	  struct rk_error *err)
 {
@@ -646,6 +653,14 @@ try_match(struct match *m, const char *log, bool is_strict,
 		flags = FILESET_OTHERS;
 		if (begin(m, log, flags, err))
 			return err->code;
+		/* One listing may have an archive from before it was filled,
+		 * and yet lack the source. A second with the same names cannot.
+		 */
+		digest = fileset_digest(m->l, least, false);
+		if (begin(m, log, flags, err))
+			return err->code;
+		if (fileset_digest(m->l, least, false) != digest)
+			return fail_renamed(log, err);
 		find_by_inode(m);
 	}
 	digest = fileset_digest(m->l, least, false);
@@ -663,9 +678,7 @@ try_match(struct match *m, const char *log, bool is_strict,
 		return match_fail(m->l->live, err);
 	rc = fileset_make(&after, log, m->state, flags, err);
 	if (!rc && fileset_digest(&after, least, false) != digest)
-		rc = cmd_error(err, RK_FAILED, NULL,
-			       "the files of %s keep changing their names",
-			       log);
+		rc = fail_renamed(log, err);
 	fileset_close(&after);
 	return rc;
 }

@@ -9,8 +9,8 @@ setup() {
 	cluster_start 1
 }
 
-is_safe() { # WAY
-	python3 -B "$BATS_TEST_DIRNAME/../tools/rotations.py" "$1" "$SEED"
+is_safe() { # WAY [FIRST LAST]
+	python3 -B "$BATS_TEST_DIRNAME/../tools/rotations.py" "$1" "$SEED" "${@:2}"
 }
 
 @test "raft-ship: renaming FILE is safe at any moment" {
@@ -35,6 +35,10 @@ is_safe() { # WAY
 
 @test "raft-ship: compressing through a temporary name is safe at any moment" {
 	is_safe logback
+}
+
+@test "raft-ship: an archive that is filled while the files are listed is found" {
+	is_safe logback 4 7
 }
 
 @test "raft-ship: copytruncate with delaycompress is safe at any moment" {

@@ -1,11 +1,13 @@
 """rotations.py - rotate a log, and kill raft-ship, before each file operation of a pass
 
-usage: rotations.py WAY SEED
+usage: rotations.py WAY SEED [FIRST LAST]
 
 A rotation is a list of steps. At each operation, all steps are done at once; and a random
 span of them, with the earlier ones done before the run. One of the two runs is then killed.
 DEEPER=N takes N random spans, and tries each case with and without a kill. No run may fail
 or print anything, and the log must have each line once and in order.
+
+With FIRST and LAST, only that span is tried, and no run is killed.
 """
 
 import gzip
@@ -142,7 +144,7 @@ def enter_new_directory() -> None:
     os.chdir("case")
 
 
-def main(way: str, seed: str) -> None:
+def main(way: str, seed: str, *span: str) -> None:
     random.seed(seed)
     os.mkdir("case")
     os.chdir("case")
@@ -154,7 +156,9 @@ def main(way: str, seed: str) -> None:
     while is_reached:
         at, is_reached = at + 1, False
         cases = list(zip([(1, count), random.choice(spans)], random.sample([False, True], 2)))
-        if depth:
+        if span:
+            cases = [((int(span[0]), int(span[1])), False)]
+        elif depth:
             chosen = sorted({(1, count), *random.sample(spans, depth)})
             cases = list(itertools.product(chosen, [False, True]))
         for (first, last), kills in cases:
