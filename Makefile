@@ -148,13 +148,14 @@ $B/%.o: %.c | libraries
 
 $B/lib/page/view.o: lib/page/page.css lib/page/page.js
 
-# A build in an old tree tells the new version and commit, too.
+# A build in an old tree tells the new version and commit, too. Otherwise it writes
+# nothing, as several may run at once.
 $B/lib/base/version.o: OUR_CPPFLAGS += -DRK_VERSION_TEXT='"$(VERSION)"' \
 	-DRK_COMMIT_TEXT='"$(COMMIT)"'
 $B/lib/base/version.o: $B/version
 $B/version: always
-	@mkdir -p $(@D) && echo '$(VERSION) $(COMMIT)' >$@.new
-	@cmp -s $@.new $@ || cp $@.new $@
+	@mkdir -p $(@D)
+	@echo '$(VERSION) $(COMMIT)' | cmp -s - $@ || echo '$(VERSION) $(COMMIT)' >$@
 always:
 
 # An empty library that is linked with what lazy.c loads. It tells that file the
