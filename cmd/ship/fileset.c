@@ -52,6 +52,13 @@ has_infix(const char *base, const char *name)
 		fits("20[0-9][0-9]???*", infix + 1));
 }
 
+/* svlogd, s6-log and multilog name a file by the time of its rotation. */
+static bool
+is_tai64n(const char *name)
+{
+	return name[0] == '@' && fits("@4*.[su]", name);
+}
+
 static enum naming
 judge(const char *base, bool is_pattern, const char *name)
 {
@@ -70,9 +77,8 @@ judge(const char *base, bool is_pattern, const char *name)
 		if (is_number(plain + len, DATE_CHARS))
 			return NAMING_ROTATED;
 	}
-	/* The second form is that of svlogd, s6-log and multilog. */
 	if (has_infix(base, plain) ||
-	    (strcmp(base, "current") == 0 && fits("@4*.[su]", plain)))
+	    (strcmp(base, "current") == 0 && is_tai64n(plain)))
 		return NAMING_ROTATED;
 	/* A file with a dated name may also be rotated by size. */
 	dot = strrchr(plain, '.');
@@ -221,6 +227,11 @@ by_age(const void *x, const void *y)
 
 	if ((a->naming == NAMING_LIVE) != (b->naming == NAMING_LIVE))
 		return a->naming == NAMING_LIVE ? 1 : -1;
+	if (is_tai64n(a->name) != is_tai64n(b->name))
+		return is_tai64n(a->name) ? 1 : -1;
+	/* A processor may finish one file after the last line of the next. */
+	if (is_tai64n(a->name))
+		return strcmp(a->name, b->name);
 	if (a->stamp.mtime_ns != b->stamp.mtime_ns)
 		return a->stamp.mtime_ns < b->stamp.mtime_ns ? -1 : 1;
 	if (has_date(a) != has_date(b))

@@ -473,3 +473,18 @@ load ship
 		[[ $output == *"Try 'raft-ship --help'." ]]
 	done
 }
+
+@test "raft-ship: svlogd's files are shipped in the order of their names, whatever their times" {
+	export LOG=current
+	echo 1 >current
+	ship
+	mv current @400000006b38a35100000001.s
+	echo 4 >@400000006b38a35100000100.u
+	sleep 0.02
+	echo 2 | gzip >@400000006b38a35100000019.s
+	echo 3 | gzip >@400000006b38a3510000001a.s
+	touch -r @*19.s @*1a.s
+	echo 5 >current
+	ship_silently
+	has_shipped '1 2 3 4 5'
+}
