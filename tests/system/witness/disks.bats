@@ -71,6 +71,8 @@ teardown() {
 	[[ $status = [567] ]]
 	wait_for status_says 'disk full'
 	raft-cluster restart 2
+	# The leader refuses entries until it has heard from that member.
+	wait_for raft-append unacknowledged
 	serves
 	raft-cluster kill 3
 	umount "$dir"
