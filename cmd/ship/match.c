@@ -26,6 +26,7 @@ struct match {
 	bool may_have_rotated;
 	bool has_new_file; /* Other than FILE. */
 	bool waits;
+	bool has_gap; /* An archive is unfinished, and its source unknown. */
 };
 
 enum rk_code
@@ -446,7 +447,7 @@ skip_unreadable(struct match *m, struct file *f)
 
 	if ((f->error == EBADMSG || f->stamp.size_bytes == 0) &&
 	    !is_settled(f)) {
-		m->waits = true;
+		m->waits = m->has_gap = true;
 		return;
 	}
 	if (!is_old(m, f))
@@ -498,7 +499,9 @@ add_new_files(struct match *m)
 	m->may_have_rotated = p == NULL || p->file == NULL ||
 			      p->file != m->l->live ||
 			      (!has_bytes(p) && !is_unchanged(p, p->file));
-	for (i = 0; i < m->l->count; i++) {
+	/* Files after a gap get no position. So they stay in order, and the
+	 * next pass learns the names again. */
+	for (i = 0; i < m->l->count && !m->has_gap; i++) {
 		struct file *f = m->l->by_age[i];
 
 		if (f->position != NULL || f->naming == NAMING_OTHER)
@@ -597,7 +600,7 @@ commit(const struct match *m)
 			    : p->head_len > 0 && p->absence <= ABSENCE_MOST)
 			kept[count++] = own_copy(*p);
 	}
-	if (live != NULL) {
+	if (live != NULL && live->position != NULL) {
 		kept[count++] = own_copy(*live->position);
 		s->head_len = live->head_len;
 		memcpy(s->head, live->head, live->head_len);

@@ -488,3 +488,17 @@ load ship
 	ship_silently
 	has_shipped '1 2 3 4 5'
 }
+
+@test "raft-ship: newer files wait for an unfinished archive of a file that no run has seen" {
+	echo 1 >app.log
+	ship
+	gzip <app.log >old-1.gz
+	rm app.log
+	sleep 0.02
+	echo 2 | gzip | head -c 10 >old-2.gz
+	echo 3 >app.log
+	ship_silently
+	echo 2 | gzip >old-2.gz
+	ship_silently
+	has_shipped '1 2 3'
+}

@@ -37,6 +37,10 @@ is_safe() { # WAY [FIRST LAST]
 	is_safe logback
 }
 
+@test "raft-ship: compressing twice, to unusual names, is safe at any moment" {
+	is_safe logback-twice
+}
+
 @test "raft-ship: an archive that is filled while the files are listed is found" {
 	is_safe logback 4 7
 }

@@ -101,6 +101,12 @@ def prepare(way: str, w: Writer) -> tuple[str, list[Step]]:
         "zstd": [*create, *compress("app.log.1", "app.log.1.zst")],
         "any-name": [move(LOG, "yesterday"), LOG.touch, partial(w.write, "yesterday")],
         "logback": [move(LOG, "app.tmp"), w.write, *compress("app.tmp", dated, False)],
+        "logback-twice": [
+            *[move(LOG, "app.tmp"), w.write, *compress("app.tmp", "old-1.gz", False)],
+            # Between these two, no name tells of the file; see CAVEATS in raft-ship(1).
+            lambda: (LOG.rename("app.tmp"), Path("old-2.gz").touch()),
+            *[w.write, *compress("app.tmp", "old-2.gz", False)],
+        ],
         "copytruncate": [
             *compress("app.log.1", "app.log.1.gz"),
             move("app.log.1.gz", "app.log.2.gz"),
