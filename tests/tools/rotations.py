@@ -18,6 +18,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 from collections.abc import Callable
 from functools import cache, partial
 from pathlib import Path
@@ -72,6 +73,13 @@ def turn(to: str, link: Path | str) -> None:
     os.rename("link.new", link)
 
 
+def begin_second_archive() -> None:
+    """One step, as no name tells of the file in between; see CAVEATS in raft-ship(1)."""
+    LOG.rename("app.tmp")
+    time.sleep(0.02)  # Times of files differ only after some milliseconds.
+    Path("old-2.gz").touch()
+
+
 def prepare(way: str, w: Writer) -> tuple[str, list[Step]]:
     """Make the files of the first run. Returns FILE, and the steps of what follows."""
     if way == "pattern":
@@ -103,9 +111,7 @@ def prepare(way: str, w: Writer) -> tuple[str, list[Step]]:
         "logback": [move(LOG, "app.tmp"), w.write, *compress("app.tmp", dated, False)],
         "logback-twice": [
             *[move(LOG, "app.tmp"), w.write, *compress("app.tmp", "old-1.gz", False)],
-            # Between these two, no name tells of the file; see CAVEATS in raft-ship(1).
-            lambda: (LOG.rename("app.tmp"), Path("old-2.gz").touch()),
-            *[w.write, *compress("app.tmp", "old-2.gz", False)],
+            *[begin_second_archive, w.write, *compress("app.tmp", "old-2.gz", False)],
         ],
         "copytruncate": [
             *compress("app.log.1", "app.log.1.gz"),
