@@ -111,7 +111,7 @@ in_order() { # POINTS
 	point 4 verdict_is_right
 	if [ "$STAY" -ge 80 ]; then
 		sleep_until $((began + CALM))
-		point 5 traces_are_calm $((end - CALM))
+		point 5 traces_are_calm $(((STAY - 60) * SCALE))
 		point 4 verdict_is_right
 	fi
 	sleep_until $((began + end))

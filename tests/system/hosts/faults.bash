@@ -72,7 +72,7 @@ fault_mtu() {
 fault_loss() {
 	narrow 1 100000 100 0 30
 	# Chance decides when such a leader is replaced: see raftkit-limits(7).
-	[ "$LEADER" -ne 1 ] || RESUMED=$((45 * SCALE)) NOTICED=$((60 * SCALE))
+	[ "$LEADER" -ne 1 ] || RESUMED=$((45 * SCALE)) NOTICED=$((60 * SCALE)) CALM=$((90 * SCALE))
 	tolerance_is unsure "$UNREACHED|$(of_member "stalled|$BEHIND|cannot reach")"
 }
 
