@@ -10,6 +10,8 @@
 #include "fuzz.h"
 #include "raftkit.h"
 
+#define ALL_TYPES ((2U << RK_ENTRY_DELETE) - 1)
+
 static bool
 look_at(void *user, const struct rk_entry *entry)
 {
@@ -27,7 +29,7 @@ look_at(void *user, const struct rk_entry *entry)
 static void
 read_all(struct rk_reader *r)
 {
-	struct rk_read what = {.types = 7, .repeats = true};
+	struct rk_read what = {.types = ALL_TYPES, .repeats = true};
 	struct rk_reader_info info;
 	struct rk_meta meta;
 	struct rk_error err;

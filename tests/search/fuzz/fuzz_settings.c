@@ -19,6 +19,21 @@ is_other(void *user, const char *name, const char *value)
 	return strcmp(name, "cluster") == 0;
 }
 
+/* A rule has undefined bytes after its key, so memcmp() cannot compare it. */
+static void
+compare_and_clear(struct keep_rules *a, struct keep_rules *b)
+{
+	size_t i;
+
+	assert(a->count == b->count);
+	for (i = 0; i < a->count; i++) {
+		assert(keep_rules_position(b, &a->items[i]) == i);
+		assert(a->items[i].age_ms == b->items[i].age_ms);
+	}
+	memset(a, 0, sizeof *a);
+	memset(b, 0, sizeof *b);
+}
+
 static void
 check(const struct rk_settings *settings)
 {
@@ -42,6 +57,7 @@ check(const struct rk_settings *settings)
 	assert(node_settings_read(copy, &two, &err) == rc);
 	if (rc == RK_OK) {
 		assert(core_settings_error(&one.core) == NULL);
+		compare_and_clear(&one.keep_rules, &two.keep_rules);
 		/* But for the padding at the end of the core's settings. */
 		assert(memcmp(&one, &two,
 			      offsetof(struct node_settings,
