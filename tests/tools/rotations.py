@@ -110,8 +110,12 @@ def prepare(way: str, w: Writer) -> tuple[str, list[Step]]:
         "any-name": [move(LOG, "yesterday"), LOG.touch, partial(w.write, "yesterday")],
         "logback": [move(LOG, "app.tmp"), w.write, *compress("app.tmp", dated, False)],
         "logback-twice": [
-            *[move(LOG, "app.tmp"), w.write, *compress("app.tmp", "old-1.gz", False)],
-            *[begin_second_archive, w.write, *compress("app.tmp", "old-2.gz", False)],
+            move(LOG, "app.tmp"),
+            w.write,
+            *compress("app.tmp", "old-1.gz", False),
+            begin_second_archive,
+            w.write,
+            *compress("app.tmp", "old-2.gz", False),
         ],
         "copytruncate": [
             *compress("app.log.1", "app.log.1.gz"),
