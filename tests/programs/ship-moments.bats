@@ -37,7 +37,7 @@ is_safe() { # WAY [FIRST LAST]
 	is_safe logback
 }
 
-@test "raft-ship: compressing twice, to unusual names, is safe at any moment" {
+@test "raft-ship: two compressions to unusual names are safe once the second has begun" {
 	is_safe logback-twice
 }
 
