@@ -131,6 +131,17 @@ ran_the_same() {
 	diff <(grep -v '^\$ ' session) printed.log
 }
 
+@test "guide: the check for failed jobs is silent only if the group has none" {
+	local check
+	check=$(sessions man/README.md | sed -n '/--failed/s/^\$ //p')
+	cluster_start 1
+	# The query fails, as the group does not exist. Most scripts lack pipefail.
+	[ -n "$(sh -c "$check")" ]
+	raft-append -k jobs one
+	raft-each -k jobs -g count --drain -- true
+	[ -z "$(sh -c "$check" 2>&1)" ]
+}
+
 @test "readme: it begins a cluster of three hosts as the manual does" {
 	examples '## On three hosts' | grep '^host' >commands
 	grep -q 'raft-setup new' commands
