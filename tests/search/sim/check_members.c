@@ -62,19 +62,28 @@ checks_tried(rk_index index, const struct configuration *configuration)
 		.index = index, .configuration = *configuration};
 }
 
-const struct configuration *
-checks_may_decide(size_t i)
+/* What is applied is known, or was overwritten. */
+static void
+drop_applied(struct checks *c)
 {
-	struct checks *c = world_now()->checks;
 	size_t kept = 0, at;
 
-	/* What is applied is known, or was overwritten. */
 	for (at = 0; at < c->tried_count; at++) {
 		if (c->tried[at].index > c->applied)
 			c->tried[kept++] = c->tried[at];
 	}
 	c->tried_count = kept;
-	if (!c->configuration.index || i > kept)
+}
+
+const struct configuration *
+checks_may_decide(size_t i)
+{
+	struct checks *c = world_now()->checks;
+
+	/* Once for each walk, as the list can be long. */
+	if (i == 0)
+		drop_applied(c);
+	if (!c->configuration.index || i > c->tried_count)
 		return NULL;
 	return i ? &c->tried[i - 1].configuration
 		 : &c->configuration.configuration;
