@@ -162,8 +162,9 @@ net() { # SEED WITH NEMESIS FAILURE
 		'-shared -Wl,-soname,libraftkit.so.0' $BUG_LIB_OBJ
 	link "$dir/tests/net-run" net '' $BUG_NET_OBJ $BUG_LIB_OBJ
 	cp "$BUG_TREE/tests/net-load" "$BUG_TREE/tests/net-clock.so" "$dir/tests"
-	# On a busy machine, the lead may not go where it is sent.
-	for _ in 1 2 3; do
+	# On a busy machine, the lead may not go where it is sent. And a wrong time gets
+	# into the log only by chance, before the majority corrects the leader's clock.
+	for _ in $(seq 10); do
 		LD_LIBRARY_PATH=$(realpath "$dir/lib") B=$BUG_TREE \
 			RAFTKIT_TESTS=$(realpath "$dir/tests") sh tests/search/net/history.sh \
 			--seed="$1" --with="$2" --nemesis="$3" >"$dir/out"
