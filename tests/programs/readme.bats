@@ -139,7 +139,7 @@ ran_the_same() {
 	[ -n "$(sh -c "$check")" ]
 	raft-append -k jobs one
 	raft-each -k jobs -g count --drain -- true
-	[ -z "$(sh -c "$check" 2>&1)" ]
+	prints_nothing sh -c "$check"
 }
 
 @test "readme: it begins a cluster of three hosts as the manual does" {
