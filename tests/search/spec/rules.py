@@ -6,6 +6,7 @@ etcd-io/raft, if it is there. The others name the section of Raft's thesis
 `c` is the cluster, `i` the member that acts, and `m` a message.
 """
 
+import copy
 import functools
 import math
 
@@ -104,6 +105,17 @@ def begins_at_snapshot_of_another(c, i, new, log):
     )
 
 
+def has_applied_part(i: Member, effects: dict, new: dict, log: Log) -> bool:
+    """A member may apply entries before they are on its disk. If their write is
+    torn, the repair takes them from the history, so the log ends within that write."""
+    append = effects["persist"].get("append")
+    if not append or not append["from"] <= log.last <= i.handed:
+        return False
+    disk = copy.deepcopy(i.disk)
+    disk.log.cut(log.last + 1)
+    return bool(holds(disk, new, log))
+
+
 @action(TLA)
 def Restart(c, i, new):
     log = log_of(new)
@@ -117,7 +129,10 @@ def Restart(c, i, new):
             f"it starts with term {new['term']}, vote {new['vote']} and a log to "
             f"{log.last} of term {log.last_term}, which was not on its disk",
         )
-        i.disk.write(i.writes.popleft()[1])
+        effects = i.writes.popleft()[1]
+        i.disk.write(effects)
+        if has_applied_part(i, effects, new, log):
+            return
 
 
 @action("raftkit")

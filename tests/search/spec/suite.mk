@@ -7,6 +7,7 @@ check-spec:
 
 check-spec-now: all tools $B/tests/sim-run
 	@$(RUN_TESTS) --comments \
-		tests/search/spec/test_rules.py tests/search/spec/run.sh
+		tests/search/spec/test_rules.py tests/search/spec/test_torn_write.py \
+		tests/search/spec/run.sh
 
 .PHONY: check-spec check-spec-now
