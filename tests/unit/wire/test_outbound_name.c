@@ -206,6 +206,7 @@ silent_name_server_holds_nobody_up(void **state)
 	uint64_t began_ms = clock_now_ms();
 
 	begin(out, "http://silent.test:1", *state != NULL, &r);
+	assert_true(clock_now_ms() - began_ms < SILENT_MS / 2);
 	while (r.ended < 1)
 		outbound_wait(out, 1000);
 	assert_int_equal(r.last, OUTBOUND_UNREACHABLE);
