@@ -312,15 +312,22 @@ start_busy_worker() {
 }
 
 @test "waiting: a try that fails again takes four requests" {
-	local before began
+	local began seconds
+	# The status, the lease, the position, new jobs, and changes of the records.
+	local periodic='/v1/status|[?]renew|%40each/g[?&]|from=[0-9]+&type|/v1/log.*key=%40'
+	needs_strace
 	seq 40 | add
 	postpone 40 1h
 	raft-each -g g --waiting --retry
-	before=$(requests) began=$SECONDS
-	start_worker --tries=10 --backoff=1h -- sh -c 'sleep 0.11; exit 1' 2>again
+	began=$SECONDS
+	strace -D -f -s 100 -o calls -e trace=sendto,sendmsg raft-each -g g -k jobs \
+		--tries=10 --backoff=1h -- sh -c 'sleep 0.11; exit 1' 2>again 3>&- &
 	wait_for has_lines 40 again
-	# A worker also joins, renews its lease, and looks for changes each second.
-	[ $(($(requests) - before)) -le $((4 * 40 + 20 + 6 * (SECONDS - began + 1))) ]
+	grep -oE ' /v1/[^ "]*' calls >paths
+	seconds=$((SECONDS - began + 1))
+	[ "$(grep -cE "$periodic" paths)" -le $((9 * seconds)) ]
+	# A worker also joins, and reads its own key and the workers at most once a second.
+	[ "$(grep -cvE "$periodic" paths)" -le $((4 * 40 + 20 + 2 * seconds)) ]
 }
 
 @test "waiting: a job that is not due is no stall, but one that is due is" {
