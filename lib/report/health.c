@@ -148,6 +148,12 @@ find_no_space(struct node *n, char *text)
 }
 
 static const char *
+find_files_lost(struct node *n, char *text)
+{
+	return lost_files_warning(n, text, HEALTH_TEXT_BYTES);
+}
+
+static const char *
 find_inodes(struct node *n, char *text)
 {
 	if (!n->fullness.lacks_inodes)
@@ -336,6 +342,7 @@ const struct health_check health_checks[] = {
 	/* No error, as the leader itself may be sound. */
 	{"no-space", STATUS_DISK_WARNING, find_no_space},
 	{"disk-filling", STATUS_DISK_WARNING, find_disk_filling},
+	{"files-lost", STATUS_FILES_WARNING, find_files_lost},
 	{"inodes", STATUS_FILES_WARNING, find_inodes},
 	{"no-hard-links", STATUS_FILES_WARNING, find_no_links},
 	{"key-limits", STATUS_KEYS_WARNING, find_key_limits},

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/error.h"
 #include "base/mem.h"
 #include "members/members.h"
 #include "node/reply.h"
@@ -212,6 +213,7 @@ snapshot_clear_forgotten(struct node *n)
 struct take_job {
 	struct snapshot_header header;
 	struct history_files parts; /* The files that are not synced yet. */
+	bool is_split;              /* They are in DIR/history. */
 	const bool *is_lost; /* Some of the history could not be written. */
 	uint64_t synced_before;
 	struct sums sums;
@@ -237,6 +239,12 @@ run_take(void *job, const char *dir, struct rk_error *err)
 	if (writeback_finish(t->is_lost, &t->parts, t->synced_before, err))
 		return err->code;
 	t->synced = true;
+	/* A snapshot lets the log drop its entries. So none is taken of lines
+	 * that the next start would not find. */
+	if (history_files_are_displaced(dir, &t->parts, t->is_split))
+		return error_set(err, RK_FAILED,
+				 "take a snapshot: history files were deleted "
+				 "or replaced; see raft-status");
 	/* Save the checksums first: they are valid for the previous snapshot,
 	 * too. Without them the next startup reads the history. */
 	(void)!snapshot_sums_save(dir, &t->sums, &ignored);
@@ -383,11 +391,11 @@ describe_wanted(struct node *n)
 	if (machine_is_pending(n->machine) || erase_is_due(n) ||
 	    machine_applied(n->machine) != status.applied)
 		return;
-	/* The same snapshot is retaken only if older files could not be
-	 * removed. A snapshot with a later beginning must wait for the next
-	 * entry. */
+	/* The same snapshot is retaken only if its files are lost, or older
+	 * files could not be removed. A snapshot with a later beginning must
+	 * wait for the next entry. */
 	if (status.applied == status.snapshot.last.index &&
-	    !reclaim_repeats_snapshot(n)) {
+	    !lost_files_include_snapshot(n) && !reclaim_repeats_snapshot(n)) {
 		answer_at_once(n);
 		s->wanted = s->urgent = reclaim_needs_snapshot(n);
 		return;
@@ -435,6 +443,7 @@ take(struct node *n)
 	t.flush_err.code = history_flush(history, &t.flush_err);
 	if (!t.flush_err.code && t.header.begin.index > 1)
 		t.flush_err.code = split(n, &t.flush_err);
+	t.is_split = history_is_split(history);
 	history_sums(history, snapshot_end(&s->due),
 		     snapshot_end_crc32c(&s->due), &t.sums);
 	t.keeps_all = history_is_unread(history) || scrub_lacks_space(n);

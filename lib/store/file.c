@@ -302,13 +302,89 @@ file_sync_and_drop(int fd, struct rk_error *err)
 
 /* fstat() would also ask for the times. From Linux 6.13 on, the next write then
  * has to update them in the inode. */
-bool
-file_is_deleted(int fd)
+static bool
+identify(int fd, const char *path, struct statx *x)
 {
-	struct statx x = {0}; /* The memory sanitizer misses the call. */
+	*x = (struct statx){0}; /* The memory sanitizer misses the call. */
+	errno = 0;
+	return statx(fd, path, AT_EMPTY_PATH, STATX_INO | STATX_NLINK, x) ==
+		       0 &&
+	       (x->stx_mask & STATX_INO) != 0;
+}
 
-	return statx(fd, "", AT_EMPTY_PATH, STATX_NLINK, &x) == 0 &&
-	       (x.stx_mask & STATX_NLINK) != 0 && x.stx_nlink == 0;
+/* What a path leads to, compared with an open file. */
+enum target { TARGET_SAME, TARGET_OTHER, TARGET_NONE, TARGET_UNKNOWN };
+
+static enum target
+target_of(const char *path, const struct statx *file)
+{
+	struct statx x;
+
+	if (!identify(AT_FDCWD, path, &x))
+		return errno == ENOENT || errno == ENOTDIR ? TARGET_NONE
+							   : TARGET_UNKNOWN;
+	if (x.stx_ino != file->stx_ino ||
+	    x.stx_dev_major != file->stx_dev_major ||
+	    x.stx_dev_minor != file->stx_dev_minor)
+		return TARGET_OTHER;
+	return TARGET_SAME;
+}
+
+/* Follow the path that the kernel now has for `fd`. That path changes with a
+ * rename. It leads nowhere if the file was unlinked, even while another hard
+ * link remains, or if a mount hides the file. */
+static enum target
+target_of_descriptor(int fd, const struct statx *file)
+{
+	struct path now = {""};
+
+	if (readlink(path_printf("/proc/self/fd/%d", fd).text, now.text,
+		     sizeof now.text - 1) < 0)
+		return TARGET_UNKNOWN;
+	return target_of(now.text, file);
+}
+
+bool
+file_exists(const char *path)
+{
+	struct statx x;
+
+	return identify(AT_FDCWD, path, &x);
+}
+
+bool
+file_is_displaced(int fd, const char *dir, const char *path)
+{
+	struct statx file;
+	enum target target;
+
+	if (!identify(fd, "", &file))
+		return false;
+	target = target_of(path, &file);
+	if (target == TARGET_SAME || target == TARGET_OTHER)
+		return target == TARGET_OTHER;
+	target = target_of_descriptor(fd, &file);
+	/* Links are counted only as a last resort: some FUSE file systems
+	 * report 0 links for every file. */
+	if (target == TARGET_UNKNOWN)
+		return (file.stx_mask & STATX_NLINK) != 0 &&
+		       file.stx_nlink == 0;
+	if (target != TARGET_SAME)
+		return true;
+	/* The file was renamed. `path` is tried again, as the rename may have
+	 * been undone meanwhile. */
+	return file_exists(dir) && target_of(path, &file) != TARGET_SAME;
+}
+
+char *
+file_absolute_path(const char *path)
+{
+	struct path here = {""};
+
+	if (path[0] == '/' || getcwd(here.text, sizeof here.text) == NULL ||
+	    !file_exists(here.text))
+		return mem_strdup(path);
+	return file_path(here.text, path);
 }
 
 enum rk_code

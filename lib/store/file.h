@@ -102,8 +102,19 @@ RK_CHECKED enum rk_code file_sync_dir(const char *path, struct rk_error *err);
  * reached the disk. Later reads come from the disk. */
 RK_CHECKED enum rk_code file_sync_and_drop(int fd, struct rk_error *err);
 
-/* Whether the open file is known to have no name left. */
-bool file_is_deleted(int fd);
+/* Whether the open file `fd` is known to be gone from `path`, which is below
+ * the data directory `dir`: it was deleted, replaced, moved, or hidden by a
+ * mount. A rename of `dir` as a whole does not count while nothing else has
+ * that name, as no start could open an outdated copy. */
+bool file_is_displaced(int fd, const char *dir, const char *path);
+
+/* Whether anything is known to exist at `path`, following links. */
+bool file_exists(const char *path);
+
+/* `path` with the working directory before it; unchanged if it is absolute, or
+ * if this user cannot reach that directory by its name. The caller frees the
+ * result with mem_free(). */
+char *file_absolute_path(const char *path);
 
 RK_CHECKED enum rk_code file_size(int fd, uint64_t *size, struct rk_error *err);
 RK_CHECKED enum rk_code file_truncate(int fd, uint64_t size,

@@ -465,6 +465,43 @@ history_files_add(const char *dir, rk_index index, uint64_t offset, int *fd,
 			 err);
 }
 
+/* The path of the file that starts at `offset`. If there is none, the result is
+ * a name that no file has. */
+static struct path
+path_for_offset(const char *dir, const struct files *files, uint64_t offset)
+{
+	size_t i;
+
+	for (i = 0; i < files->count; i++) {
+		if (files->items[i].offset == offset)
+			return path_of(files, i);
+	}
+	return path_at(dir, 0, offset);
+}
+
+bool
+history_files_are_displaced(const char *dir, const struct history_files *parts,
+			    bool is_split)
+{
+	bool is_displaced = false;
+	struct rk_error ignored;
+	struct files files;
+	size_t i;
+
+	if (!is_split)
+		return file_is_displaced(parts_last(parts)->fd, dir,
+					 history_first_path(dir).text);
+	if (list(dir, &files, &ignored))
+		return false;
+	for (i = 0; i < parts->count && !is_displaced; i++)
+		is_displaced = file_is_displaced(
+			parts->items[i].fd, dir,
+			path_for_offset(dir, &files, parts->items[i].from)
+				.text);
+	mem_free(files.items);
+	return is_displaced;
+}
+
 enum rk_code
 history_files_sync(const char *dir, struct rk_error *err)
 {

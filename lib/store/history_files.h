@@ -104,6 +104,12 @@ RK_CHECKED enum rk_code history_files_add(const char *dir, rk_index index,
 					  uint64_t offset, int *fd,
 					  struct rk_error *err);
 
+/* Whether one of the open files `parts` was deleted or replaced, so that the
+ * next start would not find it. `is_split`: they belong into DIR/history. */
+bool history_files_are_displaced(const char *dir,
+				 const struct history_files *parts,
+				 bool is_split);
+
 /* Sync DIR/history and DIR. */
 RK_CHECKED enum rk_code history_files_sync(const char *dir,
 					   struct rk_error *err);

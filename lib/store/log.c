@@ -33,6 +33,7 @@ log_writer_new(const char *dir, const struct identity *id,
 
 	assert(options->segment_bytes > SEGMENT_HEAD_BYTES);
 	log->log_dir = file_path(dir, LOG_DIR_NAME);
+	log->absolute_dir = file_absolute_path(dir);
 	log->options = *options;
 	log->cluster = log_cluster_number(id);
 	log->node = id->node;
@@ -377,13 +378,21 @@ keep_block(struct log *log, struct slice batch)
 enum rk_code
 log_check_linked(const struct log *log, struct rk_error *err)
 {
-	if (log->fd < 0 || !file_is_deleted(log->fd))
+	struct path path;
+
+	/* The segment that a repair writes gets its name when it is whole. */
+	if (log->fd < 0 || log->name[0] == '\0')
 		return RK_OK;
-	return error_set(err, RK_CORRUPT,
-			 "%s/%s was deleted while the member ran, as by a move "
-			 "to another disk; a copy lacks the entries that came "
-			 "after it: see raftkit-operations(7)",
-			 log->log_dir, log->name);
+	path = path_printf("%s/" LOG_DIR_NAME "/%s", log->absolute_dir,
+			   log->name);
+	if (!file_is_displaced(log->fd, log->absolute_dir, path.text))
+		return RK_OK;
+	return error_set(
+		err, RK_CORRUPT,
+		"%s/%s was deleted or replaced while the member ran, "
+		"as by a move to another disk; a copy lacks the "
+		"entries that came after it: see raftkit-operations(7)",
+		log->log_dir, log->name);
 }
 
 /* Write and sync the batch that begins at `from` in the buffer. */
@@ -595,5 +604,6 @@ log_close(struct log *log)
 	file_close(log->fd);
 	bytes_close(&log->buffer);
 	mem_free(log->log_dir);
+	mem_free(log->absolute_dir);
 	mem_free(log);
 }

@@ -123,8 +123,8 @@ RK_CHECKED enum rk_code log_open(const char *dir, const struct identity *id,
  * log_wants_proof()), it is written now. */
 void log_close(struct log *log);
 
-/* RK_CORRUPT if the open segment was deleted, so that a restart would not find
- * what is written to it. log_write() checks this itself. */
+/* RK_CORRUPT if the open segment was deleted or replaced, so that a restart
+ * would not find what is written to it. log_write() checks this itself. */
 RK_CHECKED enum rk_code log_check_linked(const struct log *log,
 					 struct rk_error *err);
 

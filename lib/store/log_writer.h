@@ -38,6 +38,9 @@
 
 struct log {
 	char *log_dir; /* DIR/log. */
+	/* DIR as the next start will find it. A relative path would follow the
+	 * working directory when that is renamed. */
+	char *absolute_dir;
 	struct log_options options;
 	uint64_t cluster;
 	rk_id node;

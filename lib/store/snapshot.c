@@ -76,6 +76,18 @@ verify(const struct history_files *p, const struct snapshot_header *h,
 	return verify(p, h, sums, err);
 }
 
+bool
+snapshot_is_missing(const char *dir, struct log_end last, bool has_data)
+{
+	struct rk_error ignored;
+	enum rk_code rc =
+		file_find(snapshot_path(dir, last, ".json").text, &ignored);
+
+	if (!rc && has_data)
+		rc = file_find(snapshot_data_path(dir, last).text, &ignored);
+	return rc == RK_ABSENT && file_exists(dir);
+}
+
 enum rk_code
 snapshot_open(const char *dir, const struct snapshot_header *h,
 	      enum file_mode mode, struct history_files *parts,

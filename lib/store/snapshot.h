@@ -157,6 +157,11 @@ RK_CHECKED enum rk_code snapshot_list(const char *dir,
 				      size_t *count, struct rk_error *err);
 void snapshot_list_free(struct snapshot_header *headers, size_t count);
 
+/* Whether the header of the snapshot `last` is known to be missing, or its
+ * .data file if it `has_data`. False if `dir` itself is gone, as after a
+ * rename. */
+bool snapshot_is_missing(const char *dir, struct log_end last, bool has_data);
+
 /* The path of a snapshot's payload. */
 struct path snapshot_data_path(const char *dir, struct log_end last);
 

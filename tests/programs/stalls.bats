@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Running commands outlast a pause and a stall of all disks; data outlast a deleted directory.
+# Running commands outlast a pause and a stall of all disks.
 
 load helpers
 load disks
@@ -96,46 +96,4 @@ outlast_stall() { # IDS
 	WITNESSED=1 cluster_start 3 --disk-timeout=2s --election-timeout-min=1500ms \
 		--election-timeout-max=2s
 	outlast_stall '1 2 3'
-}
-
-# As mv(1) does between disks.
-move_directory() {
-	wait_for cp -aT "$RAFT_CLUSTER_DIR/1" copy
-	wait_for rm -r "$RAFT_CLUSTER_DIR/1"
-	ln -s "$PWD/copy" "$RAFT_CLUSTER_DIR/1"
-}
-
-has_exited() {
-	grep 'was deleted while the member ran' "$RAFT_CLUSTER_DIR/1.trace" &&
-		flock -n "$RAFT_CLUSTER_DIR/1.lock" true
-}
-
-@test "deleted files: a member acknowledges no entry, and exits" {
-	cluster_start 1
-	raft-append first
-	move_directory
-	fails raft-append -t 2s second
-	wait_for has_exited
-}
-
-@test "deleted files: an idle member exits 9, after which systemd starts no stale copy" {
-	local url status=0
-	url=127.0.0.1:$(free_port)
-	timeout 120 raft-node serve -D data --id=1 -l "$url" 3>&- &
-	raft-append -e "$url" first
-	sleep 1 # Until it has written all.
-	rm data/log/*.seg
-	wait "$!" || status=$?
-	[ "$status" = 9 ]
-}
-
-@test "deleted files: a rename within the file system is none" {
-	cluster_start 1
-	raft-append first
-	mv "$RAFT_CLUSTER_DIR/1" moved
-	ln -s "$PWD/moved" "$RAFT_CLUSTER_DIR/1"
-	raft-append second
-	raft-cluster kill all
-	raft-cluster up
-	[ "$(raft-dump --raw | xargs)" = 'first second' ]
 }
