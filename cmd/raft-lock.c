@@ -199,6 +199,7 @@ print_holder(struct cmd_hold *h)
 {
 	struct rk_key_value value;
 	struct rk_error ignored;
+	struct cmd_message m;
 
 	cmd_hold_set_deadline(h, cmd_boot_ms() + HOLDER_MS);
 	if (rk_client_key_get(h->lease.client, h->lease.key, RK_LEADER, 0, 0,
@@ -207,10 +208,11 @@ print_holder(struct cmd_hold *h)
 		return;
 	}
 	cmd_progress_end();
-	cmd_print_lead(h->cmd, LOG_WARNING);
-	fputs("the lock is taken by ", stderr);
-	cmd_print_escaped(stderr, value.data, value.len);
-	fputc('\n', stderr);
+	cmd_message_begin(&m, h->cmd, LOG_WARNING);
+	fputs("the lock is taken by ", m.to);
+	cmd_print_escaped(m.to, value.data, value.len);
+	fputc('\n', m.to);
+	cmd_message_end(&m);
 }
 
 /* Wait until no other program of this host uses the lock with --until-back, and

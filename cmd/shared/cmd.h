@@ -102,9 +102,20 @@ void cmd_add_patience(const struct cmd *c, struct rk_error *err);
  * for a shell, each after a blank; or "". */
 const char *cmd_given_options(void);
 
-/* Begin a message on standard error, usually with the program's name.
- * `priority` is one of <syslog.h>, for the journal. */
-void cmd_print_lead(const struct cmd *c, int priority);
+/* A message for standard error. It is collected in memory and written at once,
+ * so that it does not mix with the messages of other programs. */
+struct cmd_message {
+	FILE *to; /* Print the text to this. */
+	char *text;
+	size_t len;
+};
+
+/* Begin a message, usually with the program's name. `priority` is one of
+ * <syslog.h>, for the journal. */
+void cmd_message_begin(struct cmd_message *m, const struct cmd *c,
+		       int priority);
+/* Write the message, and release it. */
+void cmd_message_end(struct cmd_message *m);
 
 /* Report an error in the command line with a way on (guess.h), and exit with
  * status 2. */
@@ -127,6 +138,8 @@ uint64_t cmd_time_ms(const struct cmd *c, const char *what, const char *text);
 uint64_t cmd_future_ms(const struct cmd *c, const char *what, const char *text);
 uint64_t cmd_size(const struct cmd *c, const char *what, const char *text,
 		  uint64_t min, uint64_t max);
+/* Exit if `key`, the value of -k, is one of raftkit's own. */
+void cmd_refuse_reserved_key(const struct cmd *c, const char *key);
 
 /* Whether any field of `tls` is set, so that a client uses TLS. */
 bool cmd_is_encrypted(const struct rk_tls *tls);

@@ -586,7 +586,7 @@ collect_options(struct option_set *o, const struct cmd_spec *spec)
 
 /* Finish the message; `option` is one that is unknown, or "". */
 _Noreturn static void
-exit_usage(const struct cmd *c, const char *option)
+exit_usage(const struct cmd *c, struct cmd_message *m, const char *option)
 {
 	struct option_set o;
 	char *help = NULL;
@@ -598,24 +598,26 @@ exit_usage(const struct cmd *c, const char *option)
 		print_help(to, c->spec, &o, true);
 		fclose(to);
 	}
-	guess_explain(stderr, help != NULL ? help : "", option);
+	guess_explain(m->to, help != NULL ? help : "", option);
 	free(help);
-	fprintf(stderr, "%sTry '%s --help'.\n",
+	fprintf(m->to, "%sTry '%s --help'.\n",
 		journal_prefix(STDERR_FILENO, LOG_ERR), c->spec->name);
+	cmd_message_end(m);
 	exit(c->spec->failure != 0 ? c->spec->failure : RK_USAGE);
 }
 
 void
 cmd_usage(const struct cmd *c, const char *format, ...)
 {
+	struct cmd_message m;
 	va_list args;
 
 	fflush(stdout);
-	cmd_print_lead(c, LOG_ERR);
+	cmd_message_begin(&m, c, LOG_ERR);
 	va_start(args, format);
-	vfprintf(stderr, format, args);
+	vfprintf(m.to, format, args);
 	va_end(args);
-	exit_usage(c, "");
+	exit_usage(c, &m, "");
 }
 
 static const char *
@@ -661,6 +663,7 @@ _Noreturn static void
 refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 {
 	const bool is_long = strncmp(word, "--", 2) == 0;
+	struct cmd_message m;
 	const char *hint;
 	char name[NAME_BYTES];
 
@@ -673,9 +676,9 @@ refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 	if (hint != NULL)
 		cmd_usage(c, "unknown option %s; %s", name, hint);
 	refuse_ambiguous(c, o, word);
-	cmd_print_lead(c, LOG_ERR);
-	fprintf(stderr, "unknown option %s%s", name, data_hint(c));
-	exit_usage(c, name);
+	cmd_message_begin(&m, c, LOG_ERR);
+	fprintf(m.to, "unknown option %s%s", name, data_hint(c));
+	exit_usage(c, &m, name);
 }
 
 /* ---- handling options ---- */

@@ -191,17 +191,36 @@ cmd_print_escaped(FILE *to, const void *data, size_t len)
 	return width;
 }
 
-void
-cmd_print_lead(const struct cmd *c, int priority)
+static void
+begin_message(struct cmd_message *m)
 {
-	fputs(journal_prefix(STDERR_FILENO, priority), stderr);
+	*m = (struct cmd_message){.text = NULL};
+	m->to = open_memstream(&m->text, &m->len);
+	if (m->to == NULL)
+		abort();
+}
+
+void
+cmd_message_begin(struct cmd_message *m, const struct cmd *c, int priority)
+{
+	begin_message(m);
+	fputs(journal_prefix(STDERR_FILENO, priority), m->to);
 	if (!journal_adds_name(STDERR_FILENO))
-		fprintf(stderr, "%s: ", c->spec->name);
+		fprintf(m->to, "%s: ", c->spec->name);
+}
+
+void
+cmd_message_end(struct cmd_message *m)
+{
+	if (fclose(m->to) != 0)
+		abort();
+	fwrite(m->text, 1, m->len, stderr);
+	free(m->text);
 }
 
 /* A message may quote a key or a value, which must not control the terminal. */
 static void
-print_message(int priority, const char *text)
+print_message(FILE *to, int priority, const char *text)
 {
 	const unsigned char *p = (const unsigned char *)text;
 	size_t len = strlen(text), at = 0, size;
@@ -215,30 +234,32 @@ print_message(int priority, const char *text)
 			at += size;
 			continue;
 		}
-		fwrite(p, 1, at, stderr);
+		fwrite(p, 1, at, to);
 		if (p[at] == '\n')
-			fprintf(stderr, "\n%s",
+			fprintf(to, "\n%s",
 				journal_prefix(STDERR_FILENO, priority));
 		else
-			cmd_print_escaped(stderr, p + at, size);
+			cmd_print_escaped(to, p + at, size);
 		p += at + size;
 		len -= at + size;
 		at = 0;
 	}
-	fprintf(stderr, "%s\n", (const char *)p);
+	fprintf(to, "%s\n", (const char *)p);
 }
 
 static void __attribute__((format(printf, 3, 0)))
 print_line(const struct cmd *c, int priority, const char *format, va_list args)
 {
+	struct cmd_message m;
 	char *text;
 
 	if (vasprintf(&text, format, args) < 0)
 		abort();
 	/* Keeps output and messages in order on a terminal. */
 	(void)cmd_flush();
-	cmd_print_lead(c, priority);
-	print_message(priority, text);
+	cmd_message_begin(&m, c, priority);
+	print_message(m.to, priority, text);
+	cmd_message_end(&m);
 	free(text);
 }
 
@@ -311,27 +332,27 @@ cmd_print_bar(double width)
 }
 
 static void
-print_problem(const struct cmd *c, const struct rk_error *err,
+print_problem(FILE *to, const struct cmd *c, const struct rk_error *err,
 	      const char *outcome)
 {
 	const bool may_repeat =
 		!c->would_repeat &&
 		(err->code == RK_UNREACHABLE || err->code == RK_NO_LEADER);
 
-	fprintf(stderr, "{\"type\":\"/v1/problems/%s%s\",\"exit\":%d,",
+	fprintf(to, "{\"type\":\"/v1/problems/%s%s\",\"exit\":%d,",
 		err->code == RK_UNKNOWN ? "outcome-" : "",
 		rk_code_name(err->code), err->code);
-	fprintf(stderr, "\"detail\":");
-	cmd_print_json_text(stderr, err->text);
-	fprintf(stderr, ",\"outcome\":\"%s\",\"retryable\":%s", outcome,
+	fprintf(to, "\"detail\":");
+	cmd_print_json_text(to, err->text);
+	fprintf(to, ",\"outcome\":\"%s\",\"retryable\":%s", outcome,
 		may_repeat ? "true" : "false");
 	if (c->unconfirmed > 0)
-		fprintf(stderr, ",\"unconfirmed\":%" PRIu64, c->unconfirmed);
+		fprintf(to, ",\"unconfirmed\":%" PRIu64, c->unconfirmed);
 	if (err->hint[0] != '\0') {
-		fprintf(stderr, ",\"hint\":");
-		cmd_print_json_text(stderr, err->hint);
+		fprintf(to, ",\"hint\":");
+		cmd_print_json_text(to, err->hint);
 	}
-	fprintf(stderr, "}\n");
+	fprintf(to, "}\n");
 }
 
 /* Whether the hint has a command that talks to the cluster. */
@@ -356,24 +377,28 @@ print_error(const struct cmd *c, const struct rk_error *err,
 	    const char *outcome)
 {
 	const char *prefix = journal_prefix(STDERR_FILENO, LOG_ERR);
+	struct cmd_message m;
 
 	if (c->json) {
-		fputs(prefix, stderr);
-		print_problem(c, err, outcome);
+		begin_message(&m);
+		fputs(prefix, m.to);
+		print_problem(m.to, c, err, outcome);
+		cmd_message_end(&m);
 		return;
 	}
-	cmd_print_lead(c, LOG_ERR);
-	print_message(LOG_ERR, err->text);
+	cmd_message_begin(&m, c, LOG_ERR);
+	print_message(m.to, LOG_ERR, err->text);
 	if (err->hint[0] != '\0') {
-		fprintf(stderr, "%s  ", prefix);
-		print_message(LOG_ERR, err->hint);
+		fprintf(m.to, "%s  ", prefix);
+		print_message(m.to, LOG_ERR, err->hint);
 	}
 	/* Without them it would go to another cluster, or in clear text. */
 	if (suggests_client(err->hint) && cmd_given_options()[0] != '\0') {
-		fprintf(stderr,
+		fprintf(m.to,
 			"%s  give that command the same options:", prefix);
-		print_message(LOG_ERR, cmd_given_options());
+		print_message(m.to, LOG_ERR, cmd_given_options());
 	}
+	cmd_message_end(&m);
 }
 
 void

@@ -27,8 +27,8 @@ warn() { # MESSAGE
 
 # The way on is that of all programs; see guess.h.
 usage_error() { # MESSAGE [UNKNOWN_OPTION]
-	error "$1$(raft-append --explain-usage "$usage$newline" "${2-}")"
-	printf '%s\n' "Try '$program --help'." >&2
+	way_on=$(raft-append --explain-usage "$usage$newline" "${2-}") || true
+	error "$1$way_on${newline}Try '$program --help'."
 	exit 2
 }
 
@@ -37,8 +37,7 @@ unknown_option() { # WORD
 }
 
 fail() { # STATUS MESSAGE [HINT]
-	error "$2"
-	[ $# -lt 3 ] || printf '  %s\n' "$3" >&2
+	error "$2${3+$newline  $3}"
 	exit "$1"
 }
 

@@ -242,3 +242,13 @@ cmd_size(const struct cmd *c, const char *what, const char *text, uint64_t min,
 {
 	return within(c, what, quantity(c, what, RK_SIZE, text), min, max);
 }
+
+void
+cmd_refuse_reserved_key(const struct cmd *c, const char *key)
+{
+	if (key[0] == '@')
+		cmd_usage(c,
+			  "-k: '%s' begins with @, which is reserved for "
+			  "raftkit's own programs",
+			  key);
+}

@@ -100,3 +100,19 @@ on_terminal() { # COMMAND
 	run -2 raft-append -J <<<'{"key":"a//b","data":"x"}'
 	[[ $output == *'correct the key'* && $output != *'needs data'* ]]
 }
+
+# COMMAND fails, and writes its whole message with one call.
+writes_once() { # COMMAND [ARG...]
+	fails strace -f -qq -e trace=write,writev -e signal=none -o calls "$@" 2>said || return
+	[ -s said ] && [ "$(grep -cE 'writev?\(2,' calls)" = 1 ]
+}
+
+@test "notes: a message takes one write, so those of parallel programs do not mix" {
+	needs_strace
+	writes_once raft-append -e unix:nobody -t 100ms x
+	writes_once raft-dump -J -e unix:nobody -t 100ms
+	writes_once raft-dump --no-such-option
+	writes_once raft-lock --ttl=never name true
+	writes_once raft-lock name -- raft-lock name true
+	writes_once raft-lock name -- env -u RAFT_IF raft-lock --no-wait name true
+}
