@@ -16,6 +16,7 @@
 #include "records/date.h"
 #include "shared/batch.h"
 #include "shared/cmd.h"
+#include "shared/conditions.h"
 #include "shared/hints.h"
 #include "shared/progress.h"
 
@@ -163,25 +164,13 @@ enum {
 
 struct keyed {
 	struct rk_keyed keyed;
-	char *only_if;   /* The conditions; keyed.only_if points to them. */
-	bool has_if;     /* --if was given. */
+	struct conditions conditions; /* keyed.only_if points to them. */
+	bool has_if;                  /* --if was given. */
 	bool is_single;  /* --if=INDEX: only a single entry makes sense. */
-	bool is_fenced;  /* RAFT_IF has conditions. */
 	bool is_delayed; /* `later` applies. */
 	struct rk_later later;
 	int removal; /* OPTION_DELETE or OPTION_CANCEL; 0: append. */
 };
-
-#define FENCE "RAFT_IF"
-
-/* The cluster that has granted the locks in RAFT_IF; NULL: not known. */
-static const char *
-fence_cluster(const struct keyed *k)
-{
-	const char *id = getenv(FENCE "_CLUSTER");
-
-	return k->is_fenced && id != NULL && id[0] != '\0' ? id : NULL;
-}
 
 /* The limits that members enforce; see raftkit_keys.h. */
 #define LEASE_MIN_MS 3000
@@ -189,37 +178,6 @@ fence_cluster(const struct keyed *k)
 
 /* A time that is further in the past may be a mistake. */
 #define PAST_MS 60000
-
-/* Add a condition, and return whether it names its key. `what` names its source
- * for messages. */
-static bool
-add_condition(const struct cmd *c, struct keyed *k, const char *what,
-	      const char *text, size_t len)
-{
-	size_t before = k->only_if != NULL ? strlen(k->only_if) : 0;
-	struct rk_error err;
-	char *equals;
-	char *line;
-
-	k->only_if = realloc(k->only_if, before + len + 2);
-	if (k->only_if == NULL)
-		abort();
-	line = k->only_if + before;
-	memcpy(line, text, len);
-	line[len] = '\0';
-	equals = strrchr(line, '=');
-	(void)cmd_number(c, what, equals != NULL ? equals + 1 : line, 0,
-			 CMD_NUMBER_MAX);
-	if (equals != NULL) {
-		*equals = '\0';
-		if (rk_key_check(line, &err))
-			cmd_usage(c, "%s: %s", what, err.text);
-		*equals = '=';
-	}
-	memcpy(line + len, "\n", 2);
-	k->keyed.only_if = k->only_if;
-	return equals != NULL;
-}
 
 static void
 parse_key(const struct cmd *c, struct keyed *k)
@@ -234,11 +192,7 @@ parse_key(const struct cmd *c, struct keyed *k)
 				: "; to delete all keys with a prefix: "
 				  "raft-dump --latest -J -k 'PREFIX*' | jq -c "
 				  "'{type: \"delete\", key}' | raft-append -J");
-	if (optarg[0] == '@')
-		cmd_usage(c,
-			  "-k: '%s' begins with @, which is reserved for "
-			  "raftkit's own programs",
-			  optarg);
+	cmd_refuse_reserved_key(c, optarg);
 	k->keyed.key = optarg;
 }
 
@@ -281,7 +235,8 @@ parse_keyed(const struct cmd *c, struct keyed *k, int option)
 		if (strchr(optarg, '\n') != NULL)
 			cmd_usage(c, "--if takes one condition; repeat the "
 				     "option for more");
-		if (!add_condition(c, k, "--if", optarg, strlen(optarg)))
+		if (!conditions_add(c, &k->conditions, "--if", optarg,
+				    strlen(optarg)))
 			k->is_single = true;
 		break;
 	case OPTION_TTL:
@@ -301,23 +256,6 @@ parse_keyed(const struct cmd *c, struct keyed *k, int option)
 			cmd_usage(c, "only one of --delete and --cancel");
 		k->removal = option;
 		break;
-	}
-}
-
-static void
-add_fence(const struct cmd *c, struct keyed *k)
-{
-	const char *text = getenv(FENCE);
-	size_t len;
-
-	for (; text != NULL && *text != '\0'; text += len + (text[len] != 0)) {
-		len = strcspn(text, "\n");
-		if (len == 0)
-			continue;
-		if (!add_condition(c, k, FENCE, text, len))
-			cmd_usage(c, "%s: '%.*s' is not KEY=INDEX", FENCE,
-				  (int)len, text);
-		k->is_fenced = true;
 	}
 }
 
@@ -344,25 +282,8 @@ check_keyed(const struct cmd *c, struct keyed *k, char **args)
 	if (k->is_single && args[0] != NULL && args[1] != NULL)
 		cmd_usage(c, "--if=INDEX is for a single entry: the next one "
 			     "would find another index");
-	add_fence(c, k);
-}
-
-/* Add a hint if a condition failed, as RAFT_IF is easily overlooked. */
-static void
-explain_fence(const struct keyed *k, rk_index there, struct rk_error *err)
-{
-	bool is_elsewhere = err->code == RK_DENIED &&
-			    fence_cluster(k) != NULL &&
-			    strstr(err->text, fence_cluster(k)) != NULL;
-
-	if (is_elsewhere)
-		err->code = RK_REJECTED;
-	if (is_elsewhere ||
-	    (k->is_fenced && there != RK_KEY_NO_INDEX && err->hint[0] == '\0'))
-		snprintf(err->hint, sizeof err->hint,
-			 "a condition in " FENCE
-			 " no longer holds once its lock is lost, and never "
-			 "holds in another cluster");
+	conditions_add_fence(c, &k->conditions);
+	k->keyed.only_if = k->conditions.text;
 }
 
 /* ---- the command line ---- */
@@ -642,7 +563,7 @@ append(struct append *a, size_t count, struct rk_error *err)
 		cmd_warn(&a->cmd, "%s", unsaved.text);
 	if (!rc)
 		return printed;
-	explain_fence(&a->keyed, there, err);
+	conditions_explain(&a->keyed.conditions, there, err);
 	explain(a, skip + (size_t)done.count, count, err);
 	if (done.expired && a->resume.file.path != NULL)
 		resume_advise(&a->resume,
@@ -787,8 +708,9 @@ cancel(struct append *a, rk_index index, rk_index *there, struct rk_error *err)
 	char pattern[48], key[RK_KEY_BYTES + 1] = "";
 	const struct rk_key_read waiting = {.key = pattern, .latest = true};
 	const struct rk_read what = {.level = RK_LINEARIZABLE};
-	struct rk_keyed keyed = {
-		.key = key, .only_if = a->keyed.only_if, .reserved = true};
+	struct rk_keyed keyed = {.key = key,
+				 .only_if = a->keyed.keyed.only_if,
+				 .reserved = true};
 	enum rk_code rc;
 
 	snprintf(pattern, sizeof pattern, "@later/%" PRIu64 "/*", index);
@@ -822,12 +744,12 @@ remove_all(struct append *a, char **args)
 				    &err);
 		if (!rc)
 			continue;
-		explain_fence(&a->keyed, there, &err);
+		conditions_explain(&a->keyed.conditions, there, &err);
 		cmd_fail(&a->cmd, &err);
 		status = err.code;
 	} while (*args != NULL && (!rc || rc == RK_ABSENT));
 	rk_client_close(a->client);
-	free(a->keyed.only_if);
+	free(a->keyed.conditions.text);
 	return cmd_finish(&a->cmd, (int)status);
 }
 
@@ -846,8 +768,9 @@ configure(struct append *a, const char *session)
 	resume_open(&a->cmd, session, &a->resume);
 	if (!is_given && a->resume.file.cluster[0] != '\0')
 		a->cmd.client.cluster = a->resume.file.cluster;
-	if (!is_given && fence_cluster(&a->keyed) != NULL)
-		a->cmd.client.cluster = fence_cluster(&a->keyed);
+	if (!is_given && conditions_cluster(&a->keyed.conditions) != NULL)
+		a->cmd.client.cluster =
+			conditions_cluster(&a->keyed.conditions);
 }
 
 static void
@@ -946,7 +869,7 @@ main(int argc, char **argv)
 		return cmd_signals_end(&a.signals);
 	rk_client_close(a.client);
 	input_close(&a.input);
-	free(a.keyed.only_if);
+	free(a.keyed.conditions.text);
 	free(a.entries);
 	return cmd_finish(&a.cmd, status);
 }

@@ -325,6 +325,7 @@ parse(struct ship *s, int argc, char **argv)
 		else
 			s->key = optarg;
 	}
+	cmd_refuse_reserved_key(c, s->key);
 	file = argv[optind];
 	if (file == NULL || file[0] == '\0')
 		cmd_usage(c, "a FILE is needed");
@@ -363,7 +364,7 @@ open_state(struct ship *s, struct rk_error *err)
 	if (s->state.saved == 0)
 		return migrate_read(&s->state, s->log.text, err);
 	if (s->state.cluster[0] != '\0' && strcmp(s->state.key, s->key) != 0)
-		cmd_warn(&s->cmd,
+		cmd_note(&s->cmd,
 			 "%s was shipped with the key '%s', so '%s' gets only "
 			 "new lines; for all lines under both keys, use "
 			 "another --state",

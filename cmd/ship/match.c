@@ -2,6 +2,7 @@
 
 #include "ship/match.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -180,12 +181,45 @@ find_by_inode(struct match *m)
 	return are_all_found;
 }
 
-/* Whether `f` is a rotated file that `p` may claim by content. A file with any
- * other name could be another log that has the same lines. */
+/* Whether the name of `f` is that of `p` with a suffix, as in app.log.bak. */
+static bool
+has_related_name(const struct position *p, const struct file *f)
+{
+	const char *name = strrchr(p->path, '/') + 1;
+
+	return strncmp(f->name, name, strlen(name)) == 0 &&
+	       !isalnum((unsigned char)f->name[strlen(name)]);
+}
+
+/* Whether an unrelated plain file begins with the few bytes of `p`. These are
+ * then a header that several logs have, and so do the archives of those logs.
+ */
+static bool
+has_only_header(const struct match *m, const struct position *p)
+{
+	struct file *f;
+
+	if (p->head_len == FILE_WINDOW || p->note != NULL)
+		return false;
+	for (f = m->l->files; f < m->l->files + m->l->count; f++) {
+		if (f->naming == NAMING_OTHER && f->position == NULL &&
+		    !logfile_is_archive_name(f->name) &&
+		    !has_related_name(p, f) && has_head(f, p))
+			return true;
+	}
+	return false;
+}
+
+/* Whether `p` may claim `f` by content. The usual names of rotated files are
+ * tried first, and then, with `of_others`, all other names. Such a file could
+ * be another log that has the same lines, so it needs further evidence: a
+ * related name, a compression, or a whole window of equal bytes in a file that
+ * was created after the last line of `p`. */
 static bool
 is_candidate(const struct position *p, const struct file *f, bool of_others)
 {
-	const char *name = strrchr(p->path, '/') + 1;
+	const bool is_large = p->head_len == FILE_WINDOW &&
+			      f->stamp.size_bytes >= FILE_WINDOW;
 
 	if (f->position != NULL || f->naming == NAMING_LIVE ||
 	    of_others != (f->naming == NAMING_OTHER))
@@ -194,10 +228,9 @@ is_candidate(const struct position *p, const struct file *f, bool of_others)
 		return !of_others;
 	if (p->phase >= PHASE_FINISHED)
 		return logfile_is_archive_name(f->name) &&
-		       !logfile_is_archive_name(name);
-	return f->stamp.birth_ns >= p->stamp.mtime_ns ||
-	       logfile_is_archive_name(f->name) ||
-	       strncmp(f->name, name, strlen(name)) == 0;
+		       !logfile_is_archive_name(p->path);
+	return has_related_name(p, f) || logfile_is_archive_name(f->name) ||
+	       (is_large && f->stamp.birth_ns >= p->stamp.mtime_ns);
 }
 
 typedef bool proof(const struct match *, const struct position *,
@@ -251,10 +284,13 @@ search(const struct match *m, struct position *p, proof *holds, bool of_others)
 	for (i = 0; i < m->l->count; i++) {
 		struct file *f = m->l->by_age[i];
 
-		if (is_candidate(p, f, of_others) && holds(m, p, f)) {
-			claim(p, f);
-			return true;
-		}
+		if (!is_candidate(p, f, of_others) || !holds(m, p, f))
+			continue;
+		if (of_others && !has_related_name(p, f) &&
+		    has_only_header(m, p))
+			continue;
+		claim(p, f);
+		return true;
 	}
 	return false;
 }
@@ -456,6 +492,17 @@ skip_unreadable(struct match *m, struct file *f)
 	add(m, f, PHASE_SKIPPED);
 }
 
+/* Whether `f` was there before the first run, or before the last run of 0.5.0.
+ * Either time can tell: another live log has a new mtime, and a file that was
+ * restored has a new birth. */
+static bool
+predates_state(const struct match *m, const struct file *f)
+{
+	return f->stamp.mtime_ns <= m->state->archives_ns ||
+	       (f->stamp.birth_ns != 0 &&
+		f->stamp.birth_ns <= m->state->archives_ns);
+}
+
 static void
 add_rotated(struct match *m, struct file *f)
 {
@@ -465,14 +512,14 @@ add_rotated(struct match *m, struct file *f)
 	if (original != NULL) {
 		skip_copy(m, f, original);
 	} else if ((original = find_original(m, f)) != NULL &&
-		   (f->stamp.mtime_ns > m->state->archives_ns ||
-		    f->naming == NAMING_FIRST || !is_settled(f))) {
+		   (!predates_state(m, f) || f->naming == NAMING_FIRST ||
+		    !is_settled(f))) {
 		if (skip_copy(m, f, original))
 			state_miss(m->state,
 				   "%s is not shipped: it is a copy of %s, or "
 				   "the same lines were written twice",
 				   f->path, original->path);
-	} else if (f->stamp.mtime_ns <= m->state->archives_ns &&
+	} else if (predates_state(m, f) &&
 		   (f->naming < NAMING_FIRST || f->packing != PACKING_NONE)) {
 		add(m, f, PHASE_SKIPPED);
 	} else if ((f->packing == PACKING_OTHER &&
@@ -667,8 +714,8 @@ try_match(struct match *m, const char *log, bool is_strict,
 		find_by_inode(m);
 	}
 	digest = fileset_digest(m->l, least, false);
-	find_by_content(m);
 	find_empty(m);
+	find_by_content(m);
 	learn_names(m, log);
 	add_new_files(m);
 	for (p = m->begin; p < m->end; p++) {

@@ -38,6 +38,7 @@ send_init(struct sender *s, struct cmd *c, struct state *state, const char *key)
 		.is_unsure = true,
 		.buffer = mem_alloc(BUFFER_BYTES, 1),
 		.lines = mem_alloc(REQUEST_LINES, sizeof *s->lines)};
+	conditions_add_fence(c, &s->fence);
 	if (unlink(path_join(state->dir.text, "resend").text) == 0 ||
 	    state->pending_len == 0)
 		begin_session(s);
@@ -49,16 +50,18 @@ send_close(struct sender *s)
 	rk_client_close(s->client);
 	mem_free(s->buffer);
 	mem_free(s->lines);
+	free(s->fence.text);
 }
 
-/* The cluster of the state overrides that of client.conf, but not the option or
- * the variable. */
+/* The cluster's id is the first of: the option or the variable, that of the
+ * state, that of the lock in RAFT_IF, and that of client.conf. */
 void
 send_connect(struct sender *s)
 {
 	const char *variable = getenv("RAFT_CLUSTER");
 	const bool is_given = s->cmd->client.cluster != NULL ||
 			      (variable != NULL && variable[0] != '\0');
+	const char *fence_cluster = conditions_cluster(&s->fence);
 
 	if (s->client != NULL)
 		return;
@@ -66,6 +69,8 @@ send_connect(struct sender *s)
 	cmd_configure(s->cmd);
 	if (!is_given && s->state->cluster[0] != '\0')
 		s->cmd->client.cluster = s->state->cluster;
+	else if (!is_given && fence_cluster != NULL)
+		s->cmd->client.cluster = fence_cluster;
 	s->client = cmd_client(s->cmd);
 }
 
@@ -103,15 +108,40 @@ confirm_up_to(struct sender *s, uint64_t last)
 			send_split(state->pending, state->pending_len, &line));
 }
 
+/* A lock of one cluster says nothing in another, where the same key may have
+ * the same index by chance. So refuse to append there, as if the lock were
+ * lost. But RK_DENIED if the expected cluster does not answer, as after a
+ * restore. */
+static enum rk_code
+check_fence_cluster(struct sender *s, struct rk_error *err)
+{
+	const char *of_lock = conditions_cluster(&s->fence);
+	const char *expected = s->cmd->client.cluster;
+	uint64_t ignored;
+
+	if (of_lock == NULL || strcmp(of_lock, s->state->cluster) == 0 ||
+	    expected != s->state->cluster)
+		return RK_OK;
+	if (rk_client_last_seq(s->client, s->state->next.session, &ignored,
+			       err))
+		return err->code;
+	s->is_stuck = true;
+	return cmd_error(err, RK_REJECTED, NULL,
+			 "the lock in RAFT_IF belongs to cluster %s, but the "
+			 "lines go to cluster %s",
+			 of_lock, expected);
+}
+
 static enum rk_code
 request(struct sender *s, struct rk_appended *done, struct rk_error *err)
 {
 	struct state *state = s->state;
-	const struct rk_keyed keyed = {.key = s->key[0] != '\0' ? s->key
-								: NULL};
+	const struct rk_keyed keyed = {.key = s->key[0] != '\0' ? s->key : NULL,
+				       .only_if = s->fence.text};
 	struct rk_batch batch = {s->lines, 0, state->next.session,
 				 state->next.seq, false};
 	const uint64_t began_ms = cmd_now_ms();
+	rk_index there = RK_KEY_NO_INDEX;
 	enum rk_code rc;
 	size_t len = 0;
 
@@ -122,9 +152,12 @@ request(struct sender *s, struct rk_appended *done, struct rk_error *err)
 				  &s->lines[batch.count++]);
 	cmd_progress(s->cmd, "shipping");
 	cmd_progress_at(s->done_bytes, s->total_bytes, NULL);
-	rc = rk_client_append_keyed(s->client, &batch, &keyed, done, NULL, err);
+	rc = rk_client_append_keyed(s->client, &batch, &keyed, done, &there,
+				    err);
 	if (rc) {
 		confirm_up_to(s, batch.first_seq + done->count - 1);
+		s->is_stuck = conditions_explain(&s->fence, there, err);
+		rc = err->code;
 	} else {
 		confirm(s, batch.count, len);
 		batch_size_note(&s->size, len, cmd_now_ms() - began_ms);
@@ -187,11 +220,14 @@ send_pending(struct sender *s, struct rk_error *err)
 		return RK_OK;
 	rc = state_save(s->state, err);
 	send_connect(s);
+	if (!rc)
+		rc = check_fence_cluster(s, err);
 	while (!rc && s->state->pending_len > 0) {
 		if (s->signals.count > 0)
 			return cmd_error(err, RK_FAILED, NULL, "interrupted");
 		rc = request(s, &done, err);
-		if (rc == RK_REJECTED && recover(s, done.expired, err))
+		if (rc == RK_REJECTED && !s->is_stuck &&
+		    recover(s, done.expired, err))
 			rc = state_save(s->state, err);
 	}
 	if (!rc && s->is_unsure)

@@ -9,6 +9,7 @@
 #define SHIP_SEND_H
 
 #include "shared/batch.h"
+#include "shared/conditions.h"
 #include "ship/state.h"
 
 struct sender {
@@ -18,8 +19,11 @@ struct sender {
 	struct rk_client *client; /* NULL until it is needed. */
 	struct cmd_signals signals;
 	struct batch_size size;
+	struct conditions fence;
 	bool is_unsure; /* Pending lines may be in the log already. */
-	bool is_stuck;  /* And only the user can decide about them. */
+	/* No further attempt can succeed: the lock in RAFT_IF is lost, or only
+	 * the user can tell whether the pending lines are in the log. */
+	bool is_stuck;
 	uint64_t done_bytes, total_bytes; /* For the progress line. */
 	char *buffer;
 	struct rk_data *lines;

@@ -44,6 +44,20 @@ old_ship() { # [OPTION...]
 	has_shipped 1
 }
 
+@test "raft-ship: the upgrade leaves alone another live log with a rotated name" {
+	echo other >app.1.log
+	echo 1 >app.log
+	sleep 0.02
+	old_ship
+	sleep 0.02
+	echo other >>app.1.log
+	echo 2 >>app.log
+	ship_silently
+	echo other >>app.1.log
+	ship_silently
+	has_shipped '1 2'
+}
+
 @test "raft-ship: an unconfirmed piece of 0.5.0 with a long line goes on in a compressed file" {
 	echo first >app.log
 	old_ship

@@ -1,0 +1,104 @@
+#!/usr/bin/env bats
+# raft-ship tells a log from other files with the same lines, and obeys the lock that it runs under.
+
+load ship
+
+@test "raft-ship: a file that repeats a deleted one is shipped" {
+	for _ in 1 2 3 4 5 6 7; do
+		echo ok >>app.log
+		rotate
+		rm -f app.log.3
+		ship_silently
+	done
+	has_shipped 'ok ok ok ok ok ok ok'
+}
+
+@test "raft-ship: another log with the same header never takes the place of FILE" {
+	local way expected=()
+	for way in 'rm app.log' ': >app.log' 'rm app.log; gzip -k payroll.log' \
+		'rm app.log; mv payroll.log app.log2'; do
+		cd "$(mktemp -d -p "$BATS_TEST_TMPDIR")"
+		echo header >app.log
+		ship
+		sleep 0.02
+		printf '%s\n' header secret >payroll.log
+		eval "$way"
+		run -3 ship
+		echo secret >>payroll.log
+		ship
+		expected+=(header)
+	done
+	has_shipped "${expected[*]}"
+}
+
+@test "raft-ship: a copy of 4 KiB or more may have any name" {
+	seq 2000 >app.log
+	ship
+	sleep 0.02
+	echo 2001 >>app.log
+	copytruncate yesterday
+	echo 2002 >>app.log
+	ship_silently
+	has_shipped "$(seq -s ' ' 2002)"
+}
+
+# Write the variables of a holder of the lock to the file `fence'.
+note_fence() { # [OPTION...]
+	raft-lock "$@" shipper -- sh -c 'export -p | grep RAFT_IF' >fence
+}
+
+with_fence() { # COMMAND [ARG...]
+	# shellcheck source=/dev/null
+	(. ./fence && "$@")
+}
+
+@test "raft-ship: it appends under a lock, and nothing once the lock is lost" {
+	echo 1 >app.log
+	raft-lock shipper -- raft-ship -k app --state=state app.log
+	note_fence
+	echo 2 >>app.log
+	run -7 with_fence ship
+	[[ $output == *'RAFT_IF no longer holds'* && $output != *resend* ]]
+	run -7 with_fence timeout 100 raft-ship -f -k app --state=state app.log
+	has_shipped 1
+	raft-lock shipper -- raft-ship -k app --state=state app.log
+	has_shipped '1 2'
+}
+
+@test "raft-ship: a lock of another cluster does not hold, even with the right index" {
+	local index
+	index=$(raft-append -k gate --print=index open)
+	echo 1 >app.log
+	RAFT_IF=gate=$index RAFT_IF_CLUSTER=0123456789abcdef run -7 ship
+	RAFT_IF=gate=$index ship
+	echo 2 >>app.log
+	RAFT_IF=gate=$index RAFT_IF_CLUSTER=0123456789abcdef run -7 ship
+	[[ $output == *'belongs to cluster 0123456789abcdef'* ]]
+	has_shipped 1
+}
+
+@test "raft-ship: a lock does not hide that the cluster is a new one" {
+	echo 1 >app.log
+	ship
+	raft-cluster kill all
+	rm -r "$RAFT_CLUSTER_DIR"
+	cluster_start 1
+	echo 2 >>app.log
+	run -8 raft-lock shipper -- raft-ship -k app --state=state app.log
+	has_shipped ''
+}
+
+@test "raft-ship: an invalid RAFT_IF and a reserved key exit 2, as with raft-append" {
+	echo 1 >app.log
+	RAFT_IF=nonsense run -2 ship
+	run -2 raft-ship -k @app --state=state app.log
+	[[ $output == *'is reserved'* ]]
+	has_shipped ''
+}
+
+@test "raft-ship: -q silences the note about a changed key" {
+	echo 1 >app.log
+	ship
+	run -0 raft-ship -q -k other --state=state app.log
+	[ -z "$output" ]
+}
