@@ -47,6 +47,7 @@ static const struct release {
 	 "cluster-id tls-key remove"},
 	{"raft-each", "newline backoff grace new-key pause resume"},
 	{"raft-each", "waiting"},
+	{"raft-each", "format"},
 	{"raft-forget",
 	 "before keep erase force dry-run yes json endpoints timeout cluster "
 	 "tls cacert cert key token-file quiet verbose help version"},
@@ -93,6 +94,10 @@ static const struct release {
 	 "force grace list check remove request-timeout json cluster-id "
 	 "tls-key"},
 	{"raft-once", "min-interval"},
+	{"raft-ship",
+	 "follow entry-key state request-timeout timeout endpoints cluster-id "
+	 "cluster tls cacert cert tls-key key token-file quiet verbose help "
+	 "version"},
 	{"raft-snapshot",
 	 "output verify data-dir id cluster cluster-name endpoints timeout "
 	 "json quiet verbose help version"},

@@ -47,6 +47,7 @@ options_of() { # PROGRAM
 	has_all 'option|command|setting' interface-6.txt <facts
 	has_all 'option|setting' interface-0.4.0.txt <facts
 	has_all option interface-0.5.0.txt <facts
+	has_all option interface-0.6.0.txt <facts
 }
 
 @test "interface: all alerts, units and shared files have their names" {
@@ -313,6 +314,12 @@ say_problems() {
 	exit_as_they_did exits-0.5.0.txt
 	curl -sS "$(url_of 1)/metrics" | say_problems >facts
 	has_all problem interface-0.5.0.txt <facts
+}
+
+@test "interface: all that 0.6.0 has added is there" {
+	mkdir -m 755 sockets
+	SAFE=1 cluster_start 1 "--socket-dir=$PWD/sockets"
+	exit_as_they_did exits-0.6.0.txt
 }
 
 @test "interface: each release has its options and a description of its library" {
