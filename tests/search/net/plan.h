@@ -21,6 +21,7 @@ enum with {
 	WITH_AB0CB360,
 	WITH_6031D54F,
 	WITH_E08E1149,
+	WITH_39AE3072,
 	WITH_NARROW, /* The link to one member, for the whole round. */
 };
 #define WITH_COUNT (WITH_NARROW + 1)
