@@ -15,8 +15,10 @@ BATS := $(wildcard tests/programs/*.bats tests/programs/library/*.bats)
 # for their time. A test there that needs a right, or a package of the kind `full', has the
 # tag `full', and runs only with FULL=1.
 MAIN_BATS = $(patsubst %,tests/programs/%.bats,raft-append raft-append-keys raft-append-text \
-	raft-backup raft-bench raft-cluster raft-dump raft-dump-follow raft-each raft-forget \
-	raft-lock raft-member raft-node raft-node-program raft-once raft-setup raft-ship \
+	raft-backup raft-bench raft-bench-tls raft-cluster raft-dump raft-dump-follow \
+	raft-each raft-each-groups raft-each-kills raft-each-latest raft-each-leases raft-forget \
+	raft-lock raft-lock-kept raft-lock-lost \
+	raft-member raft-node raft-node-program raft-once raft-setup raft-ship \
 	raft-snapshot raft-status raft-append-resume invitations commands http keys later cluster-failover cluster-snapshot library readme \
 	$(addprefix library/,arguments calls errors lock member python queue worker))
 MAIN_UNIT_BIN = $(filter-out %/test_outbound_lost,$(UNIT_BIN))
@@ -24,9 +26,9 @@ MAIN_UNIT_BIN = $(filter-out %/test_outbound_lost,$(UNIT_BIN))
 RELEASES := $(shell awk '/^[0-9a-f]/ { print $$1 }' tests/system/released/releases.txt)
 # These take longest, and mostly wait for timers or the disk. So they begin first, and
 # what computes runs beside them.
-LONGEST = $(foreach name,raft-each cluster-full cluster-transfer cluster-stress half-alive \
-	operations-recover machine-faults raft-bench raft-each-queue raft-lock interface \
-	cluster-membership raft-node-check session log-repair progress torn-write \
+LONGEST = $(foreach name,raft-each-leases cluster-full cluster-transfer cluster-stress \
+	half-alive operations-recover machine-faults raft-bench raft-each-queue raft-lock-lost \
+	interface cluster-membership raft-node-check session log-repair progress torn-write \
 	raft-once time-limits lock-waiters,$(filter %/$(name).bats,$(TESTS))) \
 	$(foreach name,keep_older keep_keys outbound_name,$(filter %/test_$(name),$(TESTS))) \
 	$(filter %/http-abuse,$(TESTS))

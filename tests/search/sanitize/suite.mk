@@ -21,9 +21,9 @@ sanitize:
 	@sh tests/tools/deps.sh build test full proof
 	@$(MAKE) --no-print-directory $(SANITIZED_KIND) sanitize-now
 
-# A sample leaves out raft-each.bats, which takes longer than all the rest of it.
+# A sample leaves out raft-each-kills.bats, which runs more than a thousand jobs.
 ifneq ($(filter sanitize-now check-sanitize-now,$(MAKECMDGOALS)),)
-SANITIZED := $(call some,$(filter-out $(if $(SOME),%/raft-each.bats),$(SANITIZED)))
+SANITIZED := $(call some,$(filter-out $(if $(SOME),%/raft-each-kills.bats),$(SANITIZED)))
 endif
 sanitize-now check-sanitize-now: all $(TOOL_BIN) $B/tests/sim-run \
 	$(filter $(UNIT_BIN),$(SANITIZED))
