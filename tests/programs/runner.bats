@@ -85,6 +85,17 @@ run_scripts() { # STATUS SCRIPT...
 	[ "${lines[-1]}" = '1 passed, 1 failed, 0 skipped' ]
 }
 
+@test "runner: without make, a file still gets every variable that make exports to tests" {
+	local name names tests=$BATS_TEST_DIRNAME/..
+	names=$(sed -n 's/^export \([A-Z_]*\) .*/\1/p' "$tests"/{tests,programs/*/suite}.mk)
+	echo env >env.sh
+	env -i PATH="$PATH" KEEP_NETWORK=1 sh "$tests/tools/run-test.sh" env.sh >got
+	grep -Fx "LIBRARY_TESTS=$PWD/build/plain/tests/programs/library" got
+	for name in ${names:?}; do
+		grep "^$name=" got
+	done
+}
+
 @test "runner: a test may fail only if it is listed with a reason" {
 	printf '%s\n' 'a: one' '	its message has changed' 'a: two' >list
 	OPTIONS=--may-fail=list run_scripts 0 'echo 1..1; echo "not ok 1 a: one"; exit 1'

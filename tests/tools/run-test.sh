@@ -19,6 +19,9 @@ set -eu
 # As make exports them.
 export RAFTKIT_BIN="${RAFTKIT_BIN:-$PWD/build/plain/bin}"
 export RAFTKIT_TESTS="${RAFTKIT_TESTS:-$PWD/build/plain/tests}"
+export LIBRARY_TESTS="${LIBRARY_TESTS:-$RAFTKIT_TESTS/programs/library}"
+export RAFTKIT_CC="${RAFTKIT_CC:-cc}"
+export RAFT_CONFIG=/dev/null RAFT_SOCKET_DIR=
 # Tests compare messages. Besides, loading a locale is a quarter of a short process.
 unset LANG LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES LC_NUMERIC LC_TIME
 # A user's PATH lacks these.
