@@ -22,6 +22,7 @@ bats_require_minimum_version 1.5.0
 
 . "${BASH_SOURCE[0]%/*}/assert.bash"
 . "${BASH_SOURCE[0]%/*}/signals.bash"
+. "${BASH_SOURCE[0]%/*}/watchdog.bash"
 
 PATH=${RAFTKIT_BIN:-${BASH_SOURCE[0]%/*}/../../build/plain/bin}:$PATH
 export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/cluster

@@ -112,6 +112,44 @@ run_scripts() { # STATUS SCRIPT...
 	done <got
 }
 
+# Write a test file that loads the helpers.
+write_bats() { # FILE LINE...
+	mkdir -p "$(dirname "$1")"
+	printf '%s\n' "load '$BATS_TEST_DIRNAME/helpers'" "${@:2}" >"$1"
+	PATH=${PATH//$BATS_LIBEXEC:/} # It has an inner script of that name.
+}
+
+@test "watchdog: a test that hangs fails under its name, and the next one runs" {
+	write_bats a.bats 'teardown() { touch "$BATS_TEST_DESCRIPTION.ended"; }' \
+		'@test nested { run sh -c "trap \"\" TERM; sleep 600; true"; }' \
+		'@test waiting { sleep 600 & wait; }'
+	KEEP_NETWORK=1 BATS_TEST_TIMEOUT=3 TEST_SECONDS=120 run -1 "${RUNNER[@]}" a.bats
+	[[ $output == *'failed: a.bats: nested # timeout after 3s'* ]]
+	[[ $output == *'failed: a.bats: waiting # timeout after 3s'* ]]
+	[ "${lines[-1]}" = '0 passed, 2 failed, 0 skipped' ]
+	[ -e nested.ended ]
+	[ -e waiting.ended ]
+}
+
+@test "watchdog: it is no job of the test, and delays no test that ends" {
+	write_bats a.bats '@test a { true & wait; }' '@test b { prints_nothing jobs -p; }' \
+		'@test c { skip; }'
+	KEEP_NETWORK=1 BATS_TEST_TIMEOUT=600 TEST_SECONDS=120 run -0 "${RUNNER[@]}" a.bats
+	[ "${lines[-1]}" = '2 passed, 0 failed, 1 skipped' ]
+}
+
+@test "watchdog: tests that may take hours have no limit of their own" {
+	limit_of() { # FILE [VARIABLE=VALUE]
+		write_bats "$1" '@test a { echo "${BATS_TEST_TIMEOUT-none}" >limit; }'
+		env -u BATS_TEST_TIMEOUT -u DEEPER -u TEST_SECONDS "${@:2}" bats "$1" >&2 && cat limit
+	}
+	[ "$(limit_of tests/programs/a.bats)" = 900 ]
+	[ "$(limit_of tests/programs/a.bats TEST_SECONDS=3600)" = 900 ]
+	[ "$(limit_of tests/programs/a.bats TEST_SECONDS=10800)" = none ]
+	[ "$(limit_of tests/programs/a.bats DEEPER=4)" = none ]
+	[ "$(limit_of tests/system/hosts/a.bats)" = none ]
+}
+
 @test "kill: it reaches a daemon of this test file, but not one of another" {
 	local daemon='echo $$ >"$0"; exec sleep 120'
 	setsid -f flock -F own.lock sh -c "$daemon" own 3>&-
