@@ -17,7 +17,9 @@ static struct peer_contacts contacts[4]; /* By id. */
 static struct event stepped;
 static unsigned step_count;
 static bool is_moving;
+static rk_id leader;
 
+rk_id __wrap_core_leader(const struct core *c);
 void __wrap_core_status(const struct core *c, struct core_status *s);
 bool __wrap_node_is_leader(const struct node *n);
 bool __wrap_node_awaits_link(const struct node *n, rk_index index);
@@ -25,6 +27,13 @@ int __wrap_node_step(struct node *n, struct event *ev, struct step_extra *x);
 const struct peer_contacts *__wrap_reach_of(const struct node *n, rk_id id);
 bool __wrap_transfers_progress(const struct node *n, rk_id peer,
 			       uint64_t *offset, uint64_t *bytes);
+
+rk_id
+__wrap_core_leader(const struct core *c)
+{
+	(void)c;
+	return leader;
+}
 
 void
 __wrap_core_status(const struct core *c, struct core_status *s)
@@ -36,8 +45,7 @@ __wrap_core_status(const struct core *c, struct core_status *s)
 bool
 __wrap_node_is_leader(const struct node *n)
 {
-	(void)n;
-	return true;
+	return leader == n->self.id;
 }
 
 bool
@@ -110,6 +118,7 @@ setup(void **state)
 	contacts[1] = (struct peer_contacts){.reaches = {2, {2, 3}}};
 	step_count = 0;
 	is_moving = false;
+	leader = 1;
 	return 0;
 }
 
@@ -322,6 +331,62 @@ leader_gives_way_at_once_again_after_a_quiet_time(void **state)
 	assert_int_equal(step_count, 3);
 }
 
+/* Member 2 leads for a moment, and then member 1 again. */
+static void
+lose_and_regain_leadership(void)
+{
+	leader = 2;
+	status.hard_state.term++;
+	pass_ms(100);
+	leader = 1;
+	status.hard_state.term++;
+}
+
+static void
+leader_gives_way_at_once_again_if_it_has_reached_its_successor(void **state)
+{
+	unsigned fault;
+
+	(void)state;
+	cut(2, 1);
+	cut(3, 1);
+	for (fault = 1; fault <= 4; fault++) {
+		pass_ms(100);
+		assert_int_equal(step_count, fault);
+		lose_and_regain_leadership();
+	}
+}
+
+static void
+leader_waits_longer_if_it_has_not_reached_its_successor(void **state)
+{
+	(void)state;
+	cut(1, 2);
+	cut(1, 3);
+	pass_ms(100);
+	assert_int_equal(step_count, 1);
+	lose_and_regain_leadership();
+	pass_ms(1000);
+	assert_int_equal(step_count, 1);
+	pass_ms(1200);
+	assert_int_equal(step_count, 2);
+}
+
+/* Probes that pass do not show that entries arrive. */
+static void
+stalled_leader_waits_longer_even_if_it_has_reached_its_successor(void **state)
+{
+	(void)state;
+	status.last.index++;
+	pass_ms(5200);
+	assert_int_equal(step_count, 1);
+	lose_and_regain_leadership();
+	pass_ms(5200);
+	assert_int_equal(step_count, 1);
+	pass_ms(2200);
+	assert_int_equal(step_count, 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -342,6 +407,9 @@ main(void)
 		TEST(stalled_leader_stays_if_the_others_have_not_probed_each_other),
 		TEST(giving_way_in_vain_becomes_ever_rarer),
 		TEST(leader_gives_way_at_once_again_after_a_quiet_time),
+		TEST(leader_gives_way_at_once_again_if_it_has_reached_its_successor),
+		TEST(leader_waits_longer_if_it_has_not_reached_its_successor),
+		TEST(stalled_leader_waits_longer_even_if_it_has_reached_its_successor),
 	};
 
 	return unit_run("succession", tests, LEN(tests));
