@@ -211,6 +211,9 @@ strike_wipe(void)
 		if (w->hosts[i].node && world_chance(1, 2))
 			host_kill(&w->hosts[i], world_chance(1, 2));
 	}
+	/* The others must keep the note of where their logs end. */
+	for (i = 0; i < w->plan.hosts; i++)
+		platter_spare(w->hosts[i].disk, OTHERS "/log.begun");
 	fault_count(FAULT_WIPE);
 	care_lose(h);
 }
