@@ -29,9 +29,11 @@ RELEASES := $(shell awk '/^[0-9a-f]/ { print $$1 }' tests/system/released/releas
 LONGEST = $(foreach name,raft-each-leases cluster-full cluster-transfer cluster-stress \
 	half-alive operations-recover machine-faults raft-bench raft-each-queue raft-lock-lost \
 	interface cluster-membership raft-node-check session log-repair progress torn-write \
-	raft-once time-limits lock-waiters,$(filter %/$(name).bats,$(TESTS))) \
-	$(foreach name,keep_older keep_keys outbound_name,$(filter %/test_$(name),$(TESTS))) \
-	$(filter %/http-abuse,$(TESTS))
+	raft-once time-limits lock-waiters cluster-snapshot raft-append raft-member \
+	raft-lock-kept cluster-failover,$(filter %/$(name).bats,$(TESTS))) \
+	$(foreach name,keep_older keep_keys outbound_name client_read client_hang \
+		server_recover_fault,$(filter %/test_$(name),$(TESTS))) \
+	$(filter %/http-abuse %/model-call,$(TESTS))
 
 # Unit tests and tools take from archives what they need: so they reach what is
 # hidden, and link in a third of the time. Other objects may follow an archive.
