@@ -145,6 +145,7 @@ write_bats() { # FILE LINE...
 	}
 	[ "$(limit_of tests/programs/a.bats)" = 900 ]
 	[ "$(limit_of tests/programs/a.bats TEST_SECONDS=3600)" = 900 ]
+	[ "$(limit_of tests/programs/a.bats TEST_SECONDS=600)" = 450 ]
 	[ "$(limit_of tests/programs/a.bats TEST_SECONDS=10800)" = none ]
 	[ "$(limit_of tests/programs/a.bats DEEPER=4)" = none ]
 	[ "$(limit_of tests/system/hosts/a.bats)" = none ]

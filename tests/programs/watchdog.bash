@@ -7,11 +7,12 @@
 # much longer, and so may any test with DEEPER or with more than an hour of TEST_SECONDS.
 is_short_test() {
 	[[ $BATS_TEST_FILENAME =~ /tests/(programs|system/released)/ && -z ${DEEPER-} ]] &&
-		[[ ! ${TEST_SECONDS-} =~ ^[0-9]+$ || $TEST_SECONDS -le 3600 ]]
+		[[ ${TEST_SECONDS:-3600} =~ ^[0-9]+$ && ${TEST_SECONDS:-3600} -le 3600 ]]
 }
 
+# If the whole file has a short limit, the test must end before the file does.
 if is_short_test; then
-	: "${BATS_TEST_TIMEOUT=900}"
+	: "${BATS_TEST_TIMEOUT=$((${TEST_SECONDS:-3600} < 1200 ? TEST_SECONDS * 3 / 4 : 900))}"
 fi
 
 descendants_of() { # PID
