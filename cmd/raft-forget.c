@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "raftkit_work.h"
 #include "shared/cmd.h"
 #include "shared/groups.h"
 #include "shared/progress.h"
@@ -386,6 +387,24 @@ parse_keep(const struct cmd *c, const char *text, struct rk_forget *what)
 		cmd_usage(c, "--keep: '%s' would keep nothing", text);
 }
 
+/* Raise the position of a queue's group to its first job. The leader moves the
+ * group past the entries before that job when it forgets them. */
+static bool
+skip_to_first_job(void *user, const struct rk_work_row *queue)
+{
+	struct cmd_groups *g = user;
+	size_t i;
+
+	for (i = 0; queue->kind == RK_WORK_QUEUE && i < g->count; i++) {
+		struct cmd_groups_row *row = &g->rows[i];
+
+		if (strcmp(row->name, queue->name) == 0 &&
+		    row->position < rk_work_needs(queue))
+			row->position = rk_work_needs(queue);
+	}
+	return true;
+}
+
 /* Forget nothing that a group of workers has not processed. RK_REJECTED: then
  * there is nothing to forget. */
 static enum rk_code
@@ -395,6 +414,7 @@ stop_at_groups(const struct cmd *c, struct rk_client *client,
 	const struct cmd_groups_row *last;
 	struct rk_forget trial = *what;
 	struct cmd_groups groups;
+	struct rk_error ignored;
 	struct rk_forgotten f;
 	enum rk_code rc;
 
@@ -410,6 +430,11 @@ stop_at_groups(const struct cmd *c, struct rk_client *client,
 	if (rc)
 		/* Members without keys have no groups. */
 		return rc == RK_REJECTED ? RK_OK : rc;
+	last = cmd_groups_last(&groups);
+	/* If this fails, the stored positions apply, which keep more. */
+	if (last != NULL && f.first > last->position)
+		(void)!rk_client_work(client, RK_LINEARIZABLE,
+				      skip_to_first_job, &groups, &ignored);
 	last = cmd_groups_last(&groups);
 	if (last != NULL && f.first > last->position) {
 		trial = (struct rk_forget){.before = last->position,

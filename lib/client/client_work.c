@@ -173,6 +173,16 @@ rk_work_is_paused(const struct rk_work_row *row)
 	return is_paused;
 }
 
+rk_index
+rk_work_needs(const struct rk_work_row *row)
+{
+	json_t *root = object_of(row);
+	const rk_index needs = number_of(root, "needs");
+
+	json_decref(root);
+	return needs;
+}
+
 size_t
 rk_work_failing(const struct rk_work_row *row, const char **hosts)
 {

@@ -69,6 +69,10 @@ RK_API bool rk_work_is_paused(const struct rk_work_row *row);
 RK_API size_t rk_work_failing(const struct rk_work_row *row,
 			      const char **hosts);
 
+/* Of a queue's row: its group has no unfinished job before this entry. 0: not
+ * known. */
+RK_API rk_index rk_work_needs(const struct rk_work_row *row);
+
 #ifdef __cplusplus
 }
 #endif

@@ -266,6 +266,21 @@ put_workers(const struct report *p, const struct queue *q)
 	bytes_append_char(p->out, ']');
 }
 
+/* The first entry that may be a job of the group. An idle group seldom writes
+ * its position, so this can be much later than that. */
+static uint64_t
+needs_of(const struct queue *q)
+{
+	const rk_index job = q->rest.count > 0 ? q->rest.oldest : q->rest.to;
+
+	if (left_of(q) == UNKNOWN)
+		return UNKNOWN;
+	if (q->claimed > 0 || q->retried.count > 0 ||
+	    q->loss_without_workers != POSITION_LOSS_NONE || job < q->first)
+		return q->first;
+	return job;
+}
+
 static void
 put_queue(const struct report *p, size_t i)
 {
@@ -292,6 +307,7 @@ put_queue(const struct report *p, size_t i)
 	json_put_bool(out, "paused", q->is_paused);
 	put_workers(p, q);
 	put_time(out, "due", oldest_ms(q, due_ms(p, q)));
+	put_number(out, "needs", needs_of(q));
 }
 
 static enum rank
