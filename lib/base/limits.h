@@ -104,8 +104,10 @@
 /* Rules for keys in the setting `keep`: each entry is compared with all. */
 #define LIMIT_KEEP_RULES 64
 
-/* A shorter age would forget entries before anybody has read them. */
-#define LIMIT_KEEP_LEAST_MS 1000
+/* A shorter age or a smaller size would forget entries before anybody has read
+ * them. */
+#define LIMIT_KEEP_LEAST_MS    1000
+#define LIMIT_KEEP_LEAST_BYTES (1U << 20)
 
 /* Sessions that are remembered. The one whose last entry has the lowest index
  * is dropped first. */

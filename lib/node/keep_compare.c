@@ -30,6 +30,9 @@ hash_rules(const struct keep_rules *rules)
 	for (r = rules->items; r < rules->items + rules->count; r++) {
 		len = snprintf(text, sizeof text, "%" PRIu64 " %d %s",
 			       r->age_ms, r->keys.is_prefix, r->keys.text);
+		if (r->size_bytes != 0)
+			len += snprintf(text + len, sizeof text - (size_t)len,
+					"\n%" PRIu64, r->size_bytes);
 		sum += hash_bytes(text, (size_t)len);
 	}
 	return rules->count != 0 ? shorten(sum) : 0;

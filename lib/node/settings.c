@@ -67,8 +67,6 @@ struct row {
 /* A member that is only slow, or restarts, must not be removed. */
 #define SILENCE_TIMES 10
 
-#define KEEP_LEAST_BYTES (1U << 20)
-
 static const struct row rows[] = {
 	{"cluster-name", KIND_NAME, "", 0, 64, "part of the cluster's identity",
 	 AT(cluster_name)},
@@ -148,9 +146,9 @@ static const struct row rows[] = {
 	 "sign a hash of the history this often, such as 1d; 0: never",
 	 AT(sign_head_ms)},
 	{"keep", KIND_KEEP, "0", 0, LIMIT_NUMBER,
-	 "forget entries beyond this size or age, such as 10GiB or 30d; 0: "
-	 "keep all; KEY=AGE, repeatable, is a rule for some keys: "
-	 "'audit/*=30d', app.conf=forever",
+	 "forget entries beyond this size or age, such as 10GiB, 30d or "
+	 "30d,10GiB; 0: keep all; KEY=AGE or KEY=AGE,SIZE, repeatable, is a "
+	 "rule for some keys: 'logs/*=30d,20GiB', app.conf=forever",
 	 0},
 	{"remove-dead-after", KIND_DURATION, "0", 0, 366 * DAY_MS,
 	 "remove a member that is silent for this long; 0: never",
@@ -200,21 +198,6 @@ parse_duration(const char *text, uint64_t *n, struct rk_error *err)
 	return error_set(err, RK_USAGE,
 			 "'%.64s' has no unit; type %.64sms or %.64ss", text,
 			 text, text);
-}
-
-/* Read a size or an age to keep. Too small a value is refused: entries would be
- * forgotten before anybody has read them. */
-static enum rk_code
-parse_keep(const char *text, uint64_t *bytes, uint64_t *ms,
-	   struct rk_error *err)
-{
-	if (quantity_parse_keep(text, bytes, ms, err))
-		return err->code;
-	if ((*bytes != 0 && *bytes < KEEP_LEAST_BYTES) ||
-	    (*ms != 0 && *ms < LIMIT_KEEP_LEAST_MS))
-		return error_set(err, RK_USAGE,
-				 "%s is too small: at least 1MiB or 1s", text);
-	return RK_OK;
 }
 
 static enum rk_code
@@ -298,7 +281,7 @@ parse(const struct row *row, const char *text, uint64_t *n,
 	case KIND_COUNT:
 		return rk_quantity_read(RK_COUNT, text, n, err);
 	case KIND_KEEP:
-		return parse_keep(text, n, &ms, err);
+		return keep_limits_read(text, n, &ms, err);
 	case KIND_SYNC:
 		*n = strcmp(text, "full") == 0;
 		if (*n != 0 || strcmp(text, "off") == 0)
@@ -551,8 +534,8 @@ node_settings_read(const struct rk_settings *handle, struct node_settings *n,
 		enum rk_code rc;
 
 		if (rows[i].kind == KIND_KEEP)
-			rc = parse_keep(s->values[i].text, &n->keep_bytes,
-					&n->keep_ms, err);
+			rc = keep_limits_read(s->values[i].text, &n->keep_bytes,
+					      &n->keep_ms, err);
 		else
 			rc = parse(&rows[i], s->values[i].text, &number, err);
 		assert(!rc); /* Checked by rk_settings_set(). */
@@ -572,6 +555,8 @@ node_settings_read(const struct rk_settings *handle, struct node_settings *n,
 	wrong = core_settings_error(&n->core);
 	if (wrong != NULL)
 		return error_set(err, RK_USAGE, "%s", wrong);
+	if (keep_rules_check_size(&n->keep_rules, n->keep_bytes, err))
+		return err->code;
 	if (n->remove_dead_ms != 0 &&
 	    n->remove_dead_ms < SILENCE_TIMES * n->core.election_timeout_max_ms)
 		return error_set(err, RK_USAGE,

@@ -4,8 +4,15 @@
 
 #include <stdio.h>
 
+#include "base/error.h"
 #include "feed/feed.h"
 #include "services/forget_parts.h"
+#include "services/keep_older.h"
+
+/* The log is well above its size if it exceeds it by this part, for this long.
+ * The size is enforced once a second. */
+#define OVERSIZE_PART 4
+#define OVERSIZE_MS   5000
 
 /* Whether the setting `keep` ever forgets anything. */
 static bool
@@ -13,8 +20,44 @@ is_used(const struct node *n)
 {
 	const struct node_settings *s = &n->settings;
 
-	return s->keep_bytes != 0 || s->keep_ms != 0 ||
-	       keep_rules_have_age(&s->keep_rules);
+	return keep_rules_size_bytes(&s->keep_rules, s->keep_bytes) != 0 ||
+	       s->keep_ms != 0 || keep_rules_have_age(&s->keep_rules);
+}
+
+void
+keep_warning_tick(struct node *n)
+{
+	const uint64_t most = forget_limit_bytes(n);
+	struct forgetting *f = n->forgetting;
+
+	if (most == 0 || !node_is_leader(n) ||
+	    forget_kept_bytes(n) <= most + most / OVERSIZE_PART)
+		f->oversize_ms = 0;
+	else if (f->oversize_ms == 0)
+		f->oversize_ms = n->now_ms;
+}
+
+/* Why the log stays well above its size although nothing holds up the setting;
+ * NULL: it does not. The result points into `err`. */
+static const char *
+explain_oversize(const struct node *n, struct rk_error *err)
+{
+	const struct forgetting *f = n->forgetting;
+	const char *why = "entries arrive faster than they are forgotten";
+
+	if (f->oversize_ms == 0 || n->now_ms < f->oversize_ms + OVERSIZE_MS)
+		return NULL;
+	if (f->is_mostly_kept)
+		why = keep_older_is_used(n) ? "the limit removes neither the "
+					      "newest entry of a "
+					      "key, nor entries whose line of "
+					      "keep has no size"
+					    : "the limit does not remove the "
+					      "newest entry of a key";
+	error_set(err, RK_REJECTED,
+		  "the log has %" PRIu64 " %% of its size limit: %s",
+		  forget_kept_bytes(n) / (forget_limit_bytes(n) / 100), why);
+	return err->text;
 }
 
 /* What holds up the setting `keep`; NULL: nothing. The result may point into
@@ -35,7 +78,8 @@ find_reason(const struct node *n, struct rk_error *err)
 		return err->text;
 	if (f->held[0] != '\0')
 		return f->held;
-	return f->older.held[0] != '\0' ? f->older.held : NULL;
+	return f->older.held[0] != '\0' ? f->older.held
+					: explain_oversize(n, err);
 }
 
 bool

@@ -7,7 +7,11 @@
 
 #define KEEP_WARNING_BYTES 640
 
-/* Whether the setting is held up; `text` then says by what. */
+/* Note whether the log is well above its size. */
+void keep_warning_tick(struct node *n);
+
+/* Whether the setting is held up, or the log stays well above its size; `text`
+ * then says why. */
 bool keep_waits(const struct node *n, char text[KEEP_WARNING_BYTES]);
 
 /* Whether keep_waits(), or else whether some members' settings cannot be

@@ -197,6 +197,9 @@ reclaim_begin(struct node *n, uint64_t bytes)
 {
 	const struct history *h = machine_history(n->machine);
 	const struct node_settings *s = &n->settings;
+	const bool is_in_steps =
+		keep_rules_size_bytes(&s->keep_rules, s->keep_bytes) != 0 ||
+		s->keep_ms != 0;
 	struct reclaiming *r = n->reclaim;
 
 	if (r->stage == RECLAIM_NOTHING) {
@@ -211,7 +214,7 @@ reclaim_begin(struct node *n, uint64_t bytes)
 	/* The setting `keep` forgets a little every second. While entries keep
 	 * coming, a snapshot that is merely due may be deferred for a long
 	 * time. */
-	if ((s->keep_bytes != 0 || s->keep_ms != 0) && !n->is_reserve_spent &&
+	if (is_in_steps && !n->is_reserve_spent &&
 	    s->core.snapshot_logs_since_last != 0 &&
 	    r->in_history < (history_bytes(h) - history_beginning(h)->offset) /
 				    FORGOTTEN_FRACTION) {

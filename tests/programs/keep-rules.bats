@@ -135,3 +135,41 @@ no_file_has() { # TEXT
 	run -2 raft-node serve --print-config --keep=k{1..65}=1d
 	[[ $output == *'at most 64 rules'* ]]
 }
+
+@test "keep: an age and a size may be written as people do, and a cluster has one size" {
+	local value
+	for value in 30d,20GiB '30d, 20GiB' 'logs/*=30d,20GiB' 'logs/* = 30 days , 20 GiB' \
+		'logs/*=forever,20GiB'; do
+		raft-node serve -D none --id=1 --print-config "--keep=$value" | grep -F "$value"
+	done
+	for value in 20GiB,30d 30d, 30d,0 30d,1KiB 30d,1d 30d,20GiB,1d 'logs/*=20GiB' 1,5GiB; do
+		run -2 raft-node serve -D none --id=1 --print-config "--keep=$value"
+	done
+	for value in 10GiB 'a=1d,10GiB'; do
+		run -2 raft-node serve -D "$BATS_TEST_TMPDIR/data" --id=1 -l 0 \
+			"--keep=$value" '--keep=logs/*=30d,20GiB'
+		[[ $output == *'keep has two sizes'* ]]
+	done
+	cluster_start 1 '--keep=20GiB --keep=a=1d,20GiB --keep=b=7d,20480MiB'
+}
+
+@test "keep: raft-forget passes a queue without jobs, and stops at the first job of another" {
+	local job
+	cluster_start 1
+	put jobs done
+	raft-each -k jobs -g idle --drain -- true
+	raft-each -k mail -g mailers --drain -- true
+	seq 1000 | raft-append -k logs/web --print=none
+	job=$(raft-append -k mail waiting)
+	put mail newer
+	seq 1001 2000 | raft-append -k logs/web --print=none
+	run -0 raft-forget --yes --keep=1KiB
+	[[ $output == *"the group mailers has not done the entries from $job on"* ]]
+	raft-dump -q -k logs/web --raw | cmp - <(seq 1001 2000)
+	[ "$(raft-each -k mail -g mailers --newline --drain -- cat | xargs)" = 'waiting newer' ]
+	run -0 --separate-stderr raft-forget --yes --keep=1KiB
+	[[ $stderr != *group* ]]
+	put jobs new
+	[ "$(raft-each -k jobs -g idle --drain -- cat)" = new ]
+	raft-status --check
+}

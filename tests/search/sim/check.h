@@ -28,6 +28,7 @@ struct fact {
 	bool is_early;      /* Some member has them erased, and was killed in
 			     * the moment in which it applied that entry. */
 	rk_index stays_at;  /* If a rule keeps it: it, or its newest copy. */
+	bool has_size;      /* Its rule keeps it only while the log is small. */
 	bool has_snapshot;  /* Known: the header of the snapshot there. */
 	uint32_t snapshot;
 };
@@ -75,7 +76,8 @@ struct checks {
 	struct log_seen logs[HOSTS_MOST];
 	struct configuration_at configuration; /* Committed last, */
 	struct addresses addresses;            /* and with these. */
-	rk_index kept; /* The first entry that is; 0: all. */
+	rk_index kept;         /* The first entry that is; 0: all. */
+	bool operator_forgets; /* There was a request for that. */
 	/* Later ones, which some leader has tried. */
 	struct configuration_at *tried;
 	size_t tried_count;

@@ -48,30 +48,66 @@ crc32c_of_gone(const struct checks *c, size_t to)
 	return crc;
 }
 
+/* Whether the plan has a size, and the entry is a client's. No age removes it
+ * then. */
+static bool
+is_judged_by_size(const struct line *line)
+{
+	return world_now()->plan.keep_bytes && !line_is_reserved(line) &&
+	       (line->type == RK_ENTRY_DATA || line->type == RK_ENTRY_DELETE);
+}
+
 void
 check_rule_applied(struct checks *c, const struct line *line)
 {
-	size_t len = strlen(SIM_KEPT_TREE);
+	const size_t len = strlen(SIM_KEPT_TREE);
+	const bool is_in_tree = line->key.len > len &&
+				memcmp(line->key.data, SIM_KEPT_TREE, len) == 0;
+	struct fact *fact = &c->facts[line->index];
 
 	if (older_copy_has_key(line) && line->was &&
-	    c->facts[line->was].stays_at)
+	    c->facts[line->was].stays_at) {
 		c->facts[line->was].stays_at = line->index;
-	else if (world_now()->plan.has_rule && !line->repeat &&
-		 line->key.len > len &&
-		 memcmp(line->key.data, SIM_KEPT_TREE, len) == 0)
-		c->facts[line->index].stays_at = line->index;
+	} else if (!line->repeat &&
+		   ((world_now()->plan.has_rule && is_in_tree) ||
+		    is_judged_by_size(line))) {
+		fact->stays_at = line->index;
+		fact->has_size = is_in_tree && world_now()->plan.keep_bytes;
+	}
 }
 
-/* All that a rule keeps has a copy from the entry `first` on. */
+void
+checks_operator_forgets(void)
+{
+	world_now()->checks->operator_forgets = true;
+}
+
+/* Whether the size may have removed the entry: the log from there on was too
+ * large. The setting cuts the log to 15/16 of the size. */
+static bool
+is_beyond_size(const struct checks *c, const struct fact *fact)
+{
+	const uint64_t most = world_now()->plan.keep_bytes;
+
+	return fact->has_size &&
+	       c->history.len - c->facts[fact->stays_at].from >=
+		       most - most / 16;
+}
+
+/* All that the setting keeps has a copy from the entry `first` on. An
+ * operator's request spares only the entries of a rule without a size. */
 static void
 check_copies(const struct checks *c, rk_index first)
 {
 	rk_index i;
 
+	if (world_now()->plan.keep_bytes && c->operator_forgets)
+		return;
 	for (i = 1; i < first; i++) {
 		if (c->facts[i].stays_at)
 			check_that(CHECK_KEPT_IS_TRUE,
-				   c->facts[i].stays_at >= first,
+				   c->facts[i].stays_at >= first ||
+					   is_beyond_size(c, &c->facts[i]),
 				   "entry %" PRIu64
 				   " is forgotten against a rule",
 				   i);

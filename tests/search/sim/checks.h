@@ -163,6 +163,8 @@ void checks_leases_end(bool have_ended);
 
 /* The first entry that is not forgotten, as far as anybody knows. */
 rk_index checks_first(void);
+/* From now on, entries may be forgotten that the size of the log spares. */
+void checks_operator_forgets(void);
 /* Whether the answer `p` to who reads from `from` on is that entries before
  * `*first` are forgotten. */
 bool checks_forgotten(const struct parcel *p, rk_index from, rk_index *first);

@@ -29,10 +29,12 @@
 
 /* How often entries are forgotten, in seeds that do that; and the shortest and
  * longest time for which some of these keep entries. */
-#define FORGET        30
-#define ERASE         30
-#define KEEP_LEAST_MS 1000
-#define KEEP_MOST_MS  1000000
+#define FORGET           30
+#define ERASE            30
+#define KEEP_LEAST_MS    1000
+#define KEEP_MOST_MS     1000000
+#define KEEP_LEAST_BYTES 4096
+#define KEEP_MOST_BYTES  65536
 
 /* In so many of the shortest election timeouts histories are read back, at
  * most, in seeds where they rot. */
@@ -395,6 +397,18 @@ plan_forgetting(struct plan *p)
 			 world_draw(KEEP_LEAST_MS, KEEP_MOST_MS));
 }
 
+/* A rule with a size, in place of an age. In half of these seeds the operator
+ * forgets nothing, so that the judge knows what each entry was forgotten for.
+ */
+static void
+plan_size(struct plan *p)
+{
+	p->keep[0] = '\0';
+	p->keep_bytes = world_draw(KEEP_LEAST_BYTES, KEEP_MOST_BYTES);
+	if (world_chance(1, 2))
+		p->weights[FAULT_FORGET] = 0;
+}
+
 /* Two of 17 seeds. Some of them also forget. */
 static void
 plan_erasing(struct plan *p)
@@ -500,6 +514,9 @@ faults_plan(struct world *w, bool has_witness)
 	/* The checks of erased data do not look into copies. */
 	p->has_rule = p->keepers && p->forgets && !p->erases &&
 		      w->seed % 9 == (has_witness ? 2 : 0);
+	if (p->keepers && p->forgets && !p->erases && !p->has_rule &&
+	    w->seed / 9 % 3 == 0)
+		plan_size(p);
 	if (has_witness)
 		witness_plan(w);
 	/* Members that give only lines help only with an intact block. */

@@ -51,7 +51,7 @@ host_set(struct host *h, const char *name, const char *value)
 static void
 set_all(struct rk_settings *s, const struct plan *p)
 {
-	char scrub[32], wait[32];
+	char scrub[32], wait[32], rule[64];
 
 	set(s, "election-timeout-min", p->election_min);
 	set(s, "election-timeout-max", p->election_max);
@@ -74,6 +74,11 @@ set_all(struct rk_settings *s, const struct plan *p)
 	/* With an age, forgotten data leave the files at once. */
 	if (p->has_rule && p->keep[0])
 		set(s, "keep", "a=5s");
+	if (p->keep_bytes) {
+		snprintf(rule, sizeof rule,
+			 SIM_KEPT_TREE "*=forever,%" PRIu64 "B", p->keep_bytes);
+		set(s, "keep", rule);
+	}
 	if (p->rots) {
 		snprintf(scrub, sizeof scrub, "%" PRIu64 "ms", p->scrub_ms);
 		set(s, "scrub", scrub);

@@ -1,8 +1,9 @@
 /* limits.h - smaller ones, so that a short history comes to them.
  *
- * Put before the files that keep sessions, checksums of the history, and the
- * table of keys. Many more sessions are known to have expired than a run has:
- * those that nobody knows any more may be applied again. */
+ * Put before the files that keep sessions, checksums of the history, the table
+ * of keys and the rules of the setting `keep`. Many more sessions are known to
+ * have expired than a run has: those that nobody knows any more may be applied
+ * again. */
 
 #ifndef SIM_LIMITS_H
 #define SIM_LIMITS_H
@@ -22,6 +23,7 @@
 #undef LIMIT_LEASES
 #undef LIMIT_CLIENT_LEASES
 #undef LIMIT_LOCK_LEASES
+#undef LIMIT_KEEP_LEAST_BYTES
 #define LIMIT_SESSIONS             4
 #define LIMIT_SESSION_IDLE_ENTRIES 100
 #define LIMIT_EXPIRED_SESSIONS     5000
@@ -35,5 +37,6 @@
 #define LIMIT_LEASES               3
 #define LIMIT_CLIENT_LEASES        3
 #define LIMIT_LOCK_LEASES          0
+#define LIMIT_KEEP_LEAST_BYTES     1024
 
 #endif /* SIM_LIMITS_H */

@@ -24,6 +24,8 @@ operator_ask(const char *method, const char *url, const char *body)
 	struct bytes text = {0};
 
 	world_say(NULL, "%s %s %s", method, url, body);
+	if (strcmp(url, "/v1/forget") == 0 && strstr(body, "erase") == NULL)
+		checks_operator_forgets();
 	bytes_append_text(&text, body);
 	parcel_set(p, method, url, "Content-Type: application/json\n",
 		   (struct slice){0}, (struct slice){text.data, text.len});
@@ -177,7 +179,7 @@ only_forgets(const struct core_status *s)
 	const struct configuration *then =
 		&s->committed_configuration.configuration;
 
-	return world_now()->plan.keep[0] &&
+	return (world_now()->plan.keep[0] || world_now()->plan.keep_bytes) &&
 	       id_set_equals(&now->voters, &then->voters) &&
 	       id_set_equals(&now->old, &then->old) &&
 	       id_set_equals(&now->learners, &then->learners);

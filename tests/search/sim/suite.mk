@@ -5,7 +5,7 @@
 SIM_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/search/sim/*.c)) \
 	$B/tests/search/disk/names.o
 SIM_LIMITED = lib/machine/session lib/history/checked \
-	lib/history/sums lib/node/key_table lib/leader/key_room
+	lib/history/sums lib/node/key_table lib/leader/key_room lib/node/keep_rules
 SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/node/record lib/node/writer \
 	lib/node/janitor \
 	lib/server/serve lib/server/notify lib/server/reactor lib/server/embedded \

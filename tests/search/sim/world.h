@@ -180,6 +180,9 @@ struct plan {
 	char inflight[24];
 	char keep[24]; /* "": all. */
 	bool has_rule; /* The keys below SIM_KEPT_TREE are kept for ever. */
+	/* Unless 0, the setting is one rule: the keys below SIM_KEPT_TREE are
+	 * kept while the log is no larger than this. */
+	uint64_t keep_bytes;
 };
 
 /* Why a seed ends early, as the manual allows: see README.md. */

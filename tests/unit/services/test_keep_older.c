@@ -568,6 +568,111 @@ request_does_not_stop_where_the_setting_was_going_to(void **state)
 	assert_int_equal(count(f, "\"data\":\"x\""), 3500);
 }
 
+/* Append `count` entries of 10 kB, whose data begin with KEY:NUMBER; */
+static void
+put_large(struct alone *f, const char *key, unsigned count)
+{
+	struct bytes data = {0};
+	unsigned i;
+
+	for (i = 0; i < count; i++) {
+		data.len = 0;
+		bytes_printf(&data, "%s:%u;%010000u", key, i, 0U);
+		bytes_append_char(&data, '\0');
+		put(f, key, (char *)data.data);
+	}
+	bytes_close(&data);
+}
+
+static void
+size_of_a_rule_removes_only_its_oldest_entries(void **state)
+{
+	static const char *const others[] = {"", "plain", "audit", "logs/kept"};
+	struct alone *f = *state;
+	size_t i;
+
+	keep(f, "logs/*=30d,1MiB audit=30d logs/kept=forever");
+	for (i = 0; i < LEN(others); i++) {
+		put(f, others[i], "other;");
+		put(f, others[i], "newest");
+	}
+	put_large(f, "logs/web", 100);
+	after(f, 1);
+	assert_int_equal(first(f), 1);
+	put_large(f, "logs/db", 50);
+	after(f, 1);
+	assert_in_range(forget_kept_bytes(f->node), 900000, 1U << 20);
+	assert_int_equal(count(f, "other;"), LEN(others));
+	assert_int_equal(count(f, "logs/db:"), 50);
+	assert_int_equal(count(f, "logs/web:40;"), 0);
+	assert_int_equal(count(f, "logs/web:60;"), 1);
+}
+
+static void
+age_of_a_rule_with_a_size_applies_to_a_small_log(void **state)
+{
+	struct alone *f = *state;
+
+	keep(f, "logs/*=1d,1GiB");
+	put(f, "", "other;");
+	put(f, "logs/web", "old;");
+	put(f, "logs/web", "newest;");
+	after(f, DAY_MS - 1000);
+	assert_int_equal(count(f, "old;"), 1);
+	put(f, "", "today");
+	after(f, 2000);
+	assert_int_equal(count(f, "old;"), 0);
+	assert_int_equal(count(f, "other;"), 1);
+}
+
+static void
+request_removes_the_entries_of_a_rule_with_a_size(void **state)
+{
+	struct alone *f = *state;
+
+	keep(f, "logs/*=30d,1GiB audit=30d");
+	put(f, "audit", "audit;");
+	put(f, "audit", "newest");
+	put_large(f, "logs/web", 10);
+	while (alone_ask(f, "POST /v1/forget", "{\"keep_bytes\":15000}") != 200)
+		alone_pass(f);
+	assert_in_range(count(f, "logs/web:"), 1, 2);
+	assert_int_equal(count(f, "audit;"), 1);
+}
+
+static void
+age_and_size_without_a_key_both_apply(void **state)
+{
+	struct alone *f = *state;
+
+	keep(f, "1d,1MiB");
+	put_large(f, "a", 150);
+	after(f, 1);
+	assert_in_range(count(f, "a:"), 90, 104);
+	wall_ms += DAY_MS + 1;
+	put(f, "a", "today");
+	after(f, 1);
+	assert_int_equal(count(f, "a:"), 0);
+}
+
+static void
+status_says_why_the_log_stays_above_its_size(void **state)
+{
+	struct alone *f = *state;
+	char text[KEEP_WARNING_BYTES];
+
+	keep(f, "logs/*=30d,1MiB");
+	put_large(f, "logs/web", 200);
+	after(f, 1);
+	alone_wait_ms(f, 6000);
+	assert_false(keep_waits(f->node, text));
+	put_large(f, "other", 200);
+	after(f, 1);
+	alone_wait_ms(f, 6000);
+	assert_true(keep_waits(f->node, text));
+	assert_non_null(strstr(text, "line of keep has no size"));
+}
+
 static void
 log_comes_to_rest_if_kept_entries_exceed_the_size(void **state)
 {
@@ -854,6 +959,11 @@ main(void)
 		TEST(change_of_the_members_does_not_wait_for_all_copies),
 		TEST(change_of_the_members_does_not_wait_for_all_keys),
 		TEST(request_does_not_stop_where_the_setting_was_going_to),
+		TEST(size_of_a_rule_removes_only_its_oldest_entries),
+		TEST(age_of_a_rule_with_a_size_applies_to_a_small_log),
+		TEST(request_removes_the_entries_of_a_rule_with_a_size),
+		TEST(age_and_size_without_a_key_both_apply),
+		TEST(status_says_why_the_log_stays_above_its_size),
 		TEST(log_comes_to_rest_if_kept_entries_exceed_the_size),
 		TEST(entry_from_the_future_goes_with_the_next_one),
 		TEST(entry_from_the_future_is_kept_for_the_age_of_its_rule),
