@@ -12,6 +12,7 @@
 #include "append/input.h"
 #include "append/resume.h"
 #include "append/text.h"
+#include "raftkit_config.h"
 #include "raftkit_machine.h"
 #include "records/date.h"
 #include "shared/batch.h"
@@ -160,6 +161,7 @@ enum {
 	OPTION_IN,
 	OPTION_DELETE,
 	OPTION_CANCEL,
+	OPTION_LOW_PRIORITY,
 };
 
 struct keyed {
@@ -300,6 +302,8 @@ static const struct cmd_option options[] = {
 	{'w', "batch", "N", "at most N entries per request (8192)"},
 	{OPTION_WHOLE, "all-or-nothing", NULL,
 	 "if one entry is refused, append none"},
+	{OPTION_LOW_PRIORITY, "low-priority", NULL,
+	 "exit 7 rather than take the last of the members' disk space"},
 	{OPTION_SESSION, "session", "ID", "number the entries in this session"},
 	{OPTION_RESUME, "resume", "FILE",
 	 "record progress in FILE, and continue from there"},
@@ -354,6 +358,7 @@ struct append {
 	size_t batch;
 	struct batch_size size;
 	bool is_whole; /* --all-or-nothing. */
+	bool has_low_priority;
 	struct keyed keyed;
 	struct resume resume;
 	struct cmd_signals signals;
@@ -794,6 +799,9 @@ parse(struct append *a, int argc, char **argv)
 		case OPTION_WHOLE:
 			a->is_whole = true;
 			break;
+		case OPTION_LOW_PRIORITY:
+			a->has_low_priority = true;
+			break;
 		case OPTION_SESSION:
 			session = optarg;
 			break;
@@ -840,6 +848,8 @@ main(int argc, char **argv)
 
 	parse(&a, argc, argv);
 	a.client = cmd_client(&a.cmd);
+	if (a.has_low_priority)
+		rk_client_use_low_priority(a.client);
 	if (a.keyed.removal != 0)
 		return remove_all(&a, argv + optind);
 	a.entries = calloc(a.batch, sizeof *a.entries);

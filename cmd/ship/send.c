@@ -9,6 +9,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "raftkit_config.h"
 #include "shared/expired.h"
 #include "shared/progress.h"
 #include "ship/match.h"
@@ -72,6 +73,7 @@ send_connect(struct sender *s)
 	else if (!is_given && fence_cluster != NULL)
 		s->cmd->client.cluster = fence_cluster;
 	s->client = cmd_client(s->cmd);
+	rk_client_use_low_priority(s->client);
 }
 
 /* ---- the pending batch ---- */
@@ -156,6 +158,9 @@ request(struct sender *s, struct rk_appended *done, struct rk_error *err)
 				    err);
 	if (rc) {
 		confirm_up_to(s, batch.first_seq + done->count - 1);
+		/* A follower repeats a refused request every second. */
+		if (rc == RK_REJECTED)
+			s->size.bytes = BATCH_LEAST_BYTES;
 		s->is_stuck = conditions_explain(&s->fence, there, err);
 		rc = err->code;
 	} else {

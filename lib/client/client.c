@@ -399,6 +399,7 @@ clone_new(struct client *c, struct rk_error *err)
 	s->timeout_ms = c->timeout_ms;
 	s->uses_idle_timeout = c->uses_idle_timeout;
 	s->uses_full_timeout = c->uses_full_timeout;
+	s->uses_low_priority = c->uses_low_priority;
 	memcpy(s->cluster, c->cluster, sizeof s->cluster);
 	s->has_cluster = c->has_cluster;
 	s->was_reached = c->was_reached;

@@ -142,6 +142,7 @@ struct client {
 	uint64_t timeout_ms;
 	bool uses_idle_timeout; /* See rk_client_use_idle_timeout(). */
 	bool uses_full_timeout; /* See rk_client_use_full_timeout(). */
+	bool uses_low_priority; /* See rk_client_use_low_priority(). */
 	char cluster[LIMIT_SESSION_ID + 1];
 	atomic_bool has_cluster; /* `cluster` is set, and will not change. */
 	bool was_reached; /* An endpoint has replied to this client before. */

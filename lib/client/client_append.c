@@ -14,6 +14,7 @@
 #include "entry/key.h"
 #include "entry/line.h"
 #include "records/run_due.h"
+#include "wire/codec_members.h"
 
 #define REPLY_BYTES (4U << 20)
 
@@ -217,6 +218,18 @@ rk_client_ignore_reserved_keys(struct rk_client *client,
 			       void *user)
 {
 	ignore_keys(client, true, ignored, user);
+}
+
+void
+rk_client_use_low_priority(struct rk_client *client)
+{
+	struct client *c = client_of(client);
+	CLIENT_HELD struct client *taken = NULL;
+
+	if (!client_borrow(c, &taken))
+		return;
+	for (; c != NULL; c = c->clone)
+		c->uses_low_priority = true;
 }
 
 void
@@ -505,7 +518,8 @@ static enum rk_code
 append_piece(struct client *c, struct piece p, struct client_deadline *deadline,
 	     struct rk_appended *done, struct rk_error *err)
 {
-	const char *headers[] = {"Accept: application/json", NULL, NULL, NULL};
+	const char *headers[] = {"Accept: application/json", NULL, NULL, NULL,
+				 NULL};
 	char key[LIMIT_SESSION_ID + 48];
 	const bool deletes = p.deleted[0] != '\0';
 	const struct rk_keyed conditions = {
@@ -526,6 +540,8 @@ append_piece(struct client *c, struct piece p, struct client_deadline *deadline,
 
 	if (form == FORM_JSON)
 		headers[count++] = "Content-Type: application/x-ndjson";
+	if (c->uses_low_priority)
+		headers[count++] = HEADER_PRIORITY ": " PRIORITY_LOW;
 	if (p.batch->session != NULL) {
 		snprintf(key, sizeof key, "Idempotency-Key: %s/%llu",
 			 p.batch->session,

@@ -50,6 +50,11 @@ RK_API bool rk_client_config_uses_file(const struct rk_client_config *config);
  * rk_client_open_env() does. */
 RK_API void rk_client_use_full_timeout(struct rk_client *c);
 
+/* Give this client's appends low priority: they fail with RK_REJECTED while the
+ * members' disks are almost full, so that locks and jobs can use the rest. Use
+ * it for entries that are safe elsewhere, and can wait. */
+RK_API void rk_client_use_low_priority(struct rk_client *c);
+
 /* Make the timeout count only time without progress, until
  * rk_client_set_timeout() is called. Renewals of leases are exempt. Use it for
  * the default timeout, as rk_client_open_env() does. */

@@ -285,7 +285,8 @@ space_tick(struct node *n)
 	node_step(n, &ev, NULL);
 }
 
-#define MEASURE_MS 5000
+#define MEASURE_MS    5000
+#define MEASURE_BYTES (UINT64_C(8) << 20)
 
 /* Warn this long before the disk is full, so that an operator can act. */
 #define LOW_MS (UINT64_C(24) * 3600000)
@@ -304,6 +305,7 @@ space_tick(struct node *n)
 #define BETTER(limit) ((limit) + (limit) / 4)
 
 struct measure_job {
+	uint64_t history_end;
 	uint64_t log_bytes;
 	uint64_t history_bytes;
 	uint64_t free_bytes;
@@ -395,6 +397,7 @@ done_measure(struct node *n, void *job, struct rk_error *err)
 
 	n->fullness.is_busy = false;
 	n->fullness.is_known = !err->code;
+	n->fullness.history_end = m->history_end;
 	n->fullness.free_inodes = m->free_inodes;
 	n->fullness.lacks_inodes =
 		m->inodes != 0 &&
@@ -404,17 +407,40 @@ done_measure(struct node *n, void *job, struct rk_error *err)
 			      m->disk_bytes);
 }
 
+/* The bytes of entries that were applied since the last measurement. */
+static uint64_t
+unmeasured_bytes(const struct node *n)
+{
+	const uint64_t end = history_bytes(machine_history(n->machine));
+
+	return end > n->fullness.history_end ? end - n->fullness.history_end
+					     : 0;
+}
+
 void
 fullness_tick(struct node *n)
 {
 	struct fullness *f = &n->fullness;
 	struct measure_job m = {0};
 
-	if (f->is_busy || n->now_ms < f->next_ms)
+	if (f->is_busy ||
+	    (n->now_ms < f->next_ms && unmeasured_bytes(n) < MEASURE_BYTES))
 		return;
 	f->is_busy = true;
 	f->next_ms = n->now_ms + MEASURE_MS;
+	m.history_end = history_bytes(machine_history(n->machine));
 	node_submit(n, run_measure, done_measure, &m, sizeof m);
+}
+
+uint64_t
+fullness_free_bytes(const struct node *n)
+{
+	const uint64_t bytes = unmeasured_bytes(n), usual = 2 * MEASURE_BYTES;
+	/* An entry is stored twice: in the log, and in the history. */
+	const uint64_t taken = bytes > usual ? 2 * (bytes - usual) : 0;
+
+	return n->fullness.free_bytes > taken ? n->fullness.free_bytes - taken
+					      : 0;
 }
 
 static uint64_t

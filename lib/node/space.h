@@ -106,9 +106,11 @@ uint64_t growth_lasts_ms(const struct growth *g, uint64_t free_bytes);
 #define FULLNESS_TEXT_BYTES 64
 
 struct fullness {
-	uint64_t next_ms;    /* When to measure again. */
-	bool is_busy;        /* The janitor is measuring. */
-	bool is_known;       /* If not, the next fields are 0. */
+	uint64_t next_ms; /* When to measure again. */
+	bool is_busy;     /* The janitor is measuring. */
+	bool is_known;    /* If not, the next fields are 0. */
+	/* The size of the history when the last finished measurement began. */
+	uint64_t history_end;
 	uint64_t used_bytes; /* Taken by the log and the history. */
 	uint64_t free_bytes; /* That this member may use. */
 	uint64_t disk_bytes; /* What all may use, as df(1) counts it. */
@@ -119,8 +121,12 @@ struct fullness {
 	uint64_t free_inodes;
 };
 
-/* Measure the disk every few seconds. */
+/* Measure the disk every few seconds, and after every few MiB of entries. */
 void fullness_tick(struct node *n);
+
+/* The free space now. If a measurement is overdue, as while the janitor takes a
+ * snapshot, the result allows for the entries that have come since. */
+uint64_t fullness_free_bytes(const struct node *n);
 
 /* Note what was found; fullness_tick() calls it. */
 void fullness_note(struct node *n, uint64_t log_bytes, uint64_t history_bytes,

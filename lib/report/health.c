@@ -271,6 +271,12 @@ find_unreachable(struct node *n, char *text)
 }
 
 static const char *
+find_shippers_wait(struct node *n, char *text)
+{
+	return margin_warns(n, text, HEALTH_TEXT_BYTES) ? text : NULL;
+}
+
+static const char *
 find_disk_filling(struct node *n, char *text)
 {
 	return fullness_warns(n, text) ? text : NULL;
@@ -341,6 +347,7 @@ const struct health_check health_checks[] = {
 	{"unreachable", STATUS_ERROR, find_unreachable},
 	/* No error, as the leader itself may be sound. */
 	{"no-space", STATUS_DISK_WARNING, find_no_space},
+	{"shippers-wait", STATUS_DISK_WARNING, find_shippers_wait},
 	{"disk-filling", STATUS_DISK_WARNING, find_disk_filling},
 	{"files-lost", STATUS_FILES_WARNING, find_files_lost},
 	{"inodes", STATUS_FILES_WARNING, find_inodes},

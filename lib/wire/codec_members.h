@@ -129,6 +129,10 @@ url_is_path(const char *url)
  * waits for entries that are moving. */
 #define HEADER_PROGRESS "Raft-Progress"
 
+/* With this value, a write yields the last of the disks: see node/margin.h. */
+#define HEADER_PRIORITY "Raft-Priority"
+#define PRIORITY_LOW    "low"
+
 /* A request with this header asks for a last line after a stream of entries, as
  * a proxy may hide a cut. A reply with it is whole only with that line. */
 #define HEADER_END "Raft-End"

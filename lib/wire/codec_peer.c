@@ -252,6 +252,8 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 		json_put_word(out, "expects", self->expects);
 	if (self->is_full)
 		json_put_bool(out, "disk_full", true);
+	if (self->is_at_margin)
+		json_put_bool(out, "at_margin", true);
 	if (self->is_witness)
 		json_put_bool(out, "witness", true);
 	if (self->takes_zstd && (m->type == MESSAGE_APPEND_REPLY ||
@@ -596,6 +598,9 @@ check_identity(struct header *header, const struct peer_identity *self,
 		return err->code;
 	if (header_has(header, "disk_full") &&
 	    header_bool(header, "disk_full", &m->is_full, err))
+		return err->code;
+	if (header_has(header, "at_margin") &&
+	    header_bool(header, "at_margin", &m->is_at_margin, err))
 		return err->code;
 	if (header_has(header, "zstd") &&
 	    header_bool(header, "zstd", &m->takes_zstd, err))

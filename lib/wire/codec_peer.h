@@ -12,6 +12,7 @@
  * version of the cluster that the sender knows. `expects`, if the sender knows
  * it, is the incarnation that the receiver should have: so a member learns that
  * its directory was replaced. `disk_full` is true if the sender's disk is full,
+ * `at_margin` if it is almost full (node/margin.h),
  * and `witness` if the sender is a witness. In the reply to an append or a
  * chunk, `zstd` is true if the next ones may be compressed: see
  * members/exchange.h. In a heartbeat, `to_forget` is the entry up to which a
@@ -60,7 +61,8 @@ struct peer_identity {
 	rk_id id;
 	/* The receiver's incarnation, if known; else NULL. */
 	const char *expects;
-	bool is_full; /* This member's disk is full. */
+	bool is_full;      /* This member's disk is full. */
+	bool is_at_margin; /* It is almost full; see node/margin.h. */
 	bool is_witness;
 	bool takes_zstd;
 	/* Up to this entry its machine's state is saved; LIMIT_NUMBER: it has
@@ -99,11 +101,12 @@ struct peer_message {
 	char incarnation[17]; /* Of the sender. */
 	/* The incarnation that the sender expects here; or "". */
 	char expects[17];
-	uint64_t knows;   /* Newest cluster version that the sender knows. */
-	bool is_full;     /* The sender's disk is full. */
-	bool is_witness;  /* The sender is a witness. */
-	bool takes_zstd;  /* The sender accepts compressed bodies. */
-	bool tells_saved; /* The message has `saved`. */
+	uint64_t knows;    /* Newest cluster version that the sender knows. */
+	bool is_full;      /* The sender's disk is full. */
+	bool is_at_margin; /* It is almost full; see node/margin.h. */
+	bool is_witness;   /* The sender is a witness. */
+	bool takes_zstd;   /* The sender accepts compressed bodies. */
+	bool tells_saved;  /* The message has `saved`. */
 	rk_index saved, to_forget,
 		everywhere; /* As in struct peer_identity; or 0. */
 	rk_term torn_term;  /* As in struct peer_identity; or 0. */

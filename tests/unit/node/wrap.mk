@@ -12,3 +12,4 @@ WRAP_test_scrub = -Wl,--wrap=fdatasync,--wrap=history_copy_parts \
 WRAP_test_recent = -Wl,--wrap=machine_history,--wrap=history_first \
 	-Wl,--wrap=clock_boot_ms
 WRAP_test_space = $(WRAP_test_bootstrap_campaign)
+WRAP_test_margin = $(WRAP_ALONE)

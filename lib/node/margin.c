@@ -1,0 +1,133 @@
+/* margin.c - keep the last of the disks for what cannot wait. */
+
+#include "node/margin.h"
+
+#include <stdio.h>
+#include <strings.h>
+
+#include "core/configuration.h"
+#include "node/node.h"
+#include "node/reply.h"
+
+/* The margin is 5 % of the disk. The log takes its space by whole segments, so
+ * a smaller margin than the least could be gone in one step. Locks and jobs
+ * write little, so they have no use for more than the most. */
+#define MARGIN_PART        20
+#define MARGIN_LEAST_BYTES (UINT64_C(256) << 20)
+#define MARGIN_MOST_BYTES  (UINT64_C(1) << 30)
+
+uint64_t
+margin_bytes(uint64_t disk_bytes)
+{
+	const uint64_t part = disk_bytes / MARGIN_PART;
+
+	if (part < MARGIN_LEAST_BYTES)
+		return MARGIN_LEAST_BYTES;
+	return part < MARGIN_MOST_BYTES ? part : MARGIN_MOST_BYTES;
+}
+
+void
+margin_heard(struct node *n, rk_id peer, bool has_reached)
+{
+	struct id_set *reached = &n->margins.reached;
+
+	if (has_reached)
+		id_set_add(reached, peer);
+	else
+		id_set_remove(reached, peer);
+}
+
+static bool
+has_reached(const struct node *n, rk_id id)
+{
+	return id == n->self.id ? n->self.is_at_margin
+				: id_set_contains(&n->margins.reached, id);
+}
+
+/* Whether requests of low priority must wait. `names` gets the members that
+ * have reached their margin. */
+static bool
+is_short(const struct node *n, char names[SPACE_NAMES_BYTES])
+{
+	struct id_set members, reached = {0};
+	size_t reachable = 0, i;
+
+	configuration_members(&core_configuration(n->core)->configuration,
+			      &members);
+	for (i = 0; i < members.count; i++) {
+		const rk_id id = members.ids[i];
+
+		if (node_is_witness(n, id) || id_set_contains(&n->down, id))
+			continue;
+		reachable++;
+		if (has_reached(n, id))
+			id_set_add(&reached, id);
+	}
+	if (reached.count == 0 || reachable - reached.count > reachable / 2)
+		return false;
+	space_name_members(&reached, names);
+	return true;
+}
+
+void
+margin_tick(struct node *n)
+{
+	const struct fullness *f = &n->fullness;
+	char names[SPACE_NAMES_BYTES];
+
+	n->self.is_at_margin =
+		f->is_known &&
+		fullness_free_bytes(n) <= margin_bytes(f->disk_bytes);
+	if (!n->margins.has_refused ||
+	    (node_is_leader(n) && is_short(n, names)))
+		return;
+	n->margins.has_refused = false;
+	if (node_is_leader(n))
+		trace_line(n->trace, TRACE_INFO,
+			   "requests of low priority are accepted again");
+}
+
+bool
+margin_is_low_priority(const struct inbound_request *r)
+{
+	const char *priority = inbound_header(r, HEADER_PRIORITY);
+
+	return priority != NULL && strcasecmp(priority, PRIORITY_LOW) == 0;
+}
+
+bool
+margin_refuse(struct node *n, struct inbound_request *r)
+{
+	char names[SPACE_NAMES_BYTES];
+
+	if (!margin_is_low_priority(r) || !is_short(n, names))
+		return false;
+	if (!n->margins.has_refused)
+		trace_line(n->trace, TRACE_WARNING,
+			   "%s: disk almost full: requests of low priority are "
+			   "refused",
+			   names);
+	n->margins.has_refused = true;
+	reply_problem(
+		n, r, PROBLEM_DISK_FULL,
+		"free space there, or remove old entries with "
+		"raft-forget; other requests are still accepted",
+		"%s: disk almost full: requests of low priority must wait",
+		names);
+	return true;
+}
+
+bool
+margin_warns(const struct node *n, char *text, size_t size)
+{
+	char names[SPACE_NAMES_BYTES];
+
+	if (!n->margins.has_refused || !is_short(n, names))
+		return false;
+	snprintf(text, size,
+		 "shippers are waiting, as the disk is almost full on %s: free "
+		 "space there, or remove old entries with raft-forget or the "
+		 "setting keep",
+		 names);
+	return true;
+}

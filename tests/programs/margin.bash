@@ -1,0 +1,54 @@
+# margin.bash - members on small disks of their own, and shippers that fill them
+#
+# For `load`, after helpers.
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	pids=()
+}
+
+teardown() {
+	local dir
+	[ ${#pids[@]} -eq 0 ] || kill -9 "${pids[@]}" 2>/dev/null || true
+	cluster_stop
+	for dir in "$RAFT_CLUSTER_DIR"/[1-5]; do
+		! mountpoint -q "$dir" || umount -l "$dir"
+	done
+}
+
+# Give the members of the running cluster disks of these sizes, in the order of their ids.
+move_to_disks() { # SIZE...
+	local id=0 size
+	raft-cluster down
+	for size; do
+		mv "$RAFT_CLUSTER_DIR/$((++id))" old
+		mkdir "$RAFT_CLUSTER_DIR/$id"
+		mount -t tmpfs -o "size=$size,mode=700" small "$RAFT_CLUSTER_DIR/$id" ||
+			skip 'no file system can be mounted here'
+		cp -a old/. "$RAFT_CLUSTER_DIR/$id"
+		rm -r old
+	done
+	raft-cluster up
+}
+
+free_mib() { # ID
+	echo $(($(stat -f -c '%a * %S' "$RAFT_CLUSTER_DIR/$1") >> 20))
+}
+
+# Resize the member's disk, so that it has this much free space.
+leave_free() { # ID MIB
+	local used=$(($(stat -f -c '(%b - %a) * %S' "$RAFT_CLUSTER_DIR/$1") >> 20))
+	mount -o "remount,size=$((used + $2))m" "$RAFT_CLUSTER_DIR/$1"
+}
+
+refuses_low_priority() { # [OPTION...]
+	local said status=0
+	said=$(raft-append --low-priority "$@" probe 2>&1) || status=$?
+	[[ $status == 7 && $said == *'requests of low priority must wait'* ]]
+}
+
+# Run COMMAND in the background until the test ends.
+start() { # COMMAND [ARG...]
+	"$@" 3>&- &
+	pids+=($!)
+}

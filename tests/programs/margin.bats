@@ -1,0 +1,76 @@
+#!/usr/bin/env bats
+# Requests of low priority leave the last of the disks to locks and jobs.
+
+load helpers
+load margin
+
+post_low() { # ID PATH
+	curl -sS -o /dev/null -w '%{http_code}' -H 'Raft-Priority: low' --data-binary x "$(url_of "$1")$2"
+}
+
+@test "margin: low priority needs a majority of the reachable members with space" {
+	local id
+	cluster_start 3 "$STEADY"
+	move_to_disks 1g 2g 200m
+	lead_by 3
+	reports_problem 3 disk-filling disk_warning
+	raft-append --low-priority 'the leader alone is almost full'
+
+	lead_by 1
+	leave_free 2 200
+	wait_for refuses_low_priority
+	for id in 1 2 3; do
+		[ "$(post_low "$id" /v1/log)" = 507 ]
+		refuses_low_priority -e "$(url_of "$id")" -k key
+		refuses_low_priority -e "$(url_of "$id")" --in=1h
+		raft-append -e "$(url_of "$id")" usual
+	done
+	raft-lock deploy -- true
+	raft-once --every=1d backup -- true
+	reports_problem 1 shippers-wait disk_warning
+	run_census 1 raft-status --check
+	[[ $output == *'shippers are waiting'*'members 2, 3'*raft-forget* ]]
+
+	leave_free 2 300
+	wait_for raft-append --low-priority 'two of three'
+	fails shows_problem 1 shippers-wait disk_warning
+	raft-cluster kill 2
+	wait_for refuses_low_priority
+}
+
+@test "margin: a witness passes the priority on, and its own disk does not count" {
+	WITNESSED=1 cluster_start 3 "$STEADY"
+	move_to_disks 1g 1g 100m
+	lead_by 1
+	[ "$(post_low 3 /v1/log)" = 200 ]
+	leave_free 3 500
+	leave_free 2 200
+	wait_for refuses_low_priority
+	[ "$(post_low 3 /v1/log)" = 507 ]
+	raft-append -e "$(url_of 3)" usual
+}
+
+has_shipped_all() {
+	raft-dump -k app --raw | cmp - app.log
+}
+
+@test "margin: a flood stops near the margin; raft-ship exits 7, and with -f waits and goes on" {
+	cluster_start 1
+	move_to_disks 600m
+	seq -f '%01000.0f' 300000 >app.log
+	run -7 raft-ship -k app --state=state app.log
+	[[ $output == *'disk almost full'* && $output != *resend* ]]
+	# The log takes its space by segments of 64 MiB.
+	[ "$(free_mib 1)" -ge 160 ]
+	raft-lock deploy -- true
+
+	leave_free 1 100
+	wait_for refuses_low_priority
+	start raft-ship -f -k app --state=state app.log 2>said
+	wait_for grep retrying said
+	sleep 3 # It tries once a second.
+	leave_free 1 2000
+	wait_for has_shipped_all
+	wait_for grep 'shipped again' said
+	[ "$(grep -c 'disk almost full' said)" = 1 ]
+}
