@@ -191,6 +191,17 @@ has_related_name(const struct position *p, const struct file *f)
 	       !isalnum((unsigned char)f->name[strlen(name)]);
 }
 
+/* Whether the name of `f` contains that of `p` without its extension, as
+ * app20270102.log and app.old do for app.log. */
+static bool
+has_stem(const struct position *p, const struct file *f)
+{
+	const char *name = strrchr(p->path, '/') + 1;
+
+	return memmem(f->name, strlen(f->name), name,
+		      1 + strcspn(name + 1, ".")) != NULL;
+}
+
 /* Whether an unrelated plain file begins with the few bytes of `p`. These are
  * then a header that several logs have, and so do the archives of those logs.
  */
@@ -203,24 +214,43 @@ has_only_header(const struct match *m, const struct position *p)
 		return false;
 	for (f = m->l->files; f < m->l->files + m->l->count; f++) {
 		if (f->naming == NAMING_OTHER && f->position == NULL &&
-		    !logfile_is_archive_name(f->name) &&
-		    !has_related_name(p, f) && has_head(f, p))
+		    !logfile_is_archive_name(f->name) && !has_stem(p, f) &&
+		    has_head(f, p))
 			return true;
 	}
 	return false;
 }
 
-/* Whether `p` may claim `f` by content. The usual names of rotated files are
- * tried first, and then, with `of_others`, all other names. Such a file could
- * be another log that has the same lines, so it needs further evidence: a
- * related name, a compression, or a whole window of equal bytes in a file that
- * was created after the last line of `p`. */
+/* Whether a rotation may have made `f` from the file of `p`, although `f` has
+ * no usual name of a rotated file. It could be another log with the same
+ * header, so equal bytes are not enough. `f` must be one of these:
+ *
+ *   - a file with a related name;
+ *   - an archive that is not older than the last line of `p`;
+ *   - a copy that was created after that line, if a whole window of bytes is
+ *     equal, or if the original was truncated and the name has its stem. */
 static bool
-is_candidate(const struct position *p, const struct file *f, bool of_others)
+may_be_rotated(const struct match *m, const struct position *p,
+	       const struct file *f)
 {
 	const bool is_large = p->head_len == FILE_WINDOW &&
 			      f->stamp.size_bytes >= FILE_WINDOW;
+	const bool is_truncated = fileset_find(m->l, &p->stamp) != NULL;
 
+	if (has_related_name(p, f))
+		return true;
+	if (logfile_is_archive_name(f->name))
+		return !is_older(&f->stamp, &p->stamp);
+	return f->stamp.birth_ns >= p->stamp.mtime_ns &&
+	       (is_large || (is_truncated && has_stem(p, f)));
+}
+
+/* Whether `p` may claim `f` by content. The usual names of rotated files are
+ * tried first, and then, with `of_others`, all other names. */
+static bool
+is_candidate(const struct match *m, const struct position *p,
+	     const struct file *f, bool of_others)
+{
 	if (f->position != NULL || f->naming == NAMING_LIVE ||
 	    of_others != (f->naming == NAMING_OTHER))
 		return false;
@@ -229,8 +259,7 @@ is_candidate(const struct position *p, const struct file *f, bool of_others)
 	if (p->phase >= PHASE_FINISHED)
 		return logfile_is_archive_name(f->name) &&
 		       !logfile_is_archive_name(p->path);
-	return has_related_name(p, f) || logfile_is_archive_name(f->name) ||
-	       (is_large && f->stamp.birth_ns >= p->stamp.mtime_ns);
+	return may_be_rotated(m, p, f);
 }
 
 typedef bool proof(const struct match *, const struct position *,
@@ -284,10 +313,9 @@ search(const struct match *m, struct position *p, proof *holds, bool of_others)
 	for (i = 0; i < m->l->count; i++) {
 		struct file *f = m->l->by_age[i];
 
-		if (!is_candidate(p, f, of_others) || !holds(m, p, f))
+		if (!is_candidate(m, p, f, of_others) || !holds(m, p, f))
 			continue;
-		if (of_others && !has_related_name(p, f) &&
-		    has_only_header(m, p))
+		if (of_others && !has_stem(p, f) && has_only_header(m, p))
 			continue;
 		claim(p, f);
 		return true;

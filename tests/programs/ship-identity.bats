@@ -16,7 +16,8 @@ load ship
 @test "raft-ship: another log with the same header never takes the place of FILE" {
 	local way expected=()
 	for way in 'rm app.log' ': >app.log' 'rm app.log; gzip -k payroll.log' \
-		'rm app.log; mv payroll.log app.log2'; do
+		'rm app.log; mv payroll.log app.log2' \
+		'rm app.log; gzip <payroll.log >old.gz; touch -d yesterday old.gz; rm payroll.log'; do
 		cd "$(mktemp -d -p "$BATS_TEST_TMPDIR")"
 		echo header >app.log
 		ship
@@ -31,7 +32,22 @@ load ship
 	has_shipped "${expected[*]}"
 }
 
-@test "raft-ship: a copy of 4 KiB or more may have any name" {
+@test "raft-ship: a copy may have any name with the stem of FILE" {
+	local name n=0
+	for name in app.log20270102 app20270102.log app.old app-old.log 2027-01-02-app.log; do
+		cd "$(mktemp -d -p "$BATS_TEST_TMPDIR")"
+		echo $((++n)) >app.log
+		ship
+		sleep 0.02
+		echo $((++n)) >>app.log
+		copytruncate "$name"
+		echo $((++n)) >>app.log
+		ship_silently
+	done
+	has_shipped "$(seq -s ' ' "$n")"
+}
+
+@test "raft-ship: a copy may have any name once 4 KiB are shipped" {
 	seq 2000 >app.log
 	ship
 	sleep 0.02
