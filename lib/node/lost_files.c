@@ -1,5 +1,4 @@
-/* lost_files.c - notice that files of the history or of the newest snapshot
- * were deleted or replaced while the member runs. */
+/* lost_files.c - notice that files with entries were deleted or replaced. */
 
 #include "node/lost_files.h"
 
@@ -17,6 +16,8 @@ struct check_job {
 	struct history_files parts;
 	bool is_split;
 	struct log_end snapshot; /* Index 0: there is none. */
+	char **segments;         /* Of the log after the snapshot. */
+	size_t segment_count;
 	bool misses_history;
 	bool misses_snapshot;
 };
@@ -27,25 +28,26 @@ lost_files_include_snapshot(const struct node *n)
 	return n->lost_files.snapshot_misses == MISSES;
 }
 
+/* raft-status shows only 255 bytes of a warning, so the texts are short. */
 const char *
 lost_files_warning(const struct node *n, char *text, size_t size)
 {
 	const struct shown_url url = node_show_url(n, n->url);
 
 	if (n->lost_files.history_misses == MISSES)
+		snprintf(text, size,
+			 "history files are lost (see "
+			 "raftkit-troubleshooting(7)); "
+			 "before you stop this member, run: raft-dump -J -y "
+			 "data,delete -e %s >saved.ndjson && raft-dump -J "
+			 "--latest -e %s >>saved.ndjson",
+			 url.text, url.text);
+	else if (lost_files_include_snapshot(n))
 		snprintf(
 			text, size,
-			"history files were deleted or replaced: before you "
-			"stop this member, save its entries with: raft-dump -J "
-			"-y data,delete -e %s >saved.ndjson; then see "
-			"files-lost in raftkit-troubleshooting(7)",
+			"files of the snapshot or the log are lost; before you "
+			"stop this member, run: raft-snapshot take -e %s",
 			url.text);
-	else if (lost_files_include_snapshot(n))
-		snprintf(text, size,
-			 "snapshot files were deleted: before you stop this "
-			 "member, save its entries in a new snapshot with: "
-			 "raft-snapshot take -e %s",
-			 url.text);
 	else
 		return NULL;
 	return text;
@@ -55,6 +57,7 @@ static enum rk_code
 run_check(void *job, const char *dir, struct rk_error *err)
 {
 	struct check_job *c = job;
+	size_t i;
 
 	(void)err;
 	c->misses_history =
@@ -63,6 +66,9 @@ run_check(void *job, const char *dir, struct rk_error *err)
 	c->misses_snapshot =
 		c->snapshot.index != 0 &&
 		snapshot_is_missing(dir, c->snapshot, !c->is_split);
+	for (i = 0; i < c->segment_count && !c->misses_snapshot; i++)
+		c->misses_snapshot =
+			log_segment_is_missing(dir, c->segments[i]);
 	return RK_OK;
 }
 
@@ -83,12 +89,13 @@ done_check(struct node *n, void *job, struct rk_error *err)
 	struct check_job *c = job;
 	struct lost_files *l = &n->lost_files;
 	bool is_news = count(&l->history_misses, c->misses_history);
-	char text[LIMIT_URL_BYTES + 256];
+	char text[2 * LIMIT_URL_BYTES + 512];
 
 	(void)err;
 	is_news |= count(&l->snapshot_misses, c->misses_snapshot);
 	l->is_busy = false;
 	parts_close(&c->parts);
+	file_list_free(c->segments, c->segment_count);
 	if (is_news && !n->ending.is_closing)
 		trace_line(n->trace, TRACE_ERROR, "%s",
 			   lost_files_warning(n, text, sizeof text));
@@ -110,6 +117,8 @@ lost_files_tick(struct node *n)
 		return; /* Too many files are open. */
 	core_status(n->core, &status);
 	c.snapshot = status.snapshot.last;
+	log_map_names_after(n->map, c.snapshot.index, &c.segments,
+			    &c.segment_count);
 	l->is_busy = true;
 	node_submit(n, run_check, done_check, &c, sizeof c);
 }

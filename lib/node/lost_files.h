@@ -1,5 +1,7 @@
-/* lost_files.h - notice that files of the history or of the newest snapshot
- * were deleted or replaced while the member runs.
+/* lost_files.h - notice that files with entries were deleted or replaced.
+ *
+ * These are the files of the history, the newest snapshot, and the closed
+ * segments of the log after that snapshot. The writer checks the open segment.
  *
  * The member would not notice by itself before its next start, as it has the
  * history open and seldom reads a snapshot. It keeps running and only reports
@@ -19,7 +21,8 @@ struct lost_files {
 	bool is_busy;     /* The janitor is checking. */
 	/* How many checks in a row have missed a file, up to 2. */
 	unsigned history_misses;
-	unsigned snapshot_misses;
+	unsigned snapshot_misses; /* Or a segment: a new snapshot replaces both.
+				   */
 };
 
 /* Check the files every few seconds. */

@@ -395,6 +395,16 @@ log_check_linked(const struct log *log, struct rk_error *err)
 		log->log_dir, log->name);
 }
 
+bool
+log_segment_is_missing(const char *dir, const char *name)
+{
+	const struct path path =
+		path_printf("%s/" LOG_DIR_NAME "/%s", dir, name);
+	struct rk_error ignored;
+
+	return file_find(path.text, &ignored) == RK_ABSENT && file_exists(dir);
+}
+
 /* Write and sync the batch that begins at `from` in the buffer. */
 static enum rk_code
 write_buffer(struct log *log, size_t from, bool is_direct, struct rk_error *err)

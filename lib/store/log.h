@@ -234,6 +234,14 @@ struct log_file_use log_map_file(const struct log_map *map, size_t i);
 /* The sequence number of the newest segment. */
 uint64_t log_map_newest(const struct log_map *map);
 
+/* The names of the segments that a start needs for the entries after `index`,
+ * without the newest. The caller frees them with file_list_free(). */
+void log_map_names_after(const struct log_map *map, rk_index index,
+			 char ***names, size_t *count);
+/* Whether the segment `name` is known to be missing. False if `dir` itself is
+ * gone, as after a rename. */
+bool log_segment_is_missing(const char *dir, const char *name);
+
 /* Check the whole log, and call `visit` for each entry in order. Truncated
  * entries are skipped. `visit` returns false to stop. The log is only read, and
  * not locked, so the member may be running.

@@ -197,6 +197,25 @@ log_map_newest(const struct log_map *map)
 }
 
 void
+log_map_names_after(const struct log_map *map, rk_index index, char ***names,
+		    size_t *count)
+{
+	size_t first = map->file_count, i = map->count;
+
+	for (; i > 0; i--) {
+		const struct log_extent *e = &map->extents[i - 1];
+
+		if (e->first + e->count <= index + 1)
+			break;
+		first = (size_t)(e->file - map->files_before);
+	}
+	*names = mem_alloc(map->file_count, sizeof **names);
+	*count = 0;
+	for (i = first; i + 1 < map->file_count; i++)
+		(*names)[(*count)++] = mem_strdup(map->files[i].name);
+}
+
+void
 log_map_compact(struct log_map *map, rk_index index, char ***files,
 		size_t *count)
 {

@@ -161,7 +161,7 @@ start_with_snapshot() { # COUNT [OPTION]
 	local id
 	cluster_start "$1" "$SHORT_LOG"
 	if [ "${2-}" = forgets ]; then
-		raft-append forgotten
+		raft-append -k older value
 		raft-forget --yes --before="$(raft-append --print=index "$(lines 1 1)")"
 	else
 		lines 1 1 | raft-append
@@ -185,8 +185,7 @@ follow_advice() { # ID
 	run_census 1 raft-status --check
 	advice=$(field_of "$1" files_warning)
 	[[ $output == *"$advice"* ]]
-	advice=${advice#*with: }
-	eval "${advice%%;*}"
+	eval "${advice#*run: }"
 }
 
 # As raftkit-troubleshooting(7) says, if no member has its history.
@@ -194,7 +193,7 @@ begin_anew() {
 	raft-cluster kill all
 	rm -r "$RAFT_CLUSTER_DIR"
 	cluster_start 1
-	raft-append -J --print=none <saved.ndjson
+	eval "$(grep '^sort .* saved.ndjson' "$BATS_TEST_DIRNAME/../../man/raftkit-troubleshooting.7")"
 }
 
 @test "lost files: a sole voter without its history warns, and the advice saves all entries" {
@@ -203,7 +202,8 @@ begin_anew() {
 	lines 1001 2000 | raft-append -k app --print=none
 	follow_advice 1
 	begin_anew
-	has_all 1 2000
+	raft-dump --raw | cmp - <(echo value && lines 1 2000)
+	[ "$(raft-dump --latest -k older --raw)" = value ]
 	[ "$(raft-dump -k app --raw | wc -l)" = 1999 ]
 }
 
@@ -222,7 +222,7 @@ begin_anew() {
 	rm -r "$RAFT_CLUSTER_DIR"/2/history
 	lines 1001 2000 | raft-append --print=none
 	follow_advice 2
-	jq -r .data saved.ndjson | cmp - <(lines 1 2000)
+	jq -r .data saved.ndjson | head -n 2000 | cmp - <(lines 1 2000)
 	raft-cluster kill 2
 	raft-cluster up
 	wait_for raft-status --check
@@ -256,4 +256,19 @@ begin_anew() {
 		raft-cluster kill 1
 		rm -r "$RAFT_CLUSTER_DIR"
 	done
+}
+
+@test "lost files: a sole voter without a closed segment warns, and the advice saves all entries" {
+	local segments
+	cluster_start 1
+	seq -f '%0100000.0f' 1400 >all
+	raft-append --print=none <all
+	segments=("$RAFT_CLUSTER_DIR"/1/log/*.seg)
+	[ ${#segments[@]} -ge 3 ]
+	rm "${segments[1]}"
+	follow_advice 1
+	wait_for raft-status --check
+	raft-cluster kill 1
+	raft-cluster up
+	raft-dump --raw | cmp - all
 }
