@@ -49,6 +49,29 @@ check_inviter() {
   this member was removed, or its cluster was restored: raft-setup reset"
 }
 
+# Print the leader's field "keep", or else that of any data member. Older versions lack it.
+ask_keep() {
+	raft-status -J --tls="$tls.new" -e "$inviter" 2>/dev/null |
+		sed -n '/"role":"leader"/s/^/0/p; t; s/^/1/p' | sort |
+		LC_ALL=C grep -oE '"keep":\[("([^"\]|\\.)*",?)*]' | head -n 1
+}
+
+# Turn that field into lines of settings. In those, two quotes stand for one. A value has
+# no control character but the tab, so a CR can stand in for a backslash.
+keep_lines() { # FIELD
+	printf '%s\n' "${1#*:}" | LC_ALL=C grep -oE '"([^"\]|\\.)*"' |
+		LC_ALL=C sed 's/\\\\/\r/g; s/\\"/""/g; s/\\t/\t/g; s/\r/\\/g; s/^/keep = /'
+}
+
+# Set $keep to the lines that a new data member needs: while its setting differs from that
+# of the others, the cluster forgets nothing.
+find_keep() {
+	field=$(ask_keep)
+	keep=$(keep_lines "$field")
+	[ "$field" ] || note "no member reports its setting \`keep'. If the others have that setting,
+  copy it to $etc/$id.conf, and restart this member"
+}
+
 do_join() { # INVITATION
 	read_invitation "$1"
 	begin
@@ -66,8 +89,10 @@ do_join() { # INVITATION
 		id=$(echo "$owner" | awk '{ print $2 }')
 		put $etc/members "$inviter"
 		days=$((($(seconds_left "$tls.new") + 43200) / 86400))
+		keep=''
+		[ "$witness" ] || find_keep
 		write_member_conf "$origin" "# Certificates last $((days > 0 ? days : 1))d." \
-			"join = $inviter" ${witness:+'witness = yes'}
+			"join = $inviter" ${witness:+'witness = yes'} ${keep:+"$keep"}
 	fi
 	if [ ! -e "$tls" ]; then
 		[ -e "$tls.new/cert.pem" ] || refuse_to_keep "member $id has lost $tls"

@@ -245,6 +245,23 @@ add_fullness(json_t *o, const struct node *n)
 	put_text(o, "freeing", reclaim_waits_for(n));
 }
 
+/* Add the setting `keep`, which raft-setup copies to a new member. A witness
+ * ignores its own. */
+static void
+add_keep(json_t *o, const struct node *n)
+{
+	const char *text = (const char *)n->keep_values.data;
+	json_t *values;
+	size_t at;
+
+	if (n->settings.witness != 0)
+		return;
+	values = json_array();
+	for (at = 0; at < n->keep_values.len; at += strlen(text + at) + 1)
+		json_array_append_new(values, json_text(text + at));
+	put(o, "keep", values);
+}
+
 static json_t *
 time_text(uint64_t unix_ms)
 {
@@ -341,6 +358,7 @@ status_object(struct node *n)
 	put(o, "uptime_ms", number(n->now_ms - n->started_ms));
 	put_text(o, "disk", status_disk(n, &s));
 	add_fullness(o, n);
+	add_keep(o, n);
 	reserve(o, STATUS_KEEP_WARNING);
 	reserve(o, STATUS_CLOCK_WARNING);
 	add_certificates(o, n);

@@ -645,6 +645,21 @@ read_directory(struct node *n, struct recovery *r,
 	return RK_OK;
 }
 
+/* `settings` may be NULL. */
+static void
+note_keep_values(struct node *n, const struct rk_settings *settings)
+{
+	struct rk_setting s;
+	size_t i;
+
+	for (i = 0; settings != NULL && rk_settings_get(settings, i, &s); i++) {
+		if (strcmp(s.name, "keep") == 0 &&
+		    strcmp(s.value, s.initial) != 0)
+			bytes_append(&n->keep_values, s.value,
+				     strlen(s.value) + 1);
+	}
+}
+
 enum rk_code
 server_recover(struct node *n, const struct server_start *how,
 	       struct rk_error *err)
@@ -659,6 +674,7 @@ server_recover(struct node *n, const struct server_start *how,
 	    secure_open(n, member, err) ||
 	    identity_repair(n->dir, &is_repaired, err))
 		return err->code;
+	note_keep_values(n, member->settings);
 	if (is_repaired)
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s/identity.json was damaged, and is repaired",

@@ -231,3 +231,48 @@ load ../system/operations/on_hosts
 		on client 'raft-setup client - </mnt/invitation && raft-append x'
 	end
 }
+
+@test "setup: a data member that joins gets the cluster's keep, as text" {
+	cat >"$BATS_TEST_TMPDIR/rules" <<-'end'
+		keep = 30d
+		keep = logs/*=7d
+		keep = "a ""b"" #c,'d'],\t\c$(touch x)`y`&=forever"
+	end
+	printf 'keep = "\xe2\x80\x9c/*\t=\t1d"\n' >>"$BATS_TEST_TMPDIR/rules"
+	on_hosts host1 host2 host3 host4 <<-'end'
+		allow_setup host1 host2 host3 host4
+		cp rules mnt
+		on host1 'raft-setup -q new --share-key && cat /mnt/rules >>/etc/raftkit/1.conf &&
+			systemctl restart raftkit@1'
+		show='raft-node serve --config="$(echo /etc/raftkit/?.conf)" --print-config |
+			sed -n "/^keep/s/  # [^#]*\$//p"'
+		on host1 "$show >/mnt/wanted && [ \$(wc -l </mnt/wanted) = 4 ]"
+		join host2
+		on host2 "$show | diff /mnt/wanted -"
+		on host2 'raft-setup -q join - </mnt/invitation | grep "nothing to do"'
+		on host1 'raft-setup invite >/mnt/invitation'
+		on host3 'raft-setup -q join --witness - </mnt/invitation && ! grep keep /etc/raftkit/3.conf'
+		# The first member is replaced.
+		lose host1
+		on host2 'raft-setup -q remove 1 && raft-setup invite >/mnt/invitation'
+		on host4 'raft-setup -q join - </mnt/invitation'
+		on host4 "$show | diff /mnt/wanted -"
+	end
+}
+
+@test "setup: join says so if no member reports its keep" {
+	on_hosts host1 host2 host3 <<-'end'
+		allow_setup host1 host2 host3
+		on host1 'raft-setup -q new && raft-setup invite >/mnt/invitation'
+		on host2 'raft-setup join - </mnt/invitation >/srv/said 2>&1 && ! grep keep /srv/said /etc/raftkit/2.conf'
+		# Members of 0.6.0 have no such field.
+		cat >mnt/raft-status <<-'script'
+			#!/bin/bash
+			set -o pipefail
+			raft-status.real "$@" | sed 's/"keep":\[\],//'
+		script
+		on host1 'raft-setup invite >/mnt/invitation'
+		on host3 'mv /usr/local/bin/raft-status{,.real} && install /mnt/raft-status /usr/local/bin'
+		on host3 'raft-setup join - </mnt/invitation 2>/srv/said && grep "copy it to /etc/raftkit/3.conf" /srv/said'
+	end
+}
