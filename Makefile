@@ -201,6 +201,7 @@ $(CMD_A): $(CMD_OBJ)
 	$Qrm -f $@ && ar rcs $@ $^
 
 $B/bin/raft-ship: PROGRAM_LDFLAGS += $(SHIP_LIBS)
+$B/bin/raft-snapshot: PROGRAM_LDFLAGS += $(filter-out -lz,$(SHIP_LIBS))
 $B/bin/%: $B/cmd/%.o $(CMD_A) $(SO)
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $< $(CMD_A) $(PROGRAM_LDFLAGS)

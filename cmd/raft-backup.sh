@@ -3,11 +3,12 @@
 set -eu
 
 program=raft-backup
-usage="usage: raft-backup [-q] [-k COUNT] [-m DIR] DIR
+usage="usage: raft-backup [-qz] [-k COUNT] [-m DIR] DIR
 Save a snapshot of the log in DIR, and keep this cluster's newest snapshots.
 
   -k, --keep-count=COUNT  how many to keep (14); also --keep=COUNT
   -m, --metrics=DIR       write a metric there for Prometheus' node_exporter
+  -z                      compress the snapshot with zstd
   -q, --quiet             print no notes
   -h, --help              print this help
   -V, --version           print the version
@@ -24,12 +25,13 @@ set_keep() { # COUNT
 }
 
 parse_options() { # ARG...
-	while getopts :k:m:qhV-: option; do
+	while getopts :k:m:zqhV-: option; do
 		case $option:${OPTARG-} in
 		k:*) set_keep "$OPTARG" ;;
 		-:keep=* | -:keep-count=*) set_keep "${OPTARG#*=}" ;;
 		m:*) metrics=$OPTARG ;;
 		-:metrics=*) metrics=${OPTARG#*=} ;;
+		z:*) compressed=.zst ;;
 		q:* | -:quiet) quiet=-q ;;
 		h:* | -:help | -:help=all) print_help ;;
 		V:* | -:version) print_version ;;
@@ -49,7 +51,22 @@ continues() { # NEWER OLDER
 }
 
 name_file() {
-	file=$dir/raft-$cluster-$(date -u +%Y%m%dT%H%M%SZ).snap
+	file=$dir/raft-$cluster-$(date -u +%Y%m%dT%H%M%SZ).snap$compressed
+}
+
+# Not stat(1): the subvolumes of btrfs share their space, but not their device number.
+file_system_of() { # PATH
+	findmnt -nro MAJ:MIN -T "$1" | tail -n 1
+}
+
+# Whether $dir is on the disk of a member whose data directory is in $BACKUP_MARGIN_FOR.
+shares_disk() {
+	[ "${BACKUP_MARGIN_FOR-}" ] || return 1
+	for identity in "$BACKUP_MARGIN_FOR"/*/identity.json; do
+		[ -e "$identity" ] || continue
+		[ "$(file_system_of "$identity")" != "$(file_system_of "$dir")" ] || return 0
+	done
+	return 1
 }
 
 # Sets $cluster and $file.
@@ -57,8 +74,11 @@ save() {
 	# raft-snapshot creates this file only when it is complete and verified.
 	# Other backups may be saving to the same directory, and containers repeat
 	# host names and process ids.
-	new=$dir/raft-new-$(uname -n)-$(od -An -N4 -tu4 /dev/urandom | tr -d ' ').snap
-	raft-snapshot save $quiet -o "$new" >/dev/null
+	new=$dir/raft-new-$(uname -n)-$(od -An -N4 -tu4 /dev/urandom | tr -d ' ').snap$compressed
+	spares=''
+	! shares_disk || spares=yes
+	RAFT_SAVE_COMPRESSED=$compressed RAFT_SAVE_SPARES_MARGIN=$spares \
+		raft-snapshot save $quiet -o "$new" >/dev/null
 	facts=$(raft-snapshot inspect "$new")
 	cluster=$(echo "$facts" | sed -n 's/^cluster *//p')
 	name_file
@@ -73,7 +93,8 @@ save() {
 
 # A backup that was killed before it renamed its file has left it behind.
 remove_leftovers() {
-	find "$dir/" -maxdepth 1 -type f -name 'raft-new-*-[0-9]*.snap' -mmin +60 \
+	find "$dir/" -maxdepth 1 -type f -mmin +60 \
+		\( -name 'raft-new-*-[0-9]*.snap' -o -name 'raft-new-*-[0-9]*.snap.zst' \) \
 		-exec raft-snapshot inspect --continues {} "$file" \; -delete \
 		>/dev/null 2>&1 || true
 }
@@ -100,9 +121,13 @@ has_overtaken() {
 #   unnoticed if the cluster forgets past those entries before its next backup.
 remove_oldest() {
 	set --
-	for snapshot in "$dir/raft-$cluster"-*Z.snap; do
-		set -- "$snapshot" "$@" # The newest first.
+	for snapshot in "$dir/raft-$cluster"-*Z.snap*; do
+		# Without -z, compressed files are an archive that the user has made.
+		case $snapshot in
+		*Z.snap | *Z.snap"$compressed") set -- "$snapshot" "$@" ;; # The newest first.
+		esac
 	done
+	[ $# -gt 0 ] || return 0
 	while [ "$1" != "$file" ]; do
 		warn "$1 has a later time, so it is not counted and not removed"
 		shift
@@ -116,7 +141,9 @@ remove_oldest() {
 		if [ "$status" -eq 0 ] || { [ "$status" -eq 7 ] && has_overtaken; }; then
 			remove_surplus
 			[ ! -e "$successor" ] || newer=$successor
-			successor=$snapshot count=$((count + 1)) is_evidence=''
+			# A file and its decompressed copy are one backup.
+			[ "$snapshot.zst" = "$successor" ] || count=$((count + 1))
+			successor=$snapshot is_evidence=''
 			continue
 		fi
 		# Newer ones may have forgotten the entries that show the difference.
@@ -142,7 +169,7 @@ write_metric() (
 
 start_script '--keep-count= --keep= --metrics= --quiet --help --version' DIR "$@"
 unset keep
-replaced='' metrics=${BACKUP_METRICS-} quiet=''
+replaced='' compressed='' metrics=${BACKUP_METRICS-} quiet=''
 parse_options "$@"
 shift $((OPTIND - 1))
 keep=${keep-14}

@@ -16,6 +16,7 @@
 
 #include "shared/progress.h"
 #include "shared/table.h"
+#include "snapshot/output.h"
 
 /* How often to try a save that can be repeated. */
 #define SAVE_TRIES 3
@@ -131,11 +132,12 @@ struct target {
 	struct rk_client *client;
 	bool stale;
 	bool has_taken; /* With `stale`: the member has taken a snapshot. */
-	int fd;
-	bool is_temporary; /* It may be written again from the start. */
-	uint64_t bytes;
-	uint64_t total_bytes; /* 0: not known. */
-	int error;            /* errno of a failed write; 0: none. */
+	struct output output;
+	const char *name;      /* Of the file, for messages. */
+	bool is_temporary;     /* It may be written again from the start. */
+	uint64_t bytes;        /* Received. */
+	uint64_t total_bytes;  /* 0: not known. */
+	struct rk_error error; /* Of a failed write, unless it is RK_OK. */
 	/* Caught if a half written file must be removed when a signal comes. */
 	struct cmd_signals signals;
 };
@@ -149,7 +151,7 @@ begin_save(struct target *t, const void *data, size_t len)
 	char digits[24];
 
 	cmd_progress(t->cmd, "saving");
-	if (isatty(t->fd))
+	if (isatty(t->output.fd))
 		cmd_progress_end();
 	if (size == NULL)
 		return;
@@ -166,17 +168,15 @@ write_piece(void *user, const void *data, size_t len)
 
 	if (t->bytes == 0)
 		begin_save(t, data, len);
-	if (cmd_write_all(t->fd, data, len) < len) {
-		t->error = errno;
+	if (output_write(&t->output, data, len, t->name, &t->error))
 		return false;
-	}
 	t->bytes += len;
 	cmd_progress_at(t->bytes, t->total_bytes, NULL);
 	return true;
 }
 
 static enum rk_code
-fetch_once(struct target *t, const char *name, struct rk_error *err)
+fetch_once(struct target *t, struct rk_error *err)
 {
 	struct rk_snapshot own;
 	enum rk_code rc;
@@ -196,10 +196,12 @@ fetch_once(struct target *t, const char *name, struct rk_error *err)
 	}
 	rc = rk_client_snapshot_save(t->client, t->stale ? own.id : NULL,
 				     write_piece, t, err);
-	if (t->error != 0)
-		rc = cmd_error(err, RK_FAILED, NULL, "write %s: %s", name,
-			       strerror(t->error));
-	return rc;
+	if (!rc)
+		rc = output_flush(&t->output, t->name, &t->error);
+	if (!t->error.code)
+		return rc;
+	*err = t->error;
+	return err->code;
 }
 
 /* Whether to save again after `rc`. Forgetting may spoil the snapshot before
@@ -209,24 +211,27 @@ may_repeat(struct target *t, enum rk_code rc)
 {
 	if (t->bytes == 0)
 		return rc == RK_ABSENT && t->has_taken;
-	if (!t->is_temporary || t->error != 0 ||
+	if (!t->is_temporary || t->error.code ||
 	    (rc != RK_FAILED && rc != RK_CORRUPT))
 		return false;
 	cmd_signals_take(&t->signals);
-	return t->signals.count == 0 && ftruncate(t->fd, 0) == 0 &&
-	       lseek(t->fd, 0, SEEK_SET) == 0;
+	return t->signals.count == 0 && ftruncate(t->output.fd, 0) == 0 &&
+	       lseek(t->output.fd, 0, SEEK_SET) == 0;
 }
 
 static enum rk_code
 fetch(struct target *t, const char *name, struct rk_error *err)
 {
-	enum rk_code rc = fetch_once(t, name, err);
+	enum rk_code rc;
 	unsigned tries;
 
+	t->name = name;
+	rc = fetch_once(t, err);
 	for (tries = 1; tries < SAVE_TRIES && may_repeat(t, rc); tries++) {
 		cmd_note(t->cmd, "%s; saving again", err->text);
 		t->bytes = 0;
-		rc = fetch_once(t, name, err);
+		output_reset(&t->output);
+		rc = fetch_once(t, err);
 	}
 	return rc;
 }
@@ -260,14 +265,14 @@ publish(const struct target *t, const char *temporary, const char *file,
 	snprintf(name, sizeof name, "%s", file);
 	if (file[0] == '\0')
 		snprintf(name, sizeof name, "%s.snap", id);
-	if (fsync(t->fd) < 0 || rename(temporary, name) < 0 ||
+	if (fsync(t->output.fd) < 0 || rename(temporary, name) < 0 ||
 	    !cmd_sync_directory_of(name))
 		return cmd_error(err, RK_FAILED, NULL, "write %s: %s", name,
 				 strerror(errno));
 	cmd_done(t->cmd, "the snapshot is saved");
 	printf("%s\n", name);
 	cmd_note(t->cmd, "saved and verified: %s, %" PRIu64 " bytes",
-		 file[0] != '\0' ? id : name, t->bytes);
+		 file[0] != '\0' ? id : name, t->output.bytes);
 	/* A pipe has received only the name, which is easy to overlook. */
 	if (file[0] == '\0')
 		cmd_note(t->cmd, "the snapshot is in that file; `raft-snapshot "
@@ -328,17 +333,17 @@ save_in_place(struct target *t, const char *file, struct rk_error *err)
 				 file);
 	if (is_standard_output(file))
 		return save_to_output(t, err);
-	t->fd = open(file, O_WRONLY | O_CLOEXEC);
-	if (t->fd < 0)
+	t->output.fd = open(file, O_WRONLY | O_CLOEXEC);
+	if (t->output.fd < 0)
 		return cmd_error(err, RK_FAILED, NULL, "%s: %s", file,
 				 strerror(errno));
 	if (S_ISLNK(named.st_mode) ||
-	    (fstat(t->fd, &opened) == 0 && opened.st_dev == named.st_dev &&
-	     opened.st_ino == named.st_ino))
+	    (fstat(t->output.fd, &opened) == 0 &&
+	     opened.st_dev == named.st_dev && opened.st_ino == named.st_ino))
 		rc = fetch(t, file, err);
 	else
 		rc = cmd_error(err, RK_FAILED, NULL, "%s was replaced", file);
-	close(t->fd);
+	close(t->output.fd);
 	return rc;
 }
 
@@ -402,6 +407,14 @@ create_temporary(const char *file, char name[PATH_MAX])
 	return fd;
 }
 
+static bool
+is_set(const char *variable)
+{
+	const char *value = getenv(variable);
+
+	return value != NULL && value[0] != '\0';
+}
+
 /* Write to a file with a temporary name until the snapshot is complete. */
 static enum rk_code
 save_to_temporary(struct target *t, const char *file, struct rk_error *err)
@@ -413,20 +426,23 @@ save_to_temporary(struct target *t, const char *file, struct rk_error *err)
 	remove_orphans(file);
 	cmd_signals_catch(&t->signals, t->cmd, t->client);
 	t->signals.is_final = true;
-	t->fd = create_temporary(file, temporary);
-	if (t->fd < 0)
+	t->output.fd = create_temporary(file, temporary);
+	if (t->output.fd < 0)
 		return cmd_error(err, RK_FAILED, NULL, "%s: %s", temporary,
 				 strerror(errno));
-	(void)flock(t->fd, LOCK_EX); /* Not every file system can. */
+	(void)flock(t->output.fd, LOCK_EX); /* Not every file system can. */
 	t->is_temporary = true;
+	/* These are not for users: only raft-backup sets them. */
+	t->output.compresses = is_set("RAFT_SAVE_COMPRESSED");
+	t->output.spares_margin = is_set("RAFT_SAVE_SPARES_MARGIN");
 	rc = fetch(t, temporary, err);
 	if (!rc)
-		rc = verify(t->cmd, t->fd, temporary, id, err);
+		rc = verify(t->cmd, t->output.fd, temporary, id, err);
 	cmd_signals_take(&t->signals);
 	if (!rc && t->signals.count == 0)
 		rc = publish(t, temporary, file, id, err);
 	unlink(temporary); /* Fails if the file has been renamed. */
-	close(t->fd);
+	close(t->output.fd);
 	return rc;
 }
 
@@ -437,7 +453,7 @@ save(void *program, char **args, struct rk_error *err)
 	struct target t = {.cmd = &o->cmd,
 			   .client = open_client(o),
 			   .stale = o->stale,
-			   .fd = STDOUT_FILENO};
+			   .output.fd = STDOUT_FILENO};
 	const char *file = args[0] != NULL ? args[0] : o->output;
 	enum rk_code rc;
 
@@ -450,6 +466,7 @@ save(void *program, char **args, struct rk_error *err)
 		rc = save_in_place(&t, file, err);
 	else
 		rc = save_to_temporary(&t, file != NULL ? file : "", err);
+	output_reset(&t.output);
 	rk_client_close(t.client);
 	if (t.signals.count > 0)
 		exit(cmd_signals_end(&t.signals));

@@ -704,7 +704,8 @@ struct rk_saved_info {
 };
 
 /* Start reading from `fd`, a file or a pipe, which the caller closes. `name` is
- * used in messages. RK_CORRUPT: the header is damaged.
+ * used in messages. The snapshot may be compressed with zstd. RK_CORRUPT: the
+ * header is damaged.
  *
  * `fd` may also be a data directory, with `name` as its path. The snapshot is
  * then its whole log, committed or not, and only rk_restore() and

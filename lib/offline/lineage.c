@@ -38,10 +38,13 @@ read_before(const struct saved *s, uint64_t end, size_t len, struct bytes *out,
 	    struct rk_error *err)
 {
 	uint64_t at = s->line.len + (end - len - s->header.begin.offset);
+	uint8_t *to;
 
 	out->len = 0;
-	if (file_read_at(s->fd, bytes_reserve(out, len), len, at, &out->len,
-			 err))
+	to = bytes_reserve(out, len);
+	if (s->unpack != NULL
+		    ? unpack_read_at(s->fd, to, len, at, &out->len, err)
+		    : file_read_at(s->fd, to, len, at, &out->len, err))
 		return error_wrap(err, "%s", s->name);
 	if (out->len < len)
 		return error_set(err, RK_CORRUPT, "%s: ends too early",

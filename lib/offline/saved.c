@@ -21,12 +21,27 @@
 /* Enough for `{"trailer":{"crc32c":4294967295}}` and a newline. */
 #define TRAILER_BYTES_MAX 64
 
+static enum rk_code
+fill_unpacked(struct saved *s, struct rk_error *err)
+{
+	size_t got;
+
+	if (unpack_read(s->unpack, bytes_reserve(&s->buffer, PIECE), PIECE,
+			&got, err))
+		return error_wrap(err, "%s", s->name);
+	s->buffer.len += got;
+	s->ended = got == 0;
+	return RK_OK;
+}
+
 /* Read more into the buffer; sets s->ended at the end of the file. */
 static enum rk_code
 fill(struct saved *s, struct rk_error *err)
 {
 	ssize_t got;
 
+	if (s->unpack != NULL)
+		return fill_unpacked(s, err);
 	do
 		got = read(s->fd, bytes_reserve(&s->buffer, PIECE), PIECE);
 	while (got < 0 && errno == EINTR);
@@ -190,12 +205,19 @@ enum rk_code
 saved_refuse_compressed(const char *name, struct slice start,
 			struct rk_error *err)
 {
-	static const char *const formats[][2] = {{"\x1f\x8b", "gzip"},
-						 {"\x28\xb5\x2f\xfd", "zstd"},
-						 {"\xfd\x37zXZ", "xz"},
-						 {"BZh", "bzip2"}};
+	static const char *const formats[][2] = {
+		{"\x1f\x8b", "gzip"}, {"\xfd\x37zXZ", "xz"}, {"BZh", "bzip2"}};
+	char word[256];
 	size_t i, len;
 
+	if (unpack_is_zstd(start)) {
+		error_set(err, RK_CORRUPT, "%s: compressed with zstd", name);
+		return error_hint(
+			err,
+			"decompress it first, with zstd -d; or print "
+			"a backup's entries: raft-snapshot extract %s",
+			rk_shell_word(name, word, sizeof word));
+	}
 	for (i = 0; i < LEN(formats); i++) {
 		len = strlen(formats[i][0]);
 		if (start.len < len ||
@@ -209,10 +231,29 @@ saved_refuse_compressed(const char *name, struct slice start,
 	return RK_OK;
 }
 
+/* Read the first bytes of the contents, and decompress them if need be. */
+static enum rk_code
+read_start(struct saved *s, struct rk_error *err)
+{
+	struct slice start;
+
+	while (s->buffer.len < UNPACK_MAGIC_BYTES && !s->ended) {
+		if (fill(s, err))
+			return err->code;
+	}
+	start = (struct slice){s->buffer.data, s->buffer.len};
+	if (!unpack_is_zstd(start))
+		return RK_OK;
+	if (unpack_new(s->fd, start, &s->unpack, err))
+		return error_wrap(err, "%s", s->name);
+	s->buffer.len = 0;
+	return fill(s, err);
+}
+
 static enum rk_code
 read_header(struct saved *s, struct rk_error *err)
 {
-	if (fill(s, err) ||
+	if (read_start(s, err) ||
 	    saved_refuse_compressed(
 		    s->name, (struct slice){s->buffer.data, s->buffer.len},
 		    err) ||
@@ -262,6 +303,7 @@ rk_saved_close(struct rk_saved *handle)
 
 	if (s == NULL)
 		return;
+	unpack_free(s->unpack);
 	log_salvage_free(s->salvage);
 	source_close(&s->source);
 	snapshot_header_close(&s->header);

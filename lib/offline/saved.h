@@ -9,6 +9,7 @@
 #define OFFLINE_SAVED_H
 
 #include "offline/remains.h"
+#include "offline/unpack.h"
 #include "wire/codec_members.h"
 
 struct saved {
@@ -22,6 +23,7 @@ struct saved {
 	/* In place of a directory's log; or NULL. */
 	struct log_salvage *salvage;
 	int fd;
+	struct unpack *unpack; /* If `fd` is compressed; else NULL. */
 	bool is_scratch; /* saved_take() frees what it has read of `fd`. */
 	char *name;
 	struct snapshot_header header;
@@ -48,7 +50,7 @@ RK_CHECKED enum rk_code saved_take(struct saved *s, const char *dir,
 				   struct rk_error *err);
 
 /* RK_CORRUPT if a file that begins with `start` is compressed. Backups often
- * are, and must not be reported as damaged. */
+ * are, and must not be reported as damaged. Only rk_saved_open() reads zstd. */
 RK_CHECKED enum rk_code saved_refuse_compressed(const char *name,
 						struct slice start,
 						struct rk_error *err);

@@ -158,6 +158,25 @@ erase_forgotten() { # INDEX
 	fails grep -q secret backup.snap
 }
 
+@test "backup: a compressed save starts again after an erasure" {
+	needs_strace
+	cluster_start 1
+	fill
+	secret=$(raft-append secret)
+	RAFT_SAVE_COMPRESSED=yes strace -o stopped -e trace=write -e inject=write:signal=STOP:when=1 \
+		sh -c 'exec raft-snapshot save -o backup.zst' 2>said 3>&- &
+	wait_for grep -q 'stopped by SIGSTOP' stopped
+	SAVER=$(echo backup.zst.*.part | tr -dc 0-9)
+	erase "$secret"
+	kill -CONT "$SAVER"
+	wait $!
+	SAVER=
+	grep -q 'saving again' said
+	zstd -qd backup.zst
+	raft-snapshot inspect --verify backup
+	fails grep -q secret backup
+}
+
 @test "backup: the ETag gets the same bytes or none" {
 	cluster_start 1
 	fill

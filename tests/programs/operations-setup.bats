@@ -276,3 +276,42 @@ load ../system/operations/on_hosts
 		on host3 'raft-setup join - </mnt/invitation 2>/srv/said && grep "copy it to /etc/raftkit/3.conf" /srv/said'
 	end
 }
+
+@test "setup: the timer compresses if it is told to, and a restore reads that" {
+	on_hosts host1 <<-'end'
+		allow_setup host1
+		on host1 'raft-setup -q new && raft-append saved && systemctl start raftkit-backup@1'
+		on host1 'echo BACKUP_OPTIONS=-z >/etc/raftkit/1.backup && systemctl start raftkit-backup@1'
+		on host1 'ls /var/lib/raftkit/backup/*.snap && mv /var/lib/raftkit/backup/*.snap.zst /srv/x.snap.zst'
+		on host1 'raft-setup reset && head -c -1 /srv/x.snap.zst >/srv/cut'
+		on host1 'raft-setup restore /srv/cut; [ $? = 9 ]'
+		on host1 'raft-setup restore /srv/x.snap.zst && raft-dump --raw | grep -x saved'
+	end
+}
+
+@test "setup: the timer fails rather than take a member's margin" {
+	on_hosts host1 <<-'end'
+		allow_setup host1
+		on host1 'mount -o remount,size=1g /var/lib && raft-setup -q new && systemctl start raftkit-backup@1'
+		on host1 'b=/var/lib/raftkit/backup && ls $b >/srv/before'
+		on host1 'head -c 9000000 /dev/urandom | base64 -w 10000 | raft-append --print=none'
+		# Make the disk so large that so many MiB are free.
+		on host1 'leave() { mount -o remount,size=$(($(df -m --output=used /var/lib | tail -n 1) + $1))m /var/lib; }'
+		# The backup begins above the margin, or below it.
+		for free in 260 200; do
+			for option in '' -z; do
+				on host1 "leave $free && echo BACKUP_OPTIONS=$option >/etc/raftkit/1.backup"
+				on host1 '! systemctl start raftkit-backup@1 && ls $b | diff /srv/before -'
+			done
+		done
+		on host1 '[ "$(grep -c "less than 256 MiB" /var/log/raftkit-backup@1*)" = 4 ]'
+		on host1 'BACKUP_MARGIN_FOR=/var/lib/raftkit raft-backup $b; [ $? = 7 ]'
+		on host1 'rm "$(raft-backup $b)"'
+		# A disk without a member has no margin.
+		on host1 'mkdir /srv/small && mount -t tmpfs -o size=20m none /srv/small'
+		on host1 'echo BACKUP_DIR=/srv/small >/etc/raftkit/1.backup && systemctl start raftkit-backup@1'
+		# Only the compressed file has to fit.
+		on host1 'leave 999 && seq -f %010000g 4000 | raft-append --print=none && leave 276'
+		on host1 'echo BACKUP_OPTIONS=-z >/etc/raftkit/1.backup && systemctl start raftkit-backup@1'
+	end
+}
