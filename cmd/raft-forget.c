@@ -387,20 +387,53 @@ parse_keep(const struct cmd *c, const char *text, struct rk_forget *what)
 		cmd_usage(c, "--keep: '%s' would keep nothing", text);
 }
 
+static bool
+note_found(void *is_found, const struct rk_entry *entry)
+{
+	(void)entry;
+	*(bool *)is_found = true;
+	return false;
+}
+
+/* What raise_to_first_job() works on. */
+struct raising {
+	struct cmd_groups *groups;
+	struct rk_client *client;
+	rk_index wanted; /* The entries before it are to be forgotten. */
+};
+
+/* Whether passing the entries [from, to) gains anything: all that is wanted, or
+ * an entry of a client. The cluster's own records alone are not worth it. */
+static bool
+is_worth_passing(const struct raising *r, rk_index from, rk_index to)
+{
+	const struct rk_read what = {.from = (int64_t)from, .to = to - 1};
+	struct rk_error ignored;
+	bool is_found = false;
+
+	return to >= r->wanted ||
+	       (rk_client_read(r->client, &what, note_found, &is_found,
+			       &ignored) == RK_OK &&
+		is_found);
+}
+
 /* Raise the position of a queue's group to its first job. The leader moves the
  * group past the entries before that job when it forgets them. */
 static bool
-skip_to_first_job(void *user, const struct rk_work_row *queue)
+raise_to_first_job(void *user, const struct rk_work_row *queue)
 {
-	struct cmd_groups *g = user;
+	const struct raising *r = user;
+	const rk_index job =
+		queue->kind == RK_WORK_QUEUE ? rk_work_needs(queue) : 0;
 	size_t i;
 
-	for (i = 0; queue->kind == RK_WORK_QUEUE && i < g->count; i++) {
-		struct cmd_groups_row *row = &g->rows[i];
+	for (i = 0; job != 0 && i < r->groups->count; i++) {
+		struct cmd_groups_row *row = &r->groups->rows[i];
 
 		if (strcmp(row->name, queue->name) == 0 &&
-		    row->position < rk_work_needs(queue))
-			row->position = rk_work_needs(queue);
+		    row->position < job &&
+		    is_worth_passing(r, row->position, job))
+			row->position = job;
 	}
 	return true;
 }
@@ -433,8 +466,9 @@ stop_at_groups(const struct cmd *c, struct rk_client *client,
 	last = cmd_groups_last(&groups);
 	/* If this fails, the stored positions apply, which keep more. */
 	if (last != NULL && f.first > last->position)
-		(void)!rk_client_work(client, RK_LINEARIZABLE,
-				      skip_to_first_job, &groups, &ignored);
+		(void)!rk_client_work(
+			client, RK_LINEARIZABLE, raise_to_first_job,
+			&(struct raising){&groups, client, f.first}, &ignored);
 	last = cmd_groups_last(&groups);
 	if (last != NULL && f.first > last->position) {
 		trial = (struct rk_forget){.before = last->position,
