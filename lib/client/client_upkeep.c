@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/own_file.h"
 #include "client/client.h"
+#include "raftkit_config.h"
 #include "tls/renewal.h"
 #include "wire/codec_members.h"
 
@@ -221,6 +222,15 @@ ask_for_certificate(struct client *c, const char *url, unsigned first_address,
 	bytes_close(&body);
 }
 
+/* Like renewal_is_due(), but another process may have renewed the file. */
+static bool
+needs_renewal(struct client *c, uint64_t *wait_ms)
+{
+	return renewal_is_due(outbound_trust(c->out), wait_ms) &&
+	       (!follow_files(c) ||
+		renewal_is_due(outbound_trust(c->out), wait_ms));
+}
+
 uint64_t
 client_renew(struct client *c, const char *url, unsigned first_address)
 {
@@ -230,10 +240,7 @@ client_renew(struct client *c, const char *url, unsigned first_address)
 		return CLIENT_NEVER;
 	if (clock_now_ms() < c->renew_ms)
 		return c->renew_ms;
-	/* Another process may have renewed it. */
-	if (renewal_is_due(outbound_trust(c->out), &wait_ms) &&
-	    (!follow_files(c) ||
-	     renewal_is_due(outbound_trust(c->out), &wait_ms)))
+	if (needs_renewal(c, &wait_ms))
 		ask_for_certificate(c, url, first_address, wait_ms);
 	c->renew_ms = clock_now_ms() + wait_ms;
 	return c->renew_ms;
@@ -268,4 +275,26 @@ client_keep_up(struct client *c, const struct client_deadline *deadline)
 		soon.end_ms = deadline->end_ms;
 	if ((is_due || client_wants_members(c)) && now_ms < soon.end_ms)
 		(void)(client_call(c, &request, &soon, &ignored) == RK_OK);
+}
+
+void
+rk_client_renew_certificate(struct rk_client *client)
+{
+	const struct client_request request = {.path = "/v1/leader"};
+	const uint64_t now_ms = clock_now_ms();
+	struct client_deadline soon = {now_ms, now_ms + RENEW_MS, false};
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+	uint64_t wait_ms;
+
+	if (c == NULL || !c->is_tls || now_ms < c->renew_ms)
+		return;
+	if (needs_renewal(c, &wait_ms)) {
+		/* This finds a member that is up, and begins the renewal. */
+		(void)(client_call(c, &request, &soon, &ignored) == RK_OK);
+		/* No later call may come that would read the reply. */
+		c->awaits_renewal = true;
+		client_await_renewal(c, clock_now_ms() + RENEW_MS);
+	}
+	c->renew_ms = clock_now_ms() + wait_ms;
 }

@@ -60,6 +60,12 @@ RK_API void rk_client_use_low_priority(struct rk_client *c);
  * the default timeout, as rk_client_open_env() does. */
 RK_API void rk_client_use_idle_timeout(struct rk_client *c);
 
+/* Renew the client's certificate if that is due. Other calls do this by
+ * themselves, so only a program that can be idle for long needs it. Call it as
+ * often as you like: it sends nothing unless a renewal is due, and then blocks
+ * for up to 4 seconds. A failure is silent, and a later call tries again. */
+RK_API void rk_client_renew_certificate(struct rk_client *c);
+
 /* Open a client for another thread, with the endpoints, cluster, timeout and
  * credentials of `c`, but without its watched descriptors. This reads no file.
  * The copy may outlive `c`. */
