@@ -861,6 +861,7 @@ main(int argc, char **argv)
 		   : a.cmd.null ? 0
 				: '\n',
 		   a.is_whole || a.keyed.is_single);
+	a.input.client = a.client;
 	a.input.key_separator = a.keyed.keyed.separator;
 	a.notes.key = a.keyed.keyed.key;
 	a.input.is_json = a.cmd.json && argv[optind] == NULL;

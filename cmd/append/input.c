@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "append/input.h"
+#include "raftkit_config.h"
 #include "shared/progress.h"
 
 /* Large enough for several batches: the next one is read while one is sent. */
@@ -237,9 +238,9 @@ static void
 wait_for_input(struct input *in, struct cmd_signals *signals)
 {
 	struct pollfd p[2] = {{in->fd, POLLIN, 0}, {signals->fd, POLLIN, 0}};
-	int count = poll(p, 2, in->on_idle != NULL ? IDLE_MS : -1);
+	int count = poll(p, 2, IDLE_MS);
 
-	if (count == 0 && !in->on_idle(in->user))
+	if (count == 0 && in->on_idle != NULL && !in->on_idle(in->user))
 		in->on_idle = NULL;
 	if (count <= 0)
 		return;
@@ -265,6 +266,9 @@ input_take(struct input *in, struct cmd_signals *signals,
 		if (count > 0 || in->at_end)
 			break;
 		wait_for_input(in, signals);
+		/* The next entry may be months away. */
+		if (in->client != NULL)
+			rk_client_renew_certificate(in->client);
 	}
 	return count;
 }

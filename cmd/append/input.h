@@ -28,6 +28,8 @@ struct input {
 	 * call it again. */
 	bool (*on_idle)(void *user);
 	void *user;
+	/* Renews its certificate while the input is awaited; may be NULL. */
+	struct rk_client *client;
 	/* Arguments or lines that were used before the last call of
 	 * input_take(). */
 	uint64_t passed;

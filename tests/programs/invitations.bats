@@ -132,6 +132,21 @@ add() { # ID
 	wait_for grep -x later out
 }
 
+@test "invitations: raft-append renews its certificate while its input is idle" {
+	begin --for=30s
+	raft-member welcome writer | raft-cert join writer
+	cp writer/cert.pem first.pem
+	mkfifo input
+	raft-append --tls=writer -k log <input >out 3>&- &
+	echo $! >>pids
+	exec 5>input
+	wait_for fails cmp -s first.pem writer/cert.pem
+	echo later >&5
+	exec 5>&-
+	wait $!
+	[ "$(raft-dump --tls=writer -k log --raw)" = later ]
+}
+
 @test "members file: a client finds the cluster after all its members were replaced" {
 	begin
 	raft-member welcome --keys=k app | raft-cert join app
