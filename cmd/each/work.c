@@ -210,6 +210,14 @@ run_jobs(struct work *w, struct rk_error *err)
 	return RK_OK;
 }
 
+/* Report an error, and return the exit status. */
+static int
+fail(const struct cmd *c, const struct rk_error *err)
+{
+	cmd_fail(c, err);
+	return err->code == RK_ABSENT ? RK_ABSENT : CMD_STATUS_FAILED;
+}
+
 /* Returns the exit status. */
 static int
 conclude(struct work *w, enum rk_code rc, const struct rk_error *err)
@@ -223,16 +231,18 @@ conclude(struct work *w, enum rk_code rc, const struct rk_error *err)
 		return 128 + h->idle_signal;
 	if (!rc)
 		return h->guard.fd < 0 ? CMD_STATUS_FAILED : w->status;
-	cmd_fail(w->each->cmd, err);
-	return rc == RK_ABSENT ? RK_ABSENT : CMD_STATUS_FAILED;
+	return fail(w->each->cmd, err);
 }
 
 static void
-prepare(struct work *w, struct each *e)
+prepare(struct work *w, struct each *e, const char *group)
 {
+	struct rk_error err;
 	char team[17];
 
 	cmd_lease_check_ttl(e->cmd, e->options.ttl_ms);
+	if (e->from.text != NULL && each_create_group(e, group, &err))
+		exit(fail(e->cmd, &err));
 	rk_session_new(team);
 	e->options.team = strtoull(team, NULL, 16);
 	e->options.notice = on_notice;
@@ -293,7 +303,7 @@ each_work(struct each *e, const char *group)
 	int status;
 
 	explain_input(e, group);
-	prepare(&w, e);
+	prepare(&w, e, group);
 	cmd_progress(e->cmd, "waiting for the cluster");
 	rc = rk_worker_open(client_of(&w), group, &e->options, &w.worker, &err);
 	cmd_progress_end();

@@ -1,0 +1,254 @@
+/* from.c - create a group that begins where --from says.
+ *
+ * A worker creates a group at the oldest entry. So the group's two keys are
+ * written before the worker starts, on the condition that neither exists. Of
+ * several first workers one succeeds, and all of them then join that group. */
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "each/each.h"
+#include "records/group_key.h"
+#include "records/position.h"
+#include "records/selection_text.h"
+
+#define ALL_TYPES ((1U << (RK_ENTRY_DELETE + 1)) - 1)
+
+/* Enough for a key of the group, or for the text of its selection. */
+#define TEXT_BYTES (2 * RK_KEY_BYTES)
+
+struct new_group {
+	const struct each *each;
+	struct rk_client *client;
+	char position_key[TEXT_BYTES], selection_key[TEXT_BYTES];
+	rk_index first, last; /* The entries that the log has. */
+};
+
+/* An entry that was searched for; `index` 0: there is none. */
+struct found {
+	rk_index index;
+	uint64_t time_ms;
+};
+
+struct each_from
+each_parse_from(const struct cmd *c, const char *text)
+{
+	struct each_from from = {.text = text};
+
+	/* A time could be a bare number, too, but has other spellings. */
+	if (text[strspn(text, "0123456789")] == '\0')
+		from.index = cmd_number(c, "--from", text, 1, CMD_NUMBER_MAX);
+	else if (strcmp(text, "now") != 0)
+		from.time_ms = cmd_time_ms(c, "--from", text);
+	return from;
+}
+
+/* ---- where the group begins ---- */
+
+static bool
+on_found(void *user, const struct rk_entry *entry)
+{
+	*(struct found *)user = (struct found){entry->index, entry->time_ms};
+	return false;
+}
+
+/* Find the first entry that was accepted at `since_ms` or later; 0: at any
+ * time. A client that is limited to some keys finds only entries of those. */
+static enum rk_code
+find_since(const struct new_group *g, uint64_t since_ms, struct found *found,
+	   struct rk_error *err)
+{
+	const struct rk_read what = {.from = (int64_t)g->first,
+				     .to = g->last,
+				     .types = ALL_TYPES,
+				     .repeats = true,
+				     .since_ms = since_ms};
+
+	*found = (struct found){.index = 0};
+	return rk_client_read(g->client, &what, on_found, found, err);
+}
+
+static enum rk_code
+refuse_forgotten(const struct new_group *g, const char *why,
+		 struct rk_error *err)
+{
+	char hint[64];
+
+	snprintf(hint, sizeof hint, "to begin there: --from=%" PRIu64,
+		 g->first);
+	return cmd_error(err, RK_ABSENT, hint,
+			 "--from=%s: %s; the first entry that is kept is "
+			 "%" PRIu64,
+			 g->each->from.text, why, g->first);
+}
+
+static enum rk_code
+check_index(const struct new_group *g, rk_index index, struct rk_error *err)
+{
+	if (index < g->first)
+		return refuse_forgotten(g, "that entry was forgotten", err);
+	if (index <= g->last + 1)
+		return RK_OK;
+	return cmd_error(err, RK_ABSENT,
+			 "--from=now begins after it. For a time, write 10m or "
+			 "@1795417933",
+			 "--from=%s: the last entry is %" PRIu64,
+			 g->each->from.text, g->last);
+}
+
+static enum rk_code
+find_time(const struct new_group *g, uint64_t time_ms, rk_index *index,
+	  struct rk_error *err)
+{
+	struct found found;
+
+	if (time_ms > cmd_unix_ms())
+		return cmd_error(err, RK_USAGE,
+				 "--from=now begins with the next entry",
+				 "--from=%s: that time is in the future",
+				 g->each->from.text);
+	/* The times of forgotten entries are unknown. Only a kept entry from
+	 * before `time_ms` shows that they are all too old to matter. */
+	if (g->first > 1) {
+		if (find_since(g, 0, &found, err))
+			return err->code;
+		if (found.index == 0 || found.time_ms >= time_ms)
+			return refuse_forgotten(g,
+						"entries since that time may "
+						"have been forgotten",
+						err);
+	}
+	if (find_since(g, time_ms, &found, err))
+		return err->code;
+	*index = found.index != 0 ? found.index : g->last + 1;
+	return RK_OK;
+}
+
+static enum rk_code
+find_start(struct new_group *g, rk_index *index, struct rk_error *err)
+{
+	const struct rk_read now = {.level = RK_LINEARIZABLE};
+	const struct each_from *from = &g->each->from;
+
+	if (rk_client_first(g->client, &now, &g->first, err) ||
+	    rk_client_last(g->client, RK_LINEARIZABLE, &g->last, err))
+		return err->code;
+	if (from->time_ms != 0)
+		return find_time(g, from->time_ms, index, err);
+	*index = from->index != 0 ? from->index : g->last + 1;
+	return check_index(g, *index, err);
+}
+
+/* ---- the group's keys ---- */
+
+/* A group of an older worker has only a position, and one whose first worker is
+ * just starting has only a selection. A key whose data were erased counts. */
+static enum rk_code
+look_for_group(const struct new_group *g, bool *exists, struct rk_error *err)
+{
+	const char *const keys[] = {g->position_key, g->selection_key};
+	struct rk_key_value value;
+	enum rk_code rc;
+	size_t i;
+
+	for (i = 0; i < 2 && !*exists; i++) {
+		rc = rk_client_key_get(g->client, keys[i], RK_LINEARIZABLE, 0,
+				       0, &value, err);
+		if (rc && rc != RK_ABSENT)
+			return rc;
+		*exists = value.index != 0;
+	}
+	return RK_OK;
+}
+
+/* Read with the -k of the group, so that an invalid one is never recorded. */
+static enum rk_code
+check_selection(const struct new_group *g, struct rk_error *err)
+{
+	const struct rk_key_read keys = {.key = g->each->options.key};
+	const struct rk_read what = {.from = -1};
+	struct found ignored;
+
+	return rk_client_read_keys(g->client, &what, &keys, on_found, &ignored,
+				   err);
+}
+
+/* Write both keys with one request. The position comes first: a worker that
+ * found only the selection would begin at the oldest entry. */
+static enum rk_code
+create(const struct new_group *g, rk_index start, bool *exists,
+       struct rk_error *err)
+{
+	const struct position p = {.next = start};
+	char position[POSITION_BYTES], selection[TEXT_BYTES], session[17];
+	char lines[2][2 * TEXT_BYTES], only_if[3 * TEXT_BYTES];
+	struct rk_data entries[2];
+	const struct rk_batch batch = {.entries = entries,
+				       .count = 2,
+				       .session = session,
+				       .first_seq = 1};
+	const struct rk_keyed keyed = {
+		.separator = "\t", .only_if = only_if, .reserved = true};
+	rk_index there;
+	enum rk_code rc;
+
+	position_format(&p, position);
+	selection_text_format(selection, sizeof selection,
+			      g->each->options.key);
+	snprintf(lines[0], sizeof lines[0], "%s\t%.64s", g->position_key,
+		 position);
+	snprintf(lines[1], sizeof lines[1], "%s\t%s", g->selection_key,
+		 selection);
+	entries[0] = (struct rk_data){lines[0], strlen(lines[0])};
+	entries[1] = (struct rk_data){lines[1], strlen(lines[1])};
+	snprintf(only_if, sizeof only_if, "%s=0\n%s=0", g->position_key,
+		 g->selection_key);
+	rk_session_new(session);
+	rc = rk_client_append_whole(g->client, &batch, &keyed, NULL, &there,
+				    err);
+	*exists = rc == RK_REJECTED && there != RK_KEY_NO_INDEX;
+	return *exists ? RK_OK : rc;
+}
+
+static enum rk_code
+create_if_new(struct new_group *g, bool *exists, struct rk_error *err)
+{
+	rk_index start = 0;
+
+	if (look_for_group(g, exists, err))
+		return err->code;
+	if (*exists)
+		return RK_OK;
+	if (check_selection(g, err) || find_start(g, &start, err))
+		return err->code;
+	return create(g, start, exists, err);
+}
+
+enum rk_code
+each_create_group(const struct each *e, const char *group, struct rk_error *err)
+{
+	struct new_group g = {.each = e};
+	char word[RK_KEY_BYTES + 3];
+	bool exists = false;
+	enum rk_code rc;
+
+	/* The worker refuses such a name, and says why. */
+	if (group[0] == '@' || rk_key_check(group, err))
+		return RK_OK;
+	snprintf(g.position_key, sizeof g.position_key, KEY_POSITIONS "%s",
+		 group);
+	snprintf(g.selection_key, sizeof g.selection_key, KEY_SELECTIONS "%s",
+		 group);
+	g.client = cmd_client(e->cmd);
+	rc = create_if_new(&g, &exists, err);
+	rk_client_close(g.client);
+	if (exists && isatty(STDERR_FILENO))
+		cmd_note(e->cmd,
+			 "the group %s exists, so --from does not move it\n"
+			 "  to replay, first remove it: raft-each --remove -g "
+			 "%s",
+			 group, rk_shell_word(group, word, sizeof word));
+	return rc;
+}
