@@ -10,22 +10,12 @@
 #include <zstd.h>
 
 #include "base/mem.h"
+#include "records/disk_margin.h"
 
 #define MIB (UINT64_C(1) << 20)
 
 /* The contents of a frame. Larger ones hardly compress better. */
 #define FRAME_BYTES (8U << 20)
-
-/* The free space that a member wants on a disk of this size. */
-static uint64_t
-margin_bytes(uint64_t disk_bytes)
-{
-	const uint64_t share = disk_bytes / 20;
-
-	if (share < 256 * MIB)
-		return 256 * MIB;
-	return share < 1024 * MIB ? share : 1024 * MIB;
-}
 
 /* This looks before each write, as the member uses the disk meanwhile. The size
  * in the header would not do: a file system may compress the file. */
@@ -38,8 +28,8 @@ check_margin(int fd, size_t len, struct rk_error *err)
 	/* An unlimited file system, such as some tmpfs, reports no blocks. */
 	if (fstatvfs(fd, &s) < 0 || s.f_blocks == 0)
 		return RK_OK;
-	margin = margin_bytes((uint64_t)(s.f_blocks - s.f_bfree + s.f_bavail) *
-			      s.f_frsize);
+	margin = disk_margin_bytes(
+		(uint64_t)(s.f_blocks - s.f_bfree + s.f_bavail) * s.f_frsize);
 	if ((uint64_t)s.f_bavail * s.f_frsize >= margin + len)
 		return RK_OK;
 	return cmd_error(err, RK_REJECTED,

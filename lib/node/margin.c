@@ -8,23 +8,7 @@
 #include "core/configuration.h"
 #include "node/node.h"
 #include "node/reply.h"
-
-/* The margin is 5 % of the disk. The log takes its space by whole segments, so
- * a smaller margin than the least could be gone in one step. Locks and jobs
- * write little, so they have no use for more than the most. */
-#define MARGIN_PART        20
-#define MARGIN_LEAST_BYTES (UINT64_C(256) << 20)
-#define MARGIN_MOST_BYTES  (UINT64_C(1) << 30)
-
-uint64_t
-margin_bytes(uint64_t disk_bytes)
-{
-	const uint64_t part = disk_bytes / MARGIN_PART;
-
-	if (part < MARGIN_LEAST_BYTES)
-		return MARGIN_LEAST_BYTES;
-	return part < MARGIN_MOST_BYTES ? part : MARGIN_MOST_BYTES;
-}
+#include "records/disk_margin.h"
 
 void
 margin_heard(struct node *n, rk_id peer, bool has_reached)
@@ -77,7 +61,7 @@ margin_tick(struct node *n)
 
 	n->self.is_at_margin =
 		f->is_known &&
-		fullness_free_bytes(n) <= margin_bytes(f->disk_bytes);
+		fullness_free_bytes(n) <= disk_margin_bytes(f->disk_bytes);
 	if (!n->margins.has_refused ||
 	    (node_is_leader(n) && is_short(n, names)))
 		return;
@@ -110,8 +94,8 @@ margin_refuse(struct node *n, struct inbound_request *r)
 	n->margins.has_refused = true;
 	reply_problem(
 		n, r, PROBLEM_DISK_FULL,
-		"free space there, or remove old entries with "
-		"raft-forget; other requests are still accepted",
+		"free space there, or limit the logs with the setting keep; "
+		"other requests are still accepted",
 		"%s: disk almost full: requests of low priority must wait",
 		names);
 	return true;
@@ -126,8 +110,8 @@ margin_warns(const struct node *n, char *text, size_t size)
 		return false;
 	snprintf(text, size,
 		 "shippers are waiting, as the disk is almost full on %s: free "
-		 "space there, or remove old entries with raft-forget or the "
-		 "setting keep",
+		 "space there, or limit the logs with the setting keep; see "
+		 "Full disks in raftkit-troubleshooting(7)",
 		 names);
 	return true;
 }

@@ -5,8 +5,8 @@
  * the leader refuses such requests while the disks are almost full.
  *
  * Each member judges its own disk, and says in its messages whether it has
- * reached its margin. An older member never says so, and counts as having
- * space. */
+ * reached its margin (records/disk_margin.h). An older member never says so,
+ * and counts as having space. */
 
 #ifndef NODE_MARGIN_H
 #define NODE_MARGIN_H
@@ -21,9 +21,6 @@ struct margins {
 	struct id_set reached; /* Other members that have reached theirs. */
 	bool has_refused;      /* A request, since the space became short. */
 };
-
-/* The free space that a disk of this size keeps. */
-uint64_t margin_bytes(uint64_t disk_bytes);
 
 /* Judge this member's disk. */
 void margin_tick(struct node *n);

@@ -29,7 +29,7 @@ post_low() { # ID PATH
 	raft-once --every=1d backup -- true
 	reports_problem 1 shippers-wait disk_warning
 	run_census 1 raft-status --check
-	[[ $output == *'shippers are waiting'*'members 2, 3'*raft-forget* ]]
+	[[ $output == *'shippers are waiting'*'members 2, 3'*'setting keep'* ]]
 
 	leave_free 2 300
 	wait_for raft-append --low-priority 'two of three'

@@ -3,6 +3,7 @@
 #include "unit.h"
 
 #include "alone.h"
+#include "records/disk_margin.h"
 
 #define MIB (UINT64_C(1) << 20)
 
@@ -10,11 +11,11 @@ static void
 margin_is_a_twentieth_within_its_limits(void **state)
 {
 	(void)state;
-	assert_int_equal(margin_bytes(100 * MIB), 256 * MIB);
-	assert_int_equal(margin_bytes(5120 * MIB), 256 * MIB);
-	assert_int_equal(margin_bytes(10240 * MIB), 512 * MIB);
-	assert_int_equal(margin_bytes(20480 * MIB), 1024 * MIB);
-	assert_int_equal(margin_bytes(MIB * MIB), 1024 * MIB);
+	assert_int_equal(disk_margin_bytes(100 * MIB), 256 * MIB);
+	assert_int_equal(disk_margin_bytes(5120 * MIB), 256 * MIB);
+	assert_int_equal(disk_margin_bytes(10240 * MIB), 512 * MIB);
+	assert_int_equal(disk_margin_bytes(20480 * MIB), 1024 * MIB);
+	assert_int_equal(disk_margin_bytes(MIB * MIB), 1024 * MIB);
 }
 
 static void

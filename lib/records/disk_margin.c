@@ -1,0 +1,21 @@
+/* disk_margin.c - the free space that shippers and backups leave to a member.
+ */
+
+#include "records/disk_margin.h"
+
+/* The margin is 5 % of the disk. The log takes its space by whole segments, so
+ * a smaller margin than the least could be gone in one step. Locks and jobs
+ * write little, so they have no use for more than the most. */
+#define MARGIN_PART        20
+#define MARGIN_LEAST_BYTES (UINT64_C(256) << 20)
+#define MARGIN_MOST_BYTES  (UINT64_C(1) << 30)
+
+uint64_t
+disk_margin_bytes(uint64_t disk_bytes)
+{
+	const uint64_t part = disk_bytes / MARGIN_PART;
+
+	if (part < MARGIN_LEAST_BYTES)
+		return MARGIN_LEAST_BYTES;
+	return part < MARGIN_MOST_BYTES ? part : MARGIN_MOST_BYTES;
+}
