@@ -81,6 +81,12 @@ cmd_signals_catch(struct cmd_signals *s, const struct cmd *c,
 	sigaddset(&set, SIGTERM);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	s->fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	cmd_signals_watch(s, client);
+}
+
+void
+cmd_signals_watch(struct cmd_signals *s, struct rk_client *client)
+{
 	rk_client_watch(client, s->fd, on_signal, s);
 }
 

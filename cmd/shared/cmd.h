@@ -273,6 +273,8 @@ struct cmd_signals {
 
 void cmd_signals_catch(struct cmd_signals *s, const struct cmd *c,
 		       struct rk_client *client);
+/* After cmd_signals_catch(): have another client take the signals, too. */
+void cmd_signals_watch(struct cmd_signals *s, struct rk_client *client);
 
 /* Treat SIGALRM like SIGTERM; and SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2, unless
  * they are ignored. */

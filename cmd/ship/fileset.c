@@ -67,6 +67,9 @@ judge(const char *base, bool is_pattern, const char *name)
 		logfile_is_archive_name(name) ? NAMING_ROTATED : NAMING_FIRST;
 	char plain[NAME_MAX + 1] = "", *dot;
 
+	/* Most names of a large directory end here. */
+	if (!is_pattern && name[0] != base[0] && name[0] != '@')
+		return NAMING_OTHER;
 	memcpy(plain, name, strnlen(name, NAME_MAX));
 	plain[logfile_plain_len(plain)] = '\0';
 	if (is_pattern && (fits(base, name) || fits(base, plain)))
@@ -98,6 +101,16 @@ static bool
 share_dir(const char *a, const char *b)
 {
 	return dir_len(a) == dir_len(b) && strncmp(a, b, dir_len(a)) == 0;
+}
+
+bool
+fileset_is_rotated_name(const char *log, const char *path)
+{
+	const size_t len = dir_len(log);
+
+	return strncmp(log, path, len) == 0 &&
+	       strchr(path + len, '/') == NULL &&
+	       judge(log + len, false, path + len) != NAMING_OTHER;
 }
 
 bool
@@ -186,6 +199,82 @@ add_positions(struct fileset *l, const struct state *s, unsigned flags)
 			listed = path;
 		}
 	}
+}
+
+/* If `path` is a link, add the rotated files beside its target. */
+static void
+add_beside_target(struct fileset *l, const char *path)
+{
+	struct path target;
+	size_t i = l->count;
+
+	if (realpath(path, target.text) == NULL ||
+	    strcmp(target.text, path) == 0)
+		return;
+	add_beside(l, target.text, WANTED_ROTATED);
+	for (; i < l->count; i++)
+		l->files[i].naming = NAMING_ROTATED;
+}
+
+/* A held file is listed under its present name, if it has one. */
+static void
+add_held(struct fileset *l, int fd)
+{
+	const struct path path = hold_path(fd);
+	struct path now;
+
+	if (fd < 0)
+		return;
+	if (realpath(path.text, now.text) != NULL)
+		add(l, now.text, NAMING_OTHER);
+	else if (logfile_init(&l->deleted[l->deleted_count], path.text,
+			      NAMING_OTHER))
+		l->deleted_count++;
+}
+
+/* A held file outlasts its directory, and the logs of --many come and go with
+ * theirs. */
+static bool
+may_lack_directory(const struct state *s)
+{
+	return s->is_one_of_many || s->hold.fds[HOLD_LIVE] >= 0 ||
+	       s->hold.fds[HOLD_FORMER] >= 0;
+}
+
+/* Add FILE or the matches of the pattern, and the files with rotated names. */
+static enum rk_code
+add_named(struct fileset *l, const char *log, const struct state *s,
+	  unsigned flags, struct rk_error *err)
+{
+	struct path path, target;
+	size_t count, i;
+
+	if (!state_resolve(log, &path))
+		return errno == ENOENT && may_lack_directory(s)
+			       ? RK_OK
+			       : state_fail(log, err);
+	if (realpath(path.text, target.text) == NULL)
+		target = path;
+	/* FILE is measured first. A writer that has turned to it has finished
+	 * the other files by the time they are measured. */
+	if (!add(l, target.text, NAMING_LIVE))
+		return state_fail(log, err);
+	if (l->count > 0 && (flags & FILESET_HEAD))
+		logfile_load(l->files);
+	l->is_pattern = l->count == 0 && !s->is_one_of_many &&
+			strpbrk(strrchr(log, '/'), "*?[") != NULL;
+	if (!add_beside(l, path.text,
+			l->is_pattern ? WANTED_MATCHES : WANTED_ROTATED))
+		return cmd_error(err, RK_FAILED, NULL, "%.*s: %s",
+				 (int)dir_len(log), log, strerror(errno));
+	count = l->count;
+	if (!l->is_pattern)
+		add_beside_target(l, path.text);
+	for (i = 0; l->is_pattern && i < count; i++) {
+		if (l->files[i].naming == NAMING_FIRST)
+			add_beside_target(l, l->files[i].path);
+	}
+	return RK_OK;
 }
 
 /* ---- sorting ---- */
@@ -296,34 +385,15 @@ enum rk_code
 fileset_make(struct fileset *l, const char *log, const struct state *s,
 	     unsigned flags, struct rk_error *err)
 {
-	struct path path, target;
-	bool is_pattern;
+	size_t i;
 
 	*l = (struct fileset){.files = NULL};
-	if (!state_resolve(log, &path))
-		return state_fail(log, err);
-	if (realpath(path.text, target.text) == NULL)
-		target = path;
-	/* FILE is measured first. A writer that has turned to it has finished
-	 * the other files by the time they are measured. */
-	if (!add(l, target.text, NAMING_LIVE))
-		return state_fail(log, err);
-	if (l->count > 0 && (flags & FILESET_HEAD))
-		logfile_load(l->files);
-	is_pattern = l->count == 0 && strpbrk(strrchr(log, '/'), "*?[") != NULL;
-	if (!add_beside(l, path.text,
-			is_pattern ? WANTED_MATCHES : WANTED_ROTATED))
-		return cmd_error(err, RK_FAILED, NULL, "%.*s: %s",
-				 (int)dir_len(log), log, strerror(errno));
-	if (strcmp(target.text, path.text) != 0) {
-		size_t i = l->count;
-
-		add_beside(l, target.text, WANTED_ROTATED);
-		for (; i < l->count; i++)
-			l->files[i].naming = NAMING_ROTATED;
-	}
+	if (add_named(l, log, s, flags, err))
+		return err->code;
 	add_positions(l, s, flags);
-	sort(l, is_pattern);
+	for (i = 0; i < HOLD_COUNT; i++)
+		add_held(l, s->hold.fds[i]);
+	sort(l, l->is_pattern);
 	return RK_OK;
 }
 
@@ -334,6 +404,8 @@ fileset_close(struct fileset *l)
 
 	for (i = 0; i < l->count; i++)
 		logfile_close(&l->files[i]);
+	for (i = 0; i < l->deleted_count; i++)
+		logfile_close(&l->deleted[i]);
 	mem_free(l->files);
 	mem_free(l->by_age);
 	*l = (struct fileset){.files = NULL};
@@ -365,5 +437,7 @@ fileset_digest(const struct fileset *l, enum naming least, bool has_sizes)
 				   (f == l->live)) ^
 				  hash_bytes(&f->stamp, len);
 	}
+	for (f = l->deleted; f < l->deleted + l->deleted_count; f++)
+		digest += hash_bytes(&f->stamp, len);
 	return digest;
 }

@@ -17,10 +17,15 @@ struct fileset {
 	struct file **by_age; /* The oldest first, and `live` last. */
 	size_t count, cap;
 	struct file *live; /* NULL: there is none. */
+	bool is_pattern;
+	/* The files that a follower holds, and that have no name any more. */
+	struct file deleted[HOLD_COUNT];
+	size_t deleted_count;
 };
 
-/* List the files of `log`, an absolute path or pattern, and those where the
- * positions were last seen. Close the listing even if this fails. */
+/* List the files of `log`, an absolute path or pattern, those where the
+ * positions were last seen, and those that are held. Close the listing even if
+ * this fails. */
 RK_CHECKED enum rk_code fileset_make(struct fileset *l, const char *log,
 				     const struct state *s, unsigned flags,
 				     struct rk_error *err);
@@ -33,6 +38,9 @@ struct file *fileset_find(const struct fileset *l, const struct stamp *stamp);
  * `has_sizes`, of their whole stamps. */
 uint64_t fileset_digest(const struct fileset *l, enum naming least,
 			bool has_sizes);
+
+/* Whether `path` has a usual name of a rotated file of `log`. */
+bool fileset_is_rotated_name(const char *log, const char *path);
 
 /* Whether two files have one directory, and their names differ only in digits
  * and compression. The digits that `b` has from the name `base` must be the

@@ -86,6 +86,21 @@ logfile_init(struct file *f, const char *path, enum naming naming)
 	return true;
 }
 
+struct stamp
+logfile_stamp(const char *path)
+{
+	struct file f = {.path = NULL};
+
+	(void)describe(&f, AT_FDCWD, path);
+	return f.stamp;
+}
+
+bool
+logfile_is_same(const struct stamp *a, const struct stamp *b)
+{
+	return a->inode == b->inode && a->birth_ns == b->birth_ns;
+}
+
 void
 logfile_close(struct file *f)
 {
@@ -115,8 +130,8 @@ open_reader(struct file *f)
 	fd = open(f->path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	if (fd < 0)
 		return fail(f, errno == ENOENT ? ESTALE : errno);
-	if (!describe(&now, fd, "") || now.stamp.inode != f->stamp.inode ||
-	    now.stamp.birth_ns != f->stamp.birth_ns) {
+	if (!describe(&now, fd, "") ||
+	    !logfile_is_same(&now.stamp, &f->stamp)) {
 		close(fd);
 		return fail(f, ESTALE);
 	}
@@ -242,14 +257,11 @@ logfile_read(struct file *f, int64_t offset, char *to, size_t len)
 	return skip_to(f, at) ? read_stream(f, to, len) : 0;
 }
 
-/* The bytes decide, as svlogd gives a compressed file no suffix. */
-static enum packing
-read_packing(struct file *f)
-{
-	char magic[10] = "";
+#define MAGIC_BYTES 10
 
-	if (f->stamp.size_bytes > 0)
-		logfile_read(f, 0, magic, sizeof magic);
+static enum packing
+packing_of(const char magic[MAGIC_BYTES])
+{
 	if (memcmp(magic, "\x1f\x8b\x08", 3) == 0)
 		return PACKING_GZIP;
 	/* pzstd begins with a skippable frame. */
@@ -257,10 +269,30 @@ read_packing(struct file *f)
 	    memcmp(magic, "\x50\x2a\x4d\x18", 4) == 0)
 		return PACKING_ZSTD;
 	if (memcmp(magic, "\3757zXZ", 5) == 0 ||
-	    memcmp(magic + 4, "1AY&SY", 6) == 0 || /* bzip2 */
-	    logfile_is_archive_name(f->name))
+	    memcmp(magic + 4, "1AY&SY", 6) == 0) /* bzip2 */
 		return PACKING_OTHER;
 	return PACKING_NONE;
+}
+
+/* The bytes decide, as svlogd gives a compressed file no suffix. */
+static enum packing
+read_packing(struct file *f)
+{
+	char magic[MAGIC_BYTES] = "";
+
+	if (f->stamp.size_bytes > 0)
+		logfile_read(f, 0, magic, sizeof magic);
+	if (packing_of(magic) == PACKING_NONE &&
+	    logfile_is_archive_name(f->name))
+		return PACKING_OTHER;
+	return packing_of(magic);
+}
+
+bool
+logfile_looks_compressed(const struct file *f)
+{
+	return f->head_len >= MAGIC_BYTES &&
+	       packing_of(f->head) != PACKING_NONE;
 }
 
 static int64_t

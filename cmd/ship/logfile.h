@@ -42,6 +42,7 @@ struct file {
 	uint64_t device;
 	int64_t ctime_ns;
 	struct position *position; /* The one that has claimed it; or NULL. */
+	const char *verdict;       /* For -v: what it is taken for; or NULL. */
 
 	/* The first failure, as an errno. ESTALE: the file was renamed or
 	 * truncated. EBADMSG: its compressed data are damaged or incomplete. */
@@ -61,12 +62,21 @@ struct file {
 bool logfile_init(struct file *f, const char *path, enum naming naming);
 void logfile_close(struct file *f);
 
+/* The stamp of whatever is at `path`; zero if there is nothing. */
+struct stamp logfile_stamp(const char *path);
+
+/* Whether two stamps are those of one file. */
+bool logfile_is_same(const struct stamp *a, const struct stamp *b);
+
 /* The length of `name` without the suffix of a compression. */
 size_t logfile_plain_len(const char *name);
 bool logfile_is_archive_name(const char *name);
 
 /* Read the head, unless that was done. Returns whether `error` is 0. */
 bool logfile_load(struct file *f);
+
+/* Whether the file begins like the output of a compressor. It is loaded. */
+bool logfile_looks_compressed(const struct file *f);
 
 /* The length of the content; -1 on error. Checks a compressed file whole. */
 int64_t logfile_length(struct file *f);

@@ -1,4 +1,39 @@
-/* match.c - decide which file continues at which position. */
+/* match.c - decide which file continues at which position.
+ *
+ * A position records how far one file was shipped. Rotations rename, copy and
+ * compress the files, so each pass must find out anew which file has the bytes
+ * of each position. try_match() applies these rules, in this order. For a log
+ * named app.log:
+ *
+ * 1. By inode: find_by_inode(). A position keeps its file under any name, if
+ *    the last bytes that were shipped are still in it. That covers a log that
+ *    has only grown, and logrotate's `create`, which renames app.log to
+ *    app.log.1. A follower also finds a file in logrotate's `olddir` that way.
+ *
+ * 2. An empty file, by inode alone: find_empty(). It has no bytes to compare.
+ *    This comes before the next rule, as the file may have got the same lines
+ *    as a file that was deleted, such as "backup ok" every day.
+ *
+ * 3. By content: find_by_content(). A position without a file looks for one
+ *    that has the same first bytes, and the same bytes before the offset. That
+ *    covers `compress`, `copytruncate`, and rsync, which replaces app.log by a
+ *    copy. If lines were shipped between the copy and the truncation, the copy
+ *    is shorter than the offset, and counts as shipped.
+ *
+ * 4. A deleted file that a follower still holds: find_deleted(). That covers
+ *    the removal of a container, and an immediate xz or zip, whose archives
+ *    cannot be read.
+ *
+ * 5. Unusual names: learn_names(). If a position has followed its file to a
+ * name such as old-1.gz, later rotations have made names like that one.
+ *
+ * 6. New files: add_new_files(). A file that no position has claimed belongs to
+ *    the log only if its name says so. It is app.log itself, or a file that was
+ *    written and rotated between two passes; judge_rotated() tells such a file
+ *    from a copy, and from an old archive.
+ *
+ * 7. A position that is still without a file is reported as "lines may be
+ *    missing", unless it was shipped to its end: update_absent(). */
 
 #include "ship/match.h"
 
@@ -27,6 +62,9 @@ struct match {
 	bool may_have_rotated;
 	bool has_new_file; /* Other than FILE. */
 	bool waits;
+	/* A position has just claimed a deleted file, of which an archive that
+	 * cannot be read may have been made. */
+	bool expects_archive;
 	bool has_gap; /* An archive is unfinished, and its source unknown. */
 };
 
@@ -149,15 +187,18 @@ find_source(const struct match *m, struct file *f)
 /* ---- positions look for their files ---- */
 
 static void
-claim(struct position *p, struct file *f)
+claim(struct position *p, struct file *f, const char *verdict)
 {
 	if (p->file != NULL)
 		p->file->position = NULL;
 	p->file = f;
 	f->position = p;
+	f->verdict = verdict;
 }
 
-/* Returns whether all files are where they were, at most with other numbers. */
+/* Give each position the file with its inode, if that still has its bytes.
+ * Returns whether the files with usual names suffice for this pass. They do not
+ * if a file is lost, FILE was rotated, or the log has unusual names. */
 static bool
 find_by_inode(struct match *m)
 {
@@ -172,9 +213,10 @@ find_by_inode(struct match *m)
 			continue;
 		if (f != NULL && f->position == NULL && has_bytes(p) &&
 		    ((f != m->l->live && is_unchanged(p, f)) || has_tail(f, p)))
-			claim(p, f);
+			claim(p, f, "a known file, by its inode");
 		if (p->absence == 0 &&
 		    (f == NULL || (has_bytes(p) && p->file == NULL) ||
+		     f->naming == NAMING_LEARNED ||
 		     (p == m->was_live && f != m->l->live)))
 			are_all_found = false;
 	}
@@ -317,7 +359,7 @@ search(const struct match *m, struct position *p, proof *holds, bool of_others)
 			continue;
 		if (of_others && !has_stem(p, f) && has_only_header(m, p))
 			continue;
-		claim(p, f);
+		claim(p, f, "a known file, by its content");
 		return true;
 	}
 	return false;
@@ -333,7 +375,7 @@ find_moved(const struct match *m, struct position *p)
 	/* As when rsync replaces FILE. */
 	if (p->phase == PHASE_LIVE && live != NULL && live->position == NULL &&
 	    has_head(live, p) && has_tail(live, p))
-		claim(p, live);
+		claim(p, live, "a new copy of FILE, by its content");
 	else
 		search(m, p, has_same_bytes, true);
 }
@@ -394,9 +436,47 @@ find_empty(const struct match *m)
 		if (has_bytes(p) || f == NULL || f->position != NULL)
 			continue;
 		if (p->phase == PHASE_LIVE || is_unchanged(p, f))
-			claim(p, f);
+			claim(p, f,
+			      "a known file that was empty, by its inode");
 		else if (f->naming == NAMING_OTHER)
 			f->naming = NAMING_LEARNED;
+	}
+}
+
+/* Whether a rotation has left a copy of `f` that will be shipped as a new file.
+ */
+static bool
+has_new_copy(const struct match *m, struct file *f)
+{
+	struct file *g;
+
+	for (g = m->l->files; g < m->l->files + m->l->count; g++) {
+		if (g->position == NULL && g->naming != NAMING_OTHER &&
+		    !is_older(&g->stamp, &f->stamp) && begins_with(f, g))
+			return true;
+	}
+	return false;
+}
+
+/* A deleted file is the last resort, as a later run could not find it. */
+static void
+find_deleted(struct match *m)
+{
+	struct position *p;
+	struct file *f;
+
+	for (f = m->l->deleted; f < m->l->deleted + m->l->deleted_count; f++) {
+		for (p = m->begin; p < m->end && f->position == NULL; p++) {
+			if (p->file != NULL ||
+			    !logfile_is_same(&p->stamp, &f->stamp))
+				continue;
+			if (has_bytes(p) ? !has_tail(f, p)
+					 : p->phase == PHASE_LIVE &&
+						   has_new_copy(m, f))
+				continue;
+			m->expects_archive |= p->phase == PHASE_LIVE;
+			claim(p, f, "a deleted file, which is still open");
+		}
 	}
 }
 
@@ -472,15 +552,81 @@ is_old(const struct match *m, const struct file *f)
 	return false;
 }
 
+/* Whether `f` was there before the first run, or before the last run of 0.5.0.
+ * Either time can tell: another live log has a new mtime, and a file that was
+ * restored has a new birth. */
+static bool
+predates_state(const struct match *m, const struct file *f)
+{
+	return f->stamp.mtime_ns <= m->state->archives_ns ||
+	       (f->stamp.birth_ns != 0 &&
+		f->stamp.birth_ns <= m->state->archives_ns);
+}
+
+/* What a file with a rotated name is, if no position has claimed it. */
+enum outcome {
+	/* A compressor is writing it, and its source is still there. */
+	OUTCOME_COMPRESSING,
+	/* It has the same bytes as another file, as during copytruncate. */
+	OUTCOME_COPY,
+	/* It is older than the state, and no first run ships its kind. */
+	OUTCOME_BEFORE_STATE,
+	/* It is damaged or unfinished, or has another compression, such as xz.
+	 */
+	OUTCOME_UNREADABLE,
+	/* It is old, and has come back, as from gunzip or a backup. */
+	OUTCOME_RETURNED,
+	/* It was written and rotated since the last pass: ship it whole. */
+	OUTCOME_NEW,
+};
+
+static const char *const verdicts[] = {
+	[OUTCOME_COMPRESSING] = "a compression of a file that is "
+				"still there",
+	[OUTCOME_COPY] = "a copy of another file",
+	[OUTCOME_BEFORE_STATE] = "it is from before the first run",
+	[OUTCOME_UNREADABLE] = "it cannot be decompressed",
+	[OUTCOME_RETURNED] = "an old file that has come back",
+	[OUTCOME_NEW] = "a new rotated file, by its name",
+};
+_Static_assert(LEN(verdicts) == OUTCOME_NEW + 1, "explain every outcome");
+
+/* For the first two outcomes, `*original` is the other file. */
+static enum outcome
+judge_rotated(const struct match *m, struct file *f,
+	      const struct file **original)
+{
+	const bool is_earlier = predates_state(m, f);
+
+	*original = find_source(m, f);
+	if (*original != NULL)
+		return OUTCOME_COMPRESSING;
+	*original = find_original(m, f);
+	if (*original != NULL &&
+	    (!is_earlier || f->naming == NAMING_FIRST || !is_settled(f)))
+		return OUTCOME_COPY;
+	if (is_earlier &&
+	    (f->naming < NAMING_FIRST || f->packing != PACKING_NONE))
+		return OUTCOME_BEFORE_STATE;
+	if ((f->packing == PACKING_OTHER && (f->error == 0 || is_old(m, f))) ||
+	    (logfile_length(f) < 0 && f->error == EBADMSG))
+		return OUTCOME_UNREADABLE;
+	if (!m->may_have_rotated && f->head_len > 0 && is_old(m, f))
+		return OUTCOME_RETURNED;
+	return OUTCOME_NEW;
+}
+
+/* Give `f`, which has its verdict, a new position. */
 static void
 add(struct match *m, struct file *f, enum phase phase)
 {
 	*m->end = (struct position){.phase = phase, .path = f->path};
-	claim(m->end++, f);
+	claim(m->end++, f, f->verdict);
 }
 
 /* A copy waits for its rotation to end. One that stays is skipped, but only
- * when the original is shipped: the original may yet be removed. */
+ * when the original is shipped: the original may yet be removed. Returns
+ * whether the copy was skipped. */
 static bool
 skip_copy(struct match *m, struct file *f, const struct file *original)
 {
@@ -501,6 +647,8 @@ skip_copy(struct match *m, struct file *f, const struct file *original)
 	return true;
 }
 
+/* An archive that may be unfinished waits, and so do all newer files. Any other
+ * is skipped, and reported unless its lines were shipped from another file. */
 static void
 skip_unreadable(struct match *m, struct file *f)
 {
@@ -514,54 +662,50 @@ skip_unreadable(struct match *m, struct file *f)
 		m->waits = m->has_gap = true;
 		return;
 	}
-	if (!is_old(m, f))
-		state_miss(m->state, "lines may be missing: %s: %s", f->path,
-			   why);
+	if (!is_old(m, f)) {
+		if (!m->expects_archive)
+			state_miss(m->state, "lines may be missing: %s: %s",
+				   f->path, why);
+		m->expects_archive = false;
+	}
 	add(m, f, PHASE_SKIPPED);
-}
-
-/* Whether `f` was there before the first run, or before the last run of 0.5.0.
- * Either time can tell: another live log has a new mtime, and a file that was
- * restored has a new birth. */
-static bool
-predates_state(const struct match *m, const struct file *f)
-{
-	return f->stamp.mtime_ns <= m->state->archives_ns ||
-	       (f->stamp.birth_ns != 0 &&
-		f->stamp.birth_ns <= m->state->archives_ns);
 }
 
 static void
 add_rotated(struct match *m, struct file *f)
 {
-	const struct file *original = find_source(m, f);
+	const struct file *original;
+	const enum outcome outcome = judge_rotated(m, f, &original);
 
 	m->has_new_file = true;
-	if (original != NULL) {
+	f->verdict = verdicts[outcome];
+	switch (outcome) {
+	case OUTCOME_COMPRESSING:
 		skip_copy(m, f, original);
-	} else if ((original = find_original(m, f)) != NULL &&
-		   (!predates_state(m, f) || f->naming == NAMING_FIRST ||
-		    !is_settled(f))) {
+		break;
+	case OUTCOME_COPY:
 		if (skip_copy(m, f, original))
 			state_miss(m->state,
 				   "%s is not shipped: it is a copy of %s, or "
 				   "the same lines were written twice",
 				   f->path, original->path);
-	} else if (predates_state(m, f) &&
-		   (f->naming < NAMING_FIRST || f->packing != PACKING_NONE)) {
+		break;
+	case OUTCOME_BEFORE_STATE:
 		add(m, f, PHASE_SKIPPED);
-	} else if ((f->packing == PACKING_OTHER &&
-		    (f->error == 0 || is_old(m, f))) ||
-		   (logfile_length(f) < 0 && f->error == EBADMSG)) {
+		break;
+	case OUTCOME_UNREADABLE:
 		skip_unreadable(m, f);
-	} else if (!m->may_have_rotated && f->head_len > 0 && is_old(m, f)) {
+		break;
+	case OUTCOME_RETURNED:
 		state_miss(m->state,
 			   "%s is not shipped: it is old, and has come without "
 			   "a rotation",
 			   f->path);
 		add(m, f, PHASE_SKIPPED);
-	} else {
+		break;
+	case OUTCOME_NEW:
 		add(m, f, PHASE_ROTATED);
+		break;
 	}
 }
 
@@ -581,10 +725,12 @@ add_new_files(struct match *m)
 
 		if (f->position != NULL || f->naming == NAMING_OTHER)
 			continue;
-		if (f == m->l->live)
+		if (f == m->l->live) {
+			f->verdict = "a new file, which is FILE";
 			add(m, f, PHASE_LIVE);
-		else
+		} else {
 			add_rotated(m, f);
+		}
 	}
 }
 
@@ -599,12 +745,33 @@ match_mark_head(struct position *p)
 	p->head_hash = hash_bytes(p->file->head, p->head_len);
 }
 
+static bool
+is_deleted(const struct match *m, const struct file *f)
+{
+	return f == &m->l->deleted[0] || f == &m->l->deleted[1];
+}
+
+/* A program that opens FILE without truncating it or appending to it, as
+ * systemd does for StandardOutput=file:, writes over the oldest lines. */
+static bool
+is_overwritten(const struct position *p)
+{
+	return p->phase == PHASE_LIVE && p->note == NULL && p->offset > 0 &&
+	       !has_head(p->file, p) && p->file->error == 0;
+}
+
 static enum rk_code
 update_found(const struct match *m, struct position *p, struct rk_error *err)
 {
 	struct file *f = p->file;
 
-	p->path = f->path;
+	if (f == m->l->live && is_overwritten(p))
+		state_miss(m->state,
+			   "lines may be missing: %s was overwritten from its "
+			   "beginning; its writer must append to it",
+			   f->path);
+	if (!is_deleted(m, f))
+		p->path = f->path;
 	p->absence = 0;
 	if (f == m->l->live)
 		p->phase = PHASE_LIVE;
@@ -744,6 +911,7 @@ try_match(struct match *m, const char *log, bool is_strict,
 	digest = fileset_digest(m->l, least, false);
 	find_empty(m);
 	find_by_content(m);
+	find_deleted(m);
 	learn_names(m, log);
 	add_new_files(m);
 	for (p = m->begin; p < m->end; p++) {

@@ -1,8 +1,6 @@
 /* match.h - decide which file continues at which position.
  *
- * A position looks for its file by inode, and then by content. Names only find
- * the files that no position knows. Such a file is shipped whole, unless it is
- * a copy, or an archive from before the first run.
+ * match.c lists the rules.
  *
  * The files are listed before and after. The result counts only if no file was
  * renamed, and FILE was not truncated, in between. So the rules need only be

@@ -9,16 +9,13 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
-#include "raftkit_config.h"
 #include "shared/expired.h"
 #include "shared/progress.h"
 #include "ship/match.h"
 
-#define ENTRY_BYTES   (1U << 20) /* A longer line is split. */
-#define REQUEST_LINES 8192
-
-/* An inherited session must cover the last request of 0.5.0 with one batch. */
-#define BUFFER_BYTES (FILE_WINDOW + 4 * ENTRY_BYTES)
+/* A turn lasts this long from its first batch on; or as long as it took to get
+ * there, as each turn must decompress an archive from its beginning. */
+#define TURN_MS 100
 
 static void
 begin_session(struct sender *s)
@@ -29,51 +26,24 @@ begin_session(struct sender *s)
 }
 
 void
-send_init(struct sender *s, struct cmd *c, struct state *state, const char *key)
+send_check_resend(struct sender *s)
 {
-	*s = (struct sender){
-		.cmd = c,
-		.state = state,
-		.key = key,
-		.size.bytes = BATCH_LEAST_BYTES,
-		.is_unsure = true,
-		.buffer = mem_alloc(BUFFER_BYTES, 1),
-		.lines = mem_alloc(REQUEST_LINES, sizeof *s->lines)};
-	conditions_add_fence(c, &s->fence);
-	if (unlink(path_join(state->dir.text, "resend").text) == 0 ||
-	    state->pending_len == 0)
+	if (unlink(path_join(s->state->dir.text, "resend").text) == 0)
 		begin_session(s);
 }
 
 void
-send_close(struct sender *s)
+send_init(struct sender *s, struct channel *ch, struct state *state,
+	  const char *key)
 {
-	rk_client_close(s->client);
-	mem_free(s->buffer);
-	mem_free(s->lines);
-	free(s->fence.text);
-}
-
-/* The cluster's id is the first of: the option or the variable, that of the
- * state, that of the lock in RAFT_IF, and that of client.conf. */
-void
-send_connect(struct sender *s)
-{
-	const char *variable = getenv("RAFT_CLUSTER");
-	const bool is_given = s->cmd->client.cluster != NULL ||
-			      (variable != NULL && variable[0] != '\0');
-	const char *fence_cluster = conditions_cluster(&s->fence);
-
-	if (s->client != NULL)
-		return;
-	cmd_check_key_file(s->cmd);
-	cmd_configure(s->cmd);
-	if (!is_given && s->state->cluster[0] != '\0')
-		s->cmd->client.cluster = s->state->cluster;
-	else if (!is_given && fence_cluster != NULL)
-		s->cmd->client.cluster = fence_cluster;
-	s->client = cmd_client(s->cmd);
-	rk_client_use_low_priority(s->client);
+	*s = (struct sender){.channel = ch,
+			     .state = state,
+			     .key = key,
+			     .size.bytes = BATCH_LEAST_BYTES,
+			     .is_unsure = true};
+	send_check_resend(s);
+	if (state->pending_len == 0)
+		begin_session(s);
 }
 
 /* ---- the pending batch ---- */
@@ -81,7 +51,8 @@ send_connect(struct sender *s)
 size_t
 send_split(const char *text, size_t len, struct rk_data *entry)
 {
-	const size_t most = len < ENTRY_BYTES ? len : ENTRY_BYTES;
+	const size_t most =
+		len < CHANNEL_ENTRY_BYTES ? len : CHANNEL_ENTRY_BYTES;
 	const char *end = memchr(text, '\n', most + (len > most));
 
 	*entry = (struct rk_data){text,
@@ -115,19 +86,20 @@ confirm_up_to(struct sender *s, uint64_t last)
  * lost. But RK_DENIED if the expected cluster does not answer, as after a
  * restore. */
 static enum rk_code
-check_fence_cluster(struct sender *s, struct rk_error *err)
+check_fence_cluster(const struct sender *s, struct rk_error *err)
 {
-	const char *of_lock = conditions_cluster(&s->fence);
-	const char *expected = s->cmd->client.cluster;
+	struct channel *ch = s->channel;
+	const char *of_lock = conditions_cluster(&ch->fence);
+	const char *expected = s->state->cluster;
 	uint64_t ignored;
 
-	if (of_lock == NULL || strcmp(of_lock, s->state->cluster) == 0 ||
-	    expected != s->state->cluster)
+	if (of_lock == NULL || ch->is_cluster_given || expected[0] == '\0' ||
+	    strcmp(of_lock, expected) == 0)
 		return RK_OK;
-	if (rk_client_last_seq(s->client, s->state->next.session, &ignored,
+	if (rk_client_last_seq(ch->client, s->state->next.session, &ignored,
 			       err))
 		return err->code;
-	s->is_stuck = true;
+	ch->has_lost_lock = true;
 	return cmd_error(err, RK_REJECTED, NULL,
 			 "the lock in RAFT_IF belongs to cluster %s, but the "
 			 "lines go to cluster %s",
@@ -137,10 +109,11 @@ check_fence_cluster(struct sender *s, struct rk_error *err)
 static enum rk_code
 request(struct sender *s, struct rk_appended *done, struct rk_error *err)
 {
+	struct channel *ch = s->channel;
 	struct state *state = s->state;
 	const struct rk_keyed keyed = {.key = s->key[0] != '\0' ? s->key : NULL,
-				       .only_if = s->fence.text};
-	struct rk_batch batch = {s->lines, 0, state->next.session,
+				       .only_if = ch->fence.text};
+	struct rk_batch batch = {ch->lines, 0, state->next.session,
 				 state->next.seq, false};
 	const uint64_t began_ms = cmd_now_ms();
 	rk_index there = RK_KEY_NO_INDEX;
@@ -148,20 +121,20 @@ request(struct sender *s, struct rk_appended *done, struct rk_error *err)
 	size_t len = 0;
 
 	while (len < state->pending_len && len < s->size.bytes &&
-	       batch.count < REQUEST_LINES)
+	       batch.count < CHANNEL_REQUEST_LINES)
 		len += send_split(state->pending + len,
 				  state->pending_len - len,
-				  &s->lines[batch.count++]);
-	cmd_progress(s->cmd, "shipping");
+				  &ch->lines[batch.count++]);
+	cmd_progress(ch->cmd, "shipping");
 	cmd_progress_at(s->done_bytes, s->total_bytes, NULL);
-	rc = rk_client_append_keyed(s->client, &batch, &keyed, done, &there,
+	rc = rk_client_append_keyed(ch->client, &batch, &keyed, done, &there,
 				    err);
 	if (rc) {
 		confirm_up_to(s, batch.first_seq + done->count - 1);
 		/* A follower repeats a refused request every second. */
 		if (rc == RK_REJECTED)
 			s->size.bytes = BATCH_LEAST_BYTES;
-		s->is_stuck = conditions_explain(&s->fence, there, err);
+		ch->has_lost_lock = conditions_explain(&ch->fence, there, err);
 		rc = err->code;
 	} else {
 		confirm(s, batch.count, len);
@@ -169,9 +142,9 @@ request(struct sender *s, struct rk_appended *done, struct rk_error *err)
 	}
 	s->is_unsure |= rc == RK_UNKNOWN;
 	if ((rc == RK_UNKNOWN || done->count > 0) &&
-	    rk_client_cluster(s->client)[0] != '\0')
+	    rk_client_cluster(ch->client)[0] != '\0')
 		snprintf(state->cluster, sizeof state->cluster, "%s",
-			 rk_client_cluster(s->client));
+			 rk_client_cluster(ch->client));
 	return rc;
 }
 
@@ -192,13 +165,13 @@ recover(struct sender *s, bool has_expired, struct rk_error *err)
 		return next.seq > 1;
 	}
 	if (has_expired) {
-		last = expired_last_number(s->client, next.session);
+		last = expired_last_number(s->channel->client, next.session);
 		if (last > 0 && last + 1 >= next.seq) {
 			confirm_up_to(s, last);
 			begin_session(s);
 			return true;
 		}
-	} else if (rk_client_last_seq(s->client, next.session, &last,
+	} else if (rk_client_last_seq(s->channel->client, next.session, &last,
 				      &ignored) ||
 		   last < next.seq) {
 		return false;
@@ -218,23 +191,26 @@ recover(struct sender *s, bool has_expired, struct rk_error *err)
 enum rk_code
 send_pending(struct sender *s, struct rk_error *err)
 {
+	struct channel *ch = s->channel;
 	struct rk_appended done;
 	enum rk_code rc;
 
 	if (s->state->pending_len == 0)
 		return RK_OK;
+	s->is_stuck = false;
 	rc = state_save(s->state, err);
-	send_connect(s);
+	channel_connect(ch, s->state->cluster);
 	if (!rc)
 		rc = check_fence_cluster(s, err);
 	while (!rc && s->state->pending_len > 0) {
-		if (s->signals.count > 0)
+		if (ch->signals.count > 0)
 			return cmd_error(err, RK_FAILED, NULL, "interrupted");
 		rc = request(s, &done, err);
-		if (rc == RK_REJECTED && !s->is_stuck &&
+		if (rc == RK_REJECTED && !ch->has_lost_lock &&
 		    recover(s, done.expired, err))
 			rc = state_save(s->state, err);
 	}
+	ch->is_denied = rc == RK_DENIED;
 	if (!rc && s->is_unsure)
 		begin_session(s);
 	return rc;
@@ -249,7 +225,8 @@ whole_len(const char *text, size_t len)
 	const char *newline = memrchr(text, '\n', len);
 	const size_t lines = newline != NULL ? (size_t)(newline + 1 - text) : 0;
 
-	return lines == len ? len : len - 1 - (len - 1 - lines) % ENTRY_BYTES;
+	return lines == len ? len
+			    : len - 1 - (len - 1 - lines) % CHANNEL_ENTRY_BYTES;
 }
 
 static bool
@@ -257,8 +234,8 @@ has_long_line(const char *text, size_t len)
 {
 	const char *end = text + len;
 
-	for (; (size_t)(end - text) > ENTRY_BYTES; text++) {
-		text = memrchr(text, '\n', ENTRY_BYTES + 1);
+	for (; (size_t)(end - text) > CHANNEL_ENTRY_BYTES; text++) {
+		text = memrchr(text, '\n', CHANNEL_ENTRY_BYTES + 1);
 		if (text == NULL)
 			return true;
 	}
@@ -304,11 +281,58 @@ reopen_last_line(const struct sender *s, struct position *p)
 	if (!logfile_check_intact(p->file))
 		return;
 	if (next.offset < p->offset)
-		cmd_warn(s->cmd,
+		cmd_warn(s->channel->cmd,
 			 "%s: an entry has only the beginning of a line, which "
 			 "is now appended whole",
 			 p->path);
 	*p = next;
+}
+
+/* How much of the `len` bytes at `text` go into one batch: whole lines, and at
+ * least one. */
+static size_t
+batch_len(const struct sender *s, const struct position *p, const char *text,
+	  size_t len)
+{
+	const char *newline;
+
+	if (s->turn.batch_bytes == 0 || len <= s->turn.batch_bytes ||
+	    p->inherited.seq != 0)
+		return len;
+	newline = memchr(text + s->turn.batch_bytes - 1, '\n',
+			 len - s->turn.batch_bytes + 1);
+	return newline != NULL ? (size_t)(newline + 1 - text) : len;
+}
+
+/* Call this before each batch. The first one of a turn is always sent. */
+static bool
+is_turn_over(struct sender *s)
+{
+	const uint64_t now_ms = cmd_now_ms();
+
+	if (s->turn.began_ms == 0)
+		return false;
+	if (s->turn.until_ms != 0)
+		return now_ms >= s->turn.until_ms;
+	s->turn.until_ms = now_ms + TURN_MS + (now_ms - s->turn.began_ms);
+	return false;
+}
+
+/* Send the `len` bytes at `text`, which are at the position, in batches. */
+static enum rk_code
+send_text(struct sender *s, struct position *p, const char *text, size_t len,
+	  struct rk_error *err)
+{
+	while (len > 0 && !(s->has_more = is_turn_over(s))) {
+		const size_t part = batch_len(s, p, text, len);
+
+		make_pending(s, p, text, part);
+		if (send_pending(s, err))
+			return err->code;
+		text += part;
+		len -= part;
+	}
+	return RK_OK;
 }
 
 static enum rk_code
@@ -324,14 +348,15 @@ send_rest(struct sender *s, struct position *p, bool is_closed,
 	if (!logfile_sync(f))
 		return match_fail(f, err);
 	while (at < f->length) {
-		const char *text = s->buffer + window;
-		size_t len = BUFFER_BYTES - held;
+		const char *text = s->channel->buffer + window;
+		size_t len = CHANNEL_BUFFER_BYTES - held;
 
 		if (f->length - at < (int64_t)len)
 			len = (size_t)(f->length - at);
-		if ((logfile_read(f, at, s->buffer + held, len) < len ||
-		     (window > 0 &&
-		      hash_bytes(s->buffer, window) != p->tail_hash)) &&
+		if ((logfile_read(f, at, s->channel->buffer + held, len) <
+			     len ||
+		     (window > 0 && hash_bytes(s->channel->buffer, window) !=
+					    p->tail_hash)) &&
 		    f->error == 0)
 			f->error = ESTALE;
 		if (!logfile_check_intact(f))
@@ -339,7 +364,7 @@ send_rest(struct sender *s, struct position *p, bool is_closed,
 		at += (int64_t)len;
 		len = (size_t)(at - p->offset);
 		if (!has_warned && (has_warned = has_long_line(text, len)))
-			cmd_warn(s->cmd,
+			cmd_warn(s->channel->cmd,
 				 "%s: a line of more than 1 MiB was split into "
 				 "several entries",
 				 f->path);
@@ -347,12 +372,13 @@ send_rest(struct sender *s, struct position *p, bool is_closed,
 			len = whole_len(text, len);
 		if (len == 0)
 			break;
-		make_pending(s, p, text, len);
-		if (send_pending(s, err))
+		if (send_text(s, p, text, len, err))
 			return err->code;
+		if (s->has_more)
+			break;
 		window = logfile_window_len(p->offset);
 		held = window + (size_t)(at - p->offset);
-		memmove(s->buffer, text + len - window, held);
+		memmove(s->channel->buffer, text + len - window, held);
 	}
 	return RK_OK;
 }

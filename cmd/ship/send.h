@@ -9,38 +9,42 @@
 #define SHIP_SEND_H
 
 #include "shared/batch.h"
-#include "shared/conditions.h"
+#include "ship/channel.h"
 #include "ship/state.h"
 
-struct sender {
-	struct cmd *cmd;
-	struct state *state;
-	const char *key;          /* "": none. */
-	struct rk_client *client; /* NULL until it is needed. */
-	struct cmd_signals signals;
-	struct batch_size size;
-	struct conditions fence;
-	bool is_unsure; /* Pending lines may be in the log already. */
-	/* No further attempt can succeed: the lock in RAFT_IF is lost, or only
-	 * the user can tell whether the pending lines are in the log. */
-	bool is_stuck;
-	uint64_t done_bytes, total_bytes; /* For the progress line. */
-	char *buffer;
-	struct rk_data *lines;
+/* The logs of a follower take turns. Zero: the log sends all that it has. */
+struct turn {
+	size_t batch_bytes; /* The most in one batch, but for a long line. */
+	uint64_t began_ms;
+	uint64_t until_ms; /* 0: not known yet. */
 };
 
-void send_init(struct sender *s, struct cmd *c, struct state *state,
-	       const char *key);
-void send_close(struct sender *s);
+struct sender {
+	struct channel *channel;
+	struct state *state;
+	const char *key; /* "": none. */
+	struct batch_size size;
+	bool is_unsure; /* Pending lines may be in the log already. */
+	bool is_stuck;  /* And only the user can decide about them. */
+	uint64_t done_bytes, total_bytes; /* For the progress line. */
+	struct turn turn;
+	bool has_more; /* The turn has ended before the last line. */
+};
 
-/* Open the client now; exits if its settings are wrong. */
-void send_connect(struct sender *s);
+/* Call this once the state is open. */
+void send_init(struct sender *s, struct channel *ch, struct state *state,
+	       const char *key);
+
+/* Give up the session of the pending batch if the user has made the file
+ * `resend` for that. */
+void send_check_resend(struct sender *s);
 
 /* Append the pending lines, if there are any. A signal makes this fail. */
 RK_CHECKED enum rk_code send_pending(struct sender *s, struct rk_error *err);
 
 /* Append the lines from the position to the end of its file. With `is_closed`,
- * the last one needs no newline. The caller saves the state afterwards. */
+ * the last one needs no newline. It stops early, and sets `has_more`, if the
+ * turn is over. The caller saves the state afterwards. */
 RK_CHECKED enum rk_code send_file(struct sender *s, struct position *p,
 				  bool is_closed, struct rk_error *err);
 

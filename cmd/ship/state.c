@@ -68,10 +68,46 @@ state_take_positions(struct state *s, struct position *positions, size_t count)
 }
 
 void
+state_unlock(struct state *s)
+{
+	if (s->lock_fd >= 0)
+		close(s->lock_fd);
+	if (s->dir_fd >= 0)
+		close(s->dir_fd);
+	s->lock_fd = s->dir_fd = -1;
+	s->pending_len = 0;
+	state_own_pending(s);
+}
+
+void
 state_close(struct state *s)
 {
+	state_unlock(s);
 	state_take_positions(s, NULL, 0);
+	hold_close(&s->hold);
+}
+
+void
+state_own_pending(struct state *s)
+{
+	char *copy =
+		s->pending_len > 0 ? mem_dup(s->pending, s->pending_len) : NULL;
+
 	mem_free(s->loaded);
+	s->loaded = copy;
+	s->pending = copy != NULL ? copy : "";
+}
+
+bool
+state_mark(const struct state *s, const char *name)
+{
+	const int fd = open(path_join(s->dir.text, name).text,
+			    O_WRONLY | O_CREAT | O_EXCL, 0600);
+
+	if (fd < 0)
+		return errno != EEXIST;
+	close(fd);
+	return true;
 }
 
 /* ---- writing ---- */
@@ -162,7 +198,9 @@ state_save(struct state *s, struct rk_error *err)
 {
 	size_t len;
 	char *text = format(s, &len);
-	/* Another batch has other numbers, so the text tells all. */
+	/* Skip the write if the state is unchanged. The pending lines need no
+	 * hash: a new batch always changes the session or the sequence number
+	 * in `text`. */
 	const uint64_t hash = hash_bytes(text, len);
 	const enum rk_code rc =
 		hash == s->saved ? RK_OK : replace(s, text, len, err);
@@ -317,6 +355,22 @@ dir_of(const char *base, const char *log)
 			   state_cksum(log, strlen(log)));
 }
 
+bool
+state_has_name(const char *log, const char *name)
+{
+	return strcmp(dir_of("", log).text + 1, name) == 0;
+}
+
+bool
+state_exists(const char *base, const char *log)
+{
+	struct path resolved;
+
+	return access(dir_of(base, log).text, F_OK) == 0 ||
+	       (state_resolve(log, &resolved) &&
+		access(dir_of(base, resolved.text).text, F_OK) == 0);
+}
+
 static bool
 make_dirs(const char *path)
 {
@@ -365,41 +419,73 @@ find_dir(struct state *s, const char *base, const char *log)
 		       : errno == EEXIST || errno == EPERM;
 }
 
-/* A follower also locks the directory. Runs from cron would pile up behind it,
- * so they fail instead. */
+/* Fill `err` for a call on `path`, which is below `base`. A first run by root
+ * leaves a state that the user of the service cannot open. */
 static enum rk_code
-lock(const struct state *s, const char *log, bool follows, struct rk_error *err)
+fail_to_open(const char *base, const char *path, struct rk_error *err)
 {
-	const struct path path = path_join(s->dir.text, "lock");
-	const int dir = open(s->dir.text, O_RDONLY);
-	const int fd = open(path.text, O_WRONLY | O_CREAT | O_NOFOLLOW, 0600);
+	const bool is_denied = errno == EACCES;
+	char word[400];
+	struct stat st;
 
-	if (fd < 0)
-		return state_fail(path.text, err);
-	if (flock(dir, follows ? LOCK_EX : LOCK_SH | LOCK_NB) < 0 &&
-	    errno == EWOULDBLOCK)
+	state_fail(path, err);
+	if (is_denied && stat(base, &st) == 0)
+		snprintf(err->hint, sizeof err->hint,
+			 "if another user has made the state, run as root: "
+			 "chown -R %u %s",
+			 (unsigned)geteuid(),
+			 rk_shell_word(base, word, sizeof word));
+	return err->code;
+}
+
+/* Every process locks the file `lock`. A follower also locks the directory, by
+ * which runs know that they would wait for ever. */
+static enum rk_code
+lock(struct state *s, const char *base, const char *log, enum state_use use,
+     struct rk_error *err)
+{
+	static const int dir_locks[] = {
+		[STATE_RUN] = LOCK_SH | LOCK_NB,
+		[STATE_FOLLOW] = LOCK_EX,
+		[STATE_FOLLOW_NOW] = LOCK_EX | LOCK_NB,
+	};
+	const struct path path = path_join(s->dir.text, "lock");
+
+	s->dir_fd = open(s->dir.text, O_RDONLY);
+	s->lock_fd = open(path.text, O_WRONLY | O_CREAT | O_NOFOLLOW, 0600);
+	if (s->lock_fd < 0)
+		return fail_to_open(base, path.text, err);
+	if (flock(s->dir_fd, dir_locks[use]) < 0 && errno == EWOULDBLOCK)
 		return cmd_error(err, RK_FAILED, NULL,
-				 "%s is being shipped by raft-ship -f", log);
-	return flock(fd, LOCK_EX) < 0 ? state_fail(path.text, err) : RK_OK;
+				 "%s is being shipped by %s", log,
+				 use == STATE_RUN ? "raft-ship -f"
+						  : "another raft-ship");
+	return flock(s->lock_fd, LOCK_EX) < 0 ? state_fail(path.text, err)
+					      : RK_OK;
 }
 
 enum rk_code
-state_open(struct state *s, const char *base, const char *log, bool follows,
-	   struct rk_error *err)
+state_open(struct state *s, const char *base, const char *log,
+	   enum state_use use, struct rk_error *err)
 {
 	struct path path;
 	enum rk_code rc;
 	FILE *from;
 
-	*s = (struct state){.pending = "", .archives_ns = INT64_MIN};
+	*s = (struct state){.pending = "",
+			    .archives_ns = INT64_MIN,
+			    .lock_fd = -1,
+			    .dir_fd = -1,
+			    .hold = HOLD_NOTHING};
 	if (!find_dir(s, base, log))
-		return state_fail(base, err);
-	if (lock(s, log, follows, err))
+		return fail_to_open(base, base, err);
+	if (lock(s, base, log, use, err))
 		return err->code;
 	path = path_join(s->dir.text, "state");
 	from = fopen(path.text, "r");
 	if (from == NULL)
-		return errno == ENOENT ? RK_OK : state_fail(path.text, err);
+		return errno == ENOENT ? RK_OK
+				       : fail_to_open(base, path.text, err);
 	rc = load(s, from, err);
 	fclose(from);
 	return rc;

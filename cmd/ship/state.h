@@ -20,6 +20,7 @@
 #include "base/path.h"
 #include "raftkit_keys.h"
 #include "shared/cmd.h"
+#include "ship/hold.h"
 #include "ship/logfile.h"
 
 /* The number of a line in a session. */
@@ -73,15 +74,43 @@ struct state {
 	/* These are not stored. */
 	int64_t archives_ns; /* A first pass skips archives up to this time. */
 	uint64_t saved;      /* Tells what is on disk; 0: nothing. */
-	char *loaded;
+	char *loaded; /* It has the pending lines, unless they are borrowed. */
+	int lock_fd, dir_fd; /* -1: closed. */
+	/* With --many, a log's name is no pattern, even if it looks like one.
+	 */
+	bool is_one_of_many;
+	struct hold hold;
 };
 
-/* Find or make the directory of `log` below `base`, wait for its lock, and read
- * the state if there is one. `log` is absolute. The lock lasts until exit. */
+/* How a state is locked. Runs wait for one another, but fail beside a follower,
+ * as runs from cron would pile up. */
+enum state_use {
+	STATE_RUN,
+	STATE_FOLLOW,
+	STATE_FOLLOW_NOW, /* Fail rather than wait for another process. */
+};
+
+/* Whether `log`, an absolute path, has a directory below `base`. */
+bool state_exists(const char *base, const char *log);
+
+/* Whether `name` is that of the directory of `log`. */
+bool state_has_name(const char *log, const char *name);
+
+/* Find or make the directory of `log` below `base`, take its lock, and read the
+ * state if there is one. Close the state even if this fails. */
 RK_CHECKED enum rk_code state_open(struct state *s, const char *base,
-				   const char *log, bool follows,
+				   const char *log, enum state_use use,
 				   struct rk_error *err);
+/* Release the lock. The state may then be read, but not saved. */
+void state_unlock(struct state *s);
 void state_close(struct state *s);
+
+/* Copy the pending lines, so that the buffer that had them can be used again.
+ */
+void state_own_pending(struct state *s);
+
+/* Create the empty file `name` in the state's directory. False: it exists. */
+bool state_mark(const struct state *s, const char *name);
 
 /* Replace the file durably, unless nothing has changed. */
 RK_CHECKED enum rk_code state_save(struct state *s, struct rk_error *err);

@@ -147,6 +147,21 @@ add() { # ID
 	[ "$(raft-dump --tls=writer -k log --raw)" = later ]
 }
 
+@test "invitations: raft-ship -f renews its certificate while its log is quiet" {
+	begin --for=30s
+	raft-member welcome --keys=log writer | raft-cert join writer
+	cp writer/cert.pem first.pem
+	touch app.log
+	raft-ship -f --tls=writer -k log --state=state app.log 3>&- &
+	echo $! >>pids
+	wait_for fails cmp -s first.pem writer/cert.pem
+	echo later >>app.log
+	wait_for raft-dump --tls=writer -k log --latest
+	# A key that is not allowed has nothing to do with a restore.
+	run -8 raft-ship --tls=writer -k other --state=other app.log
+	[[ $output != *restored* ]]
+}
+
 @test "members file: a client finds the cluster after all its members were replaced" {
 	begin
 	raft-member welcome --keys=k app | raft-cert join app

@@ -394,7 +394,7 @@ load ship
 @test "raft-ship: a large file goes in pieces, and only the last is read again" {
 	seq -f %0999.0f 20000 >app.log
 	ship
-	printf x | dd of=app.log conv=notrunc status=none # In the first piece.
+	printf x | dd of=app.log bs=1 seek=5000 conv=notrunc status=none # In the first piece.
 	echo last >>app.log
 	ship
 	raft-dump --raw | cmp - <(seq -f %0999.0f 20000 && echo last)

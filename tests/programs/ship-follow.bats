@@ -67,7 +67,76 @@ load sessions
 	ASAN_OPTIONS=detect_leaks=0 strace -f -o calls \
 		timeout --preserve-status 6 raft-ship -f -k app --state=state app.log
 	grep -q 'statx.*/app.log"' calls
-	fails grep -E ' (open.*/app\.log"|connect|send|write|rename)' calls
+	# It holds FILE by a descriptor that cannot be read.
+	[ "$(grep -c 'open.*/app\.log".*O_PATH' calls)" = 1 ]
+	grep -v O_PATH calls | fails grep -E ' (open.*/app\.log"|connect|send|write|rename)'
+}
+
+holds_file() { # NAME
+	readlink "/proc/$follower/fd"/* | grep -Fx "$(pwd -P)/$1"
+}
+
+holds_deleted_file() {
+	readlink "/proc/$follower/fd"/* | grep '(deleted)'
+}
+
+@test "raft-ship -f: it ships the last lines of a file that leaves its directory, or is deleted" {
+	local way n=1
+	mkdir old
+	echo "$n" >app.log
+	follow
+	for way in 'mv app.log old/1' 'rm app.log' 'xz <app.log >app.log.1.xz; rm app.log' \
+		'gzip <app.log >app.log.2.gz; rm app.log'; do
+		wait_for has_shipped "$(seq -s ' ' "$n")"
+		kill -STOP "$follower"
+		echo $((++n)) >>app.log
+		eval "$way"
+		echo $((++n)) >app.log
+		kill -CONT "$follower"
+	done
+	wait_for has_shipped "$(seq -s ' ' "$n")"
+	wait_for fails holds_deleted_file
+	stop_following
+	ship_silently
+	has_shipped "$(seq -s ' ' "$n")"
+	[ ! -s said ]
+}
+
+@test "raft-ship -f: a file that it last saw empty is shipped once, deleted or compressed" {
+	local way n=0
+	touch app.log
+	follow
+	for way in 'rm app.log' 'gzip <app.log >app.log.1.gz; rm app.log'; do
+		wait_for holds_file app.log
+		kill -STOP "$follower"
+		echo $((++n)) >>app.log
+		eval "$way"
+		touch app.log
+		kill -CONT "$follower"
+		wait_for has_shipped "$(seq -s ' ' "$n")"
+	done
+	wait_for fails holds_deleted_file
+	stop_following
+	ship_silently
+	has_shipped '1 2'
+}
+
+@test "raft-ship -f: it replaces its state once for each batch" {
+	local n
+	needs_strace
+	echo 1 >app.log
+	ship
+	follow
+	strace -qq -o calls -e trace=/^rename -p "$follower" 3>&- &
+	wait_for grep '^TracerPid:.*[1-9]' "/proc/$follower/status"
+	for n in {2..11}; do
+		echo "$n" >>app.log
+		wait_for has_shipped "$(seq -s ' ' "$n")"
+	done
+	stop_following
+	wait
+	# A pause of five seconds, and the end, each save it once more.
+	[ "$(grep -c rename calls)" -le 15 ]
 }
 
 @test "raft-ship: its memory does not grow with a file, plain or compressed" {

@@ -118,3 +118,87 @@ with_fence() { # COMMAND [ARG...]
 	run -0 raft-ship -q -k other --state=state app.log
 	[ -z "$output" ]
 }
+
+@test "raft-ship: a match of a pattern may be a link, whose target is rotated" {
+	mkdir links pod
+	export LOG='links/web-*.log'
+	echo 1 >pod/0.log
+	ln -s ../pod/0.log links/web-0123abcd.log
+	ship
+	echo 2 >>pod/0.log
+	mv pod/0.log pod/0.log.20270102-150000
+	sleep 0.02
+	echo 3 >pod/0.log
+	ship_silently
+	has_shipped '1 2 3'
+}
+
+@test "raft-ship: a file under a temporary name is shipped once its archive is there" {
+	echo 1 >app.log
+	ship
+	gzip <app.log >app-02-01-2027.0.log.gz
+	rm app.log
+	sleep 0.02
+	echo 2 >app-02-01-2027.1.log123456.tmp
+	sleep 0.02
+	touch app.log
+	ship
+	gzip <app-02-01-2027.1.log123456.tmp >app-02-01-2027.1.log.gz
+	rm ./*.tmp
+	echo 3 >>app.log
+	ship
+	has_shipped '1 2 3'
+}
+
+@test "raft-ship: it says once that FILE was overwritten from its beginning, and repeats no line" {
+	seq 2000 >app.log
+	ship
+	echo other 1<>app.log
+	run -3 ship
+	[[ $output == *'app.log was overwritten from its beginning'* ]]
+	echo 2001 >>app.log
+	ship_silently
+	has_shipped "$(seq -s ' ' 2001)"
+}
+
+@test "raft-ship: it refuses a FILE that is compressed" {
+	seq 100 | gzip >app.log
+	run -2 ship
+	[[ $output == *'app.log is compressed'* ]]
+	has_shipped ''
+}
+
+@test "raft-ship: beside an unfinished archive, it does not say that FILE is missing" {
+	touch app.log
+	ship
+	rm app.log
+	seq 1000 | gzip | head -c 100 >app.log.1.gz
+	echo 1 >app.log
+	run ship
+	[[ $output != *'does not exist'* ]]
+}
+
+@test "raft-ship: -v says what it takes each file for" {
+	echo 0 | gzip >app.log.9.gz
+	echo 1 >app.log
+	run -0 ship -v
+	[[ ${lines[0]} == *'app.log.9.gz: it is from before the first run; not shipped' ]]
+	[[ ${lines[1]} == *'app.log: a new file, which is FILE; continuing at byte 0' ]]
+	rotate
+	run -0 ship -v
+	[[ $output == *'app.log.1: a known file, by its inode; continuing at byte 2'* ]]
+	gzip app.log.1
+	run -0 ship -v
+	[[ $output == *'app.log.1.gz: a known file, by its content'* ]]
+}
+
+@test "raft-ship: for a state that another user has made, it names chown" {
+	needs_namespaces
+	echo 1 >app.log
+	ship
+	chmod 0 state
+	# Even root obeys the mode there.
+	run -1 unshare --map-user=1000 raft-ship -k app --state=state app.log
+	chmod 700 state
+	[[ $output == *'chown -R 1000 state'* ]]
+}

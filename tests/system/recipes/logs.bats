@@ -55,12 +55,27 @@ to_journal() { # FIRST LAST
 	[ "$(shipped 'journal/*' | sort -n | uniq -d | wc -l)" -le 10 ]
 }
 
-# Start it with default settings, but for its user and its files.
+# Start it with default settings, but for its user and its files. Each site has a port.
 start_nginx() { # HOST
-	on "$1" 'mkdir -p /etc/nginx /var/{lib,log}/nginx; cat >/etc/nginx/nginx.conf' <<-end
-		master_process off; user root; events {} http { server {} }
+	on "$1" 'mkdir -p /etc/nginx/sites /var/{lib,log}/nginx; cat >/etc/nginx/nginx.conf' <<-end
+		user root; events {} http { server {} include sites/*; }
 	end
+	add_site "$1" shop 81
 	on "$1" 'nginx >>/var/log/nginx.service.log 2>&1'
+}
+
+add_site() { # HOST NAME PORT
+	on "$1" "cat >/etc/nginx/sites/$2" <<<"server { listen $3; access_log /var/log/nginx/$2.log; }"
+}
+
+# With the file of Debian's package. The hosts have only one group, and no init script.
+rotate_logs() { # HOST
+	local file=$SOURCES/build/debian/nginx-common/etc/logrotate.d/nginx
+	[ -e "$file" ] || file=/etc/logrotate.d/nginx
+	on "$1" 'umask 022; cat >/srv/rotate' <"$file"
+	on "$1" 'sed -i "s/^adm:x:[0-9]*/adm:x:0/" /etc/group
+		printf "#!/bin/sh\nexec nginx -s reopen\n" | install /dev/stdin /usr/local/bin/invoke-rc.d
+		logrotate -f -s /srv/status /srv/rotate'
 }
 
 start_shipper() { # HOST
@@ -76,16 +91,16 @@ start_collector() {
 	on host3 'systemctl enable --now collect'
 }
 
-request() { # HOST FIRST LAST
-	on "$1" "curl -sS \"http://127.0.0.1/it's/line-[$2-$3]\" >/dev/null"
+request() { # HOST FIRST LAST [PORT]
+	on "$1" "curl -sS \"http://127.0.0.1:${4:-80}/it's/line-[$2-$3]\" >/dev/null"
 }
 
 query() { # SQL
 	on host3 "/usr/bin/sqlite3 -cmd '.timeout 60000' /srv/logs.db" <<<"$1"
 }
 
-has_collected() { # HOST COUNT
-	query "SELECT line FROM lines WHERE key = 'logs/$(name_of "$1")' ORDER BY id" |
+has_collected() { # HOST COUNT [LOG]
+	query "SELECT line FROM lines WHERE key = 'logs/$(name_of "$1")/nginx/${3:-access}.log' ORDER BY id" |
 		grep -o "it's/line-[0-9]*" | cut -d - -f 2 | cmp - <(seq "$2")
 }
 
@@ -97,12 +112,16 @@ kill_unit() { # HOST UNIT
 	local host n RECIPE='From log files to a consumer'
 	needs_program nginx
 	hosts_start
+	follow 'keep = '
+	on host2 'raft-status -J' | holds -s 'map(.keep) | all(. == ["logs/*=30d,20GiB"])'
 	start_collector
 	for host in host1 host2; do
 		start_nginx "$host"
 		start_shipper "$host"
 		request "$host" 1 100
+		request "$host" 1 100 81
 		wait_for has_collected "$host" 100
+		wait_for has_collected "$host" 100 shop
 	done
 	on host1 'grep "^ *$(id -u ship) " "/proc/$(</run/units/ship.service.main)/uid_map"'
 
@@ -115,26 +134,41 @@ kill_unit() { # HOST UNIT
 	release host3 sqlite3
 	request host1 201 300
 	kill_unit host1 ship
-	wait_for has_shipped "logs/$(name_of host1)" 300
+	wait_for has_shipped "logs/$(name_of host1)/nginx/access.log" 300
 
 	# A minute without a leader.
 	on host2 'systemctl stop raftkit@2'
 	on host1 'sed -i /^timeout/d /etc/raftkit/client.conf'
-	printf '%s\n' '/var/log/nginx/access.log {' 'rotate 14' compress delaycompress create \
-		postrotate 'nginx -s reopen' endscript '}' | on host1 'umask 022; cat >/srv/rotate'
+	add_site host1 blog 82
+	on host1 'nginx -s reload'
+	wait_for on host1 'ss -Hltn sport = :82 | grep .'
 	for n in {3..8}; do
 		request host1 "${n}01" "$((n + 1))00"
+		request host1 "$((n - 2))01" "$((n - 1))00" 81
+		request host1 "$((n * 100 - 299))" "$((n - 2))00" 82
 		sleep 10
-		[ "$n" -ne 4 ] || on host1 'logrotate -f -s /srv/status /srv/rotate'
+		[ "$n" -ne 4 ] && [ "$n" -ne 6 ] || rotate_logs host1
 		[ "$n" -ne 5 ] || kill_unit host1 ship
 	done
 	on host2 'systemctl start raftkit@2'
 	host_boot host3
 	wait_for has_collected host1 900
-	shipped "logs/$(name_of host1)" | cmp - <(seq 900)
+	wait_for has_collected host1 700 shop
+	wait_for has_collected host1 600 blog
+	on host1 'test -s /var/log/nginx/blog.log.2.gz'
+	shipped "logs/$(name_of host1)/nginx/access.log" | cmp - <(seq 900)
+	[ "$(query 'SELECT count(*) FROM lines WHERE unixepoch(time) IS NULL')" = 0 ]
+
+	# The second host has had no request since before the outage.
+	put_file /usr/local/bin/silent-hosts host3
+	put_file /etc/cron.d/silent-hosts host3
+	prints_nothing cron_runs host3 silent-hosts
+	request host1 701 701 81
+	wait_for has_collected host1 701 shop
+	[[ $(on host3 'silent-hosts "50 seconds"') =~ ^$(name_of host2)\ is\ silent\ since\ [^\ ]*$ ]]
 	has_collected host2 100
 	# A repeated line changes nothing.
-	on host3 'raft-dump -n 1 -k "logs/*" --format="%i\tagain\t00\n" | collect'
+	on host3 'raft-dump -n 1 -k "logs/*" --format="%i\t%T\tagain\t00\n" | collect'
 	follow SELECT host3 >"$MNT/collected"
 	fails grep again "$MNT/collected"
 	grep line-900 "$MNT/collected"

@@ -1,0 +1,82 @@
+/* hold.c - keep FILE open, so that a follower can read it to its end. */
+
+#include "ship/hold.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "shared/progress.h"
+
+/* A writer may go on for a moment before it reopens its log. */
+#define QUIET_MS 3000
+
+struct path
+hold_path(int fd)
+{
+	return path_printf("/proc/self/fd/%d", fd);
+}
+
+/* Zero if there is no such file. */
+static struct stamp
+stamp_of(int fd)
+{
+	return fd >= 0 ? logfile_stamp(hold_path(fd).text) : (struct stamp){0};
+}
+
+static bool
+is_file(int fd, const struct file *f)
+{
+	const struct stamp stamp = stamp_of(fd);
+
+	return fd >= 0 && f != NULL && logfile_is_same(&stamp, &f->stamp);
+}
+
+static void
+close_one(struct hold *h, size_t i)
+{
+	if (h->fds[i] >= 0)
+		close(h->fds[i]);
+	h->fds[i] = -1;
+}
+
+void
+hold_update(struct hold *h, const struct file *live)
+{
+	if (is_file(h->fds[HOLD_LIVE], live))
+		return;
+	if (h->fds[HOLD_LIVE] >= 0) {
+		close_one(h, HOLD_FORMER);
+		h->fds[HOLD_FORMER] = h->fds[HOLD_LIVE];
+		h->former = stamp_of(h->fds[HOLD_FORMER]);
+		h->changed_ms = cmd_now_ms();
+	}
+	h->fds[HOLD_LIVE] = live != NULL ? open(live->path, O_PATH) : -1;
+	/* It may have been rotated since the listing. */
+	if (!is_file(h->fds[HOLD_LIVE], live))
+		close_one(h, HOLD_LIVE);
+}
+
+bool
+hold_release_former(struct hold *h)
+{
+	const struct stamp now = stamp_of(h->fds[HOLD_FORMER]);
+
+	if (h->fds[HOLD_FORMER] < 0)
+		return false;
+	if (memcmp(&now, &h->former, sizeof now) != 0) {
+		h->former = now;
+		h->changed_ms = cmd_now_ms();
+	}
+	if (cmd_now_ms() < h->changed_ms + QUIET_MS)
+		return false;
+	close_one(h, HOLD_FORMER);
+	return true;
+}
+
+void
+hold_close(struct hold *h)
+{
+	close_one(h, HOLD_LIVE);
+	close_one(h, HOLD_FORMER);
+}

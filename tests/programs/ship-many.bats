@@ -1,0 +1,236 @@
+#!/usr/bin/env bats
+# raft-ship --many: all logs of a host in one process.
+
+load ship
+
+many() { # [ARG...]
+	raft-ship --many -k host --state=state "$@"
+}
+
+follow_many() { # [ARG...]
+	raft-ship -f --many -k host --state=state "$@" 2>>said 3>&- &
+	follower=$!
+}
+
+log_has() { # PATH TEXT
+	[ "$(raft-dump -k "host$PWD/$1" --raw | xargs)" = "$2" ]
+}
+
+entry_count() {
+	raft-dump --format='%i\n' | wc -l
+}
+
+@test "raft-ship --many: each FILE and each match is a log with its own key" {
+	mkdir -p sites/{a,b} sites/directory.log
+	echo same | tee syslog sites/{a,b}/access.log sites/a/error.log
+	run -0 many syslog 'sites/*/*.log' 'sites/*.log'
+	[ -z "$output" ]
+	echo more >>sites/a/access.log
+	many syslog 'sites/*/*.log' 'sites/a/acc*'
+	log_has syslog same
+	log_has sites/a/access.log 'same more'
+	log_has sites/a/error.log same
+	log_has sites/b/access.log same
+	[ "$(entry_count)" = 5 ]
+}
+
+@test "raft-ship --many: a key lacks the leading /var/log/, and needs no -k" {
+	needs_namespaces
+	mkdir -p logs/nginx
+	echo 1 >logs/nginx/shop.log
+	unshare --map-root-user --mount sh -c 'mount --bind logs /var/log &&
+		raft-ship --many -k logs/web1 --state=a "/var/log/nginx/*.log" &&
+		raft-ship --many --state=b "/var/log/*/*"'
+	[ "$(raft-dump --format='%k ')" = 'logs/web1/nginx/shop.log nginx/shop.log ' ]
+}
+
+@test "raft-ship --many: it continues the states of single runs, and they continue its own" {
+	echo 1 | tee a.log b.log
+	raft-ship -k app --state=state a.log
+	raft-ship -k app --state=state b.log
+	echo 2 | tee -a a.log b.log
+	many '*.log'
+	echo 3 >>a.log
+	raft-ship -q -k app --state=state a.log
+	has_shipped '1 1 3'
+	log_has a.log 2
+	log_has b.log 2
+}
+
+@test "raft-ship --many: rotated files, archives and links are no logs of their own" {
+	mkdir log
+	echo 1 >log/app.log
+	echo 0 >log/app.log.1
+	echo old | gzip >log/other.log.gz
+	ln -s app.log log/link
+	many 'log/*'
+	echo 2 >>log/app.log
+	mv log/app.log log/app.2.log
+	echo 3 >log/app.log
+	many 'log/*'
+	echo 4 >>log/app.log
+	mv log/app.log log/aardvark
+	echo 5 >log/app.log
+	many 'log/*'
+	run -0 many log/*.log log/*.1
+	[[ $output == *'app.log.1 is no log of its own'* ]]
+	log_has log/app.log '0 1 2 3 4 5'
+	[ "$(entry_count)" = 6 ]
+}
+
+@test "raft-ship --many: a log that was renamed away is shipped to its end" {
+	mkdir -p log/site
+	echo 1 >log/site/app.log
+	many 'log/*/*.log'
+	echo 2 >>log/site/app.log
+	mv log/site/app.log{,.1}
+	many 'log/*/*.log'
+	echo 3 >>log/site/app.log.1
+	gzip log/site/app.log.1
+	many 'log/*/*'
+	log_has log/site/app.log '1 2 3'
+	rm log/site/*
+	run -0 many -q 'log/*/*.log'
+	[ -z "$output" ]
+}
+
+@test "raft-ship --many: a pattern skips binary files with one note, but a FILE is shipped" {
+	mkdir log
+	printf 'a\0b\n' | tee log/wtmp log/btmp.1
+	touch log/btmp
+	echo text >log/syslog
+	run -0 many 'log/*'
+	[[ ${#lines[@]} == 2 && $output == *'btmp is skipped'*'wtmp is skipped'* ]]
+	printf 'c\0\n' >>log/wtmp
+	run -0 many 'log/*'
+	[ -z "$output" ]
+	[ "$(entry_count)" = 1 ]
+	many log/wtmp
+	[ "$(entry_count)" = 3 ]
+}
+
+@test "raft-ship --many: a run ships what it can, and exits with the highest status" {
+	echo 1 | tee a.log b.log c.log
+	many '*.log'
+	echo 2 | tee -a a.log c.log $'bad\tname.log'
+	run -2 many '*.log'
+	[[ $output == *'name.log is not shipped'* ]]
+	echo 3 >>c.log
+	sed -i s/files/flies/ state/a.log.*/state
+	echo other >b.log
+	run -9 many '*.log'
+	[[ $output == *'is damaged'*'lines may be missing'* ]]
+	log_has c.log '1 2 3'
+}
+
+@test "raft-ship --many: a run ends at an outage, and does not wait for each log" {
+	echo 1 | tee {a,b,c}.log
+	run -4 many -e unix:nobody -t 100ms '*.log'
+	[ "$(grep -c 'is not shipped' <<<"$output")" = 1 ]
+	many '*.log'
+	[ "$(entry_count)" = 3 ]
+}
+
+@test "raft-ship --many: it refuses more than 1000 logs" {
+	touch {1..1001}x.log
+	run -2 many '*.log'
+	[[ $output == *'more than 1000 logs'* ]]
+}
+
+@test "raft-ship: a wrong guess names --many" {
+	echo 1 | tee shop.log blog.log app-{1,2}.txt
+	run -2 raft-ship --state=state shop.log blog.log
+	[[ $output == *--many* ]]
+	LOG='*.log' run -0 ship
+	[[ $output == *--many* ]]
+	LOG='*.log' run ship
+	[[ $output != *--many* ]]
+	LOG='app-*.txt' run ship
+	[[ $output != *--many* ]]
+}
+
+has_one_connection() {
+	[ "$(readlink "/proc/$follower/fd"/* | grep -c ^socket:)" = 1 ]
+}
+
+holds_state_of() { # NAME
+	readlink "/proc/$follower/fd"/* | grep "/state/$1"
+}
+
+@test "raft-ship -f --many: logs come and go, and all share one connection" {
+	mkdir log
+	follow_many 'log/*/*.log'
+	wait_for grep 'matches no file' said
+	mkdir log/{a,b}
+	echo 1 | tee log/a/app.log log/b/pod.log
+	wait_for log_has log/a/app.log 1
+	wait_for log_has log/b/pod.log 1
+	has_one_connection
+
+	kill -STOP "$follower"
+	echo 2 | tee -a log/a/app.log log/b/pod.log
+	mv log/a/app.log{,.1}
+	rm -r log/b
+	kill -CONT "$follower"
+	wait_for log_has log/b/pod.log '1 2'
+	wait_for fails holds_state_of pod.log
+	echo 3 >>log/a/app.log.1
+	wait_for log_has log/a/app.log '1 2 3'
+
+	mkdir log/b
+	echo 3 >log/b/pod.log
+	wait_for log_has log/b/pod.log '1 2 3'
+	stop_following
+	[ "$(entry_count)" = 6 ]
+}
+
+@test "raft-ship -f --many: a damaged, a locked and a huge log hold up no other" {
+	echo 1 | tee {damaged,locked,quiet}.log
+	many '*.log'
+	sed -i s/files/flies/ state/damaged.log.*/state
+	exec 8<"$(echo state/locked.log.*)"
+	flock 8
+	seq 3000000 >huge.log
+	echo 2 | tee -a {damaged,locked}.log
+	follow_many '*.log' 8<&-
+	wait_for raft-dump -k "host$PWD/huge.log" --latest
+	kill -STOP "$follower"
+	echo 2 >>quiet.log
+	kill -CONT "$follower"
+	wait_for log_has quiet.log '1 2'
+	exec 8<&-
+	wait_for log_has locked.log '1 2'
+	wait_for eval "[ \$(raft-dump -k 'host$PWD/huge.log' --latest --raw) = 3000000 ]"
+	[ "$(raft-dump -n 100000 --format='%k\n' | grep -c quiet)" = 0 ]
+	raft-dump -k "host$PWD/huge.log" --raw | cmp - huge.log
+	[ "$(grep -c 'is damaged' said)" = 1 ]
+	stop_following
+}
+
+@test "raft-ship -f --many: it reports an outage once, and each log goes on with its own lines" {
+	local name
+	touch {a,b,c}.log
+	follow_many -t 300ms '*.log'
+	raft-cluster kill all
+	for name in a b c; do echo "$name" >>"$name.log"; done
+	for name in a b c; do wait_for grep -x "$name" state/"$name".log.*/state; done
+	wait_for grep retrying said
+	[ "$(grep -c retrying said)" = 1 ]
+	raft-cluster up
+	for name in a b c; do wait_for log_has "$name.log" "$name"; done
+}
+
+@test "raft-ship -f --many: a log of another cluster holds up no other" {
+	echo 1 >a.log
+	many '*.log'
+	cluster_stop
+	export RAFT_CLUSTER_DIR=$PWD/other
+	cluster_start 1
+	echo 2 | tee -a a.log b.log
+	follow_many '*.log'
+	wait_for grep 'a.log is not shipped; if the cluster was restored' said
+	wait_for log_has b.log 2
+	stop_following
+	many --cluster-id="$(field_of 1 cluster)" '*.log'
+	log_has a.log 2
+}
