@@ -8,7 +8,7 @@ set -eu
 work=$1 part=$2
 shift 2
 here=$(dirname "$0")
-for part_of_it in lib print read loop life far busy etcd etcd_life short pipe nats; do
+for part_of_it in lib print read loop life far busy etcd etcd_life short pipe mixed nats; do
 	# shellcheck disable=SC1090
 	. "$here/$part_of_it.sh"
 done
@@ -68,11 +68,13 @@ far_queue() { # JOBS WORKERS SLOTS SECONDS
 }
 
 # How long an entry takes beside a bulk load; the floor is what it takes alone.
-crowd() { # CLIENTS
-	raft-bench -J -d "$LENGTH" -c "$1" >"$work/alone"
-	yes "$(printf '%0100d' 0)" | raft-append --print=none 2>/dev/null &
+crowd() { # CLIENTS [RAFT-APPEND-OPTION...]
+	clients=$1
+	shift
+	raft-bench -J -d "$LENGTH" -c "$clients" >"$work/alone"
+	yes "$(printf '%0100d' 0)" | raft-append --print=none "$@" 2>/dev/null &
 	sleep 0.5
-	raft-bench -J -d "$LENGTH" -c "$1" >"$work/json"
+	raft-bench -J -d "$LENGTH" -c "$clients" >"$work/json"
 	kill -9 "$!"
 	jq -c --arg row "$row" --slurpfile alone "$work/alone" '{row: $row,
 		unit: "ms", value: .p50_ms, floor: $alone[0].p50_ms, p50_ms,

@@ -60,6 +60,7 @@ PEER_ROWS = 1 etcd-1 etcd-64 64 etcdhttp-64 keys64 libraft-64 \
 	idle10000 idle5000tls grow10M $(if $(filter 0,$(shell id -u)),$(LINK_ROWS))
 PIPE_ROWS = pipe-nokey pipe-key nats-pipe-key pipe-keys \
 	nats-pipe-dump pipe-dump pipe-each pipe-json pipe-ship pipe-delay
+MIXED_ROWS = ship-each far-ship-each far-ship-50 mtlscrowd mtlscrowd-key
 LINK_ROWS = $(foreach row,random2M lines2M random10M lines10M quiet3 quiet7,$(row) etcd-$(row)) \
 	$(foreach row,log1M log10M log100M snapshot1M snapshot10M snapshot100M,\
 		$(row) $(row)-30ms $(row)-300ms)
