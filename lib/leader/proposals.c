@@ -166,6 +166,12 @@ proposals_are_mixed(const struct node *n)
 	return turn_is_shared(&n->proposals->turn, clock_now_us());
 }
 
+uint64_t
+proposals_limit(const struct node *n)
+{
+	return turn_limit(&n->proposals->turn);
+}
+
 struct claims *
 proposals_claims(const struct node *n)
 {
@@ -578,7 +584,8 @@ release_large(struct node *n)
 			return;
 		a->is_working = !proposal_compare(n, w);
 		if (a->is_working ||
-		    (!will_refuse(n) && !turn_takes(&a->turn, clock_now_us())))
+		    (!will_refuse(n) &&
+		     !turn_takes(&a->turn, w->bytes, clock_now_us())))
 			return;
 		proposal_list_pop(&a->large);
 		if (!is_replayed(n, w))

@@ -109,6 +109,9 @@ bool proposal_is_repeated(struct node *n, struct proposal *w);
 /* Whether there were recently small and large requests at once (turn.h). */
 bool proposals_are_mixed(const struct node *n);
 
+/* The most bytes of lines that a request should have then. */
+uint64_t proposals_limit(const struct node *n);
+
 /* The keys of the admitted proposals. */
 struct claims *proposals_claims(const struct node *n);
 

@@ -378,7 +378,7 @@ proposals_applied(struct node *n, rk_index first, uint64_t count,
 	struct proposals *a = n->proposals;
 	rk_index end = first + count;
 	struct proposal *w;
-	uint64_t took_us;
+	uint64_t now_us, took_us;
 
 	while ((w = a->waiting.head) != NULL && w->first < end) {
 		rk_index from = w->first;
@@ -391,9 +391,11 @@ proposals_applied(struct node *n, rk_index first, uint64_t count,
 		if (to > end)
 			return; /* The rest of its entries is applied later. */
 		proposal_list_pop(&a->waiting);
-		took_us = clock_now_us() - w->proposed_us;
+		now_us = clock_now_us();
+		took_us = now_us - w->proposed_us;
 		meters_appended(n->meters, took_us);
 		batching_note(&a->batching, took_us);
+		turn_note(&a->turn, w->bytes, took_us, now_us);
 		if (w->body.session[0] != '\0' && w->body.seq == 1)
 			meters_session_begun(n->meters, n->now_ms);
 		finish(n, w);
