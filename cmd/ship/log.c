@@ -2,6 +2,7 @@
 
 #include "ship/log.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <libgen.h>
@@ -17,6 +18,9 @@
 /* A rotation may disturb a pass, or leave a file unreadable for a moment. */
 #define TRIES       10
 #define TRY_WAIT_MS 20
+
+/* Of random bytes, a tenth are control characters; wtmp has more. */
+#define TEXT_CONTROLS_PART 16
 
 /* A glance covers so many of the newest files. */
 #define GLANCE_FILES 4
@@ -117,6 +121,21 @@ has_shipped(const struct state *s)
 	return false;
 }
 
+/* A text may have a stray NUL, but few control characters in all. */
+static bool
+is_text(const struct file *f)
+{
+	size_t controls = 0, i;
+
+	for (i = 0; i < f->head_len; i++) {
+		const unsigned char byte = (unsigned char)f->head[i];
+
+		controls += byte < ' ' && !isspace(byte) && byte != '\033';
+	}
+	return controls <= f->head_len / TEXT_CONTROLS_PART &&
+	       !logfile_looks_compressed(f);
+}
+
 /* Whether the newest file that has data is no text. FILE alone would not tell,
  * as wtmp is empty after a rotation. */
 static bool
@@ -129,8 +148,7 @@ is_binary(struct fileset *files)
 
 		if (f->naming >= NAMING_FIRST && logfile_load(f) &&
 		    f->head_len > 0)
-			return memchr(f->head, '\0', f->head_len) != NULL ||
-			       logfile_looks_compressed(f);
+			return !is_text(f);
 	}
 	return false;
 }

@@ -98,7 +98,7 @@ entry_count() {
 	mkdir log
 	printf 'a\0b\n' | tee log/wtmp log/btmp.1
 	touch log/btmp
-	echo text >log/syslog
+	printf 'a text with one stray \0 in it\n' >log/syslog
 	run -0 many 'log/*'
 	[[ ${#lines[@]} == 2 && $output == *'btmp is skipped'*'wtmp is skipped'* ]]
 	printf 'c\0\n' >>log/wtmp
