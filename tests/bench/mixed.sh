@@ -39,6 +39,7 @@ ship_rate() { # NAME
 # The rate of raft-ship beside the clients that START starts; the floor is its
 # rate alone.
 ship_beside() { # LINES START [ARG...]
+	# shellcheck disable=SC2034 # pids is for lib.sh.
 	count=$1 others='' pids=''
 	shift
 	[ -z "${rtt_ms-}" ] || far_cluster

@@ -180,8 +180,8 @@ has_all() { # ID LAST
 
 # Wait for the warning about member ID, and run the command that it names.
 follow_advice() { # ID
-	local advice
-	PATIENCE=60 reports_problem "$1" files-lost files_warning
+	local advice PATIENCE=60
+	reports_problem "$1" files-lost files_warning
 	run_census 1 raft-status --check
 	advice=$(field_of "$1" files_warning)
 	[[ $output == *"$advice"* ]]
