@@ -11,8 +11,8 @@ programs.
 
 import functools
 import inspect
-from collections.abc import Callable
-from typing import Concatenate, ParamSpec, TypeVar
+from collections.abc import Callable, Coroutine
+from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from . import _version
 from ._base import (Absent, Corrupt, Denied, Entry, Error, Failed, NoLeader,
@@ -27,11 +27,18 @@ __all__ = [
     "Absent", "Client", "Corrupt", "Denied", "Entry", "Error", "Failed", "Job",
     "Lock", "Member", "NoLeader", "OutcomeUnknown", "Rejected", "Table",
     "Unreachable", "UsageError", "append", "append_all", "delete", "follow", "get",
-    "keys", "last_seq", "lock", "table", "work", "worker",
+    "keys", "last_seq", "lock", "table", "work", "work_async", "worker",
 ]
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
+
+
+def _describe(function: Callable[..., object], method: Callable[..., object]) -> None:
+    functools.update_wrapper(function, method, ("__name__", "__doc__"))
+    # For pickle and help().
+    function.__qualname__ = function.__name__
+    setattr(function, "__signature__", inspect.signature(functools.partial(method, None)))
 
 
 def _function_of(method: Callable[Concatenate[Client, _P], _R]) -> Callable[_P, _R]:
@@ -42,10 +49,20 @@ def _function_of(method: Callable[Concatenate[Client, _P], _R]) -> Callable[_P, 
             _shared.retire()
             raise
 
-    functools.update_wrapper(function, method, ("__name__", "__doc__"))
-    # For pickle and help().
-    function.__qualname__ = function.__name__
-    setattr(function, "__signature__", inspect.signature(functools.partial(method, None)))
+    _describe(function, method)
+    return function
+
+
+def _coroutine_of(method: Callable[Concatenate[Client, _P], Coroutine[Any, Any, _R]]
+                  ) -> Callable[_P, Coroutine[Any, Any, _R]]:
+    async def function(*args: _P.args, **options: _P.kwargs) -> _R:
+        try:
+            return await method(_shared.get(), *args, **options)
+        except Denied:
+            _shared.retire()
+            raise
+
+    _describe(function, method)
     return function
 
 
@@ -59,4 +76,5 @@ last_seq = _function_of(Client.last_seq)
 lock = _function_of(Client.lock)
 table = _function_of(Client.table)
 work = _function_of(Client.work)
+work_async = _coroutine_of(Client.work_async)
 worker = _function_of(Client.worker)

@@ -4,7 +4,7 @@ import inspect
 import os
 import secrets
 import threading
-from collections.abc import Callable, Generator, Iterable, Iterator
+from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator
 from contextlib import AbstractContextManager
 from ctypes import byref, c_char_p, c_uint64, c_void_p, cast
 
@@ -41,6 +41,13 @@ def _worker_options(key: str | None, tries: int | None, backoff: float | None,
         backoff_ms=c_ms(backoff, "backoff"),
         backoff_most_ms=c_ms(backoff_max, "backoff_max"), ttl_ms=c_ms(ttl, "ttl"),
         drain=drain, skip=skip, new_key=new_key)
+
+
+def _check_handler(handler: object) -> None:
+    if not callable(handler):
+        raise TypeError(f"{handler!r} is not callable")
+    if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+        raise TypeError(f"{handler!r} yields, so a call would not run it")
 
 
 def _append(connection: Connection, data: list[bytes], keyed: _c.Keyed,
@@ -192,10 +199,7 @@ class Client:
 
         With `drain`, return 143 or 130 if a signal has ended it before all jobs were done.
         """
-        if not callable(handler):
-            raise TypeError(f"{handler!r} is not callable")
-        if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
-            raise TypeError(f"{handler!r} yields, so a call would not run it")
+        _check_handler(handler)
         if jobs < 1:
             raise UsageError(f"jobs={jobs!r} is out of range")
         workers = [Worker(self._pool, c_text(group), _worker_options(
@@ -204,6 +208,26 @@ class Client:
         number = run_slots(handler, workers, stop or threading.Event(),
                            c_ms(grace, "grace", _c.FOREVER) / 1000)
         return 128 + number if drain and number else None
+
+    async def work_async(self, handler: Callable[[Job], Awaitable[object]], group: str,
+                         key: str | None, *, jobs: int = 1, grace: float | None = None,
+                         tries: int | None = None, backoff: float | None = None,
+                         backoff_max: float | None = None, batch: int = 1,
+                         ttl: float | None = None, drain: bool = False, skip: bool = False,
+                         new_key: bool = False, stop: threading.Event | None = None) -> None:
+        """Like work(), but each job is a task of the running loop; it handles no signals.
+
+        Cancelling it cancels these tasks, and returns their jobs to the group.
+        """
+        from ._async import run_on_loop  # asyncio takes longer to load than this module.
+
+        def work(handle: Callable[[Job], object], own_stop: threading.Event) -> None:
+            self.work(handle, group, key, jobs=jobs, grace=grace, tries=tries,
+                      backoff=backoff, backoff_max=backoff_max, batch=batch, ttl=ttl,
+                      drain=drain, skip=skip, new_key=new_key, stop=own_stop)
+
+        _check_handler(handler)
+        await run_on_loop(work, handler, stop)
 
 
 class _Shared:

@@ -6,7 +6,7 @@ import os
 import signal
 import threading
 import time
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from contextlib import closing, contextmanager, suppress
 from functools import partial
@@ -86,8 +86,7 @@ def _call(handler: Callable[[Job], object], job: Job) -> None:
         raise TypeError("the handler has returned a generator, which has not run")
 
 
-async def _await(result: Awaitable[object]) -> object:
-    value: object = result
+async def _await(value: object) -> object:
     while inspect.isawaitable(value):
         value = await value
     return value

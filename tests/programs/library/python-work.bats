@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# python-work: raftkit.work(); see python_calls.py.
+# python-work: raftkit.work() and work_async(); see python_calls.py.
 
 load examples
 
@@ -15,6 +15,21 @@ call() { # FUNCTION
 @test "python: work() ends with SIGTERM, after the grace, with Ctrl-C or with stop" {
 	cluster_start 1
 	call work_ends
+}
+
+@test "python: the handlers of work_async() share the caller's loop, connection and lock" {
+	cluster_start 1
+	call work_async
+}
+
+@test "python: work_async() loses no job when it is cancelled or stopped" {
+	cluster_start 1
+	call work_async_ends
+}
+
+@test "python: work_async() fails no job after its loop was closed" {
+	cluster_start 1
+	call work_async_closed
 }
 
 @test "python: SIGTERM ends the forked child of a handler" {

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import contextvars
 import inspect
 import itertools
 import json
@@ -17,6 +18,7 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
 import raftkit
 
@@ -439,6 +441,148 @@ def work_ends() -> None:
         stop.set()
         idle.result(60)
     sh("raft-cluster resume all")
+
+
+def work_async() -> None:
+    async def echo(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        while line := await reader.readline():
+            writer.write(line)
+        writer.close()
+
+    async def main() -> None:
+        async def handle(job: raftkit.Job) -> None:
+            assert asyncio.get_running_loop() is loop and caller.get() == "main"
+            if job.data == b"meet":
+                meeting.append(job)
+                if len(meeting) == 3:
+                    met.set()
+                await asyncio.wait_for(met.wait(), 60)
+            async with turn:
+                writer.write(job.data + b"\n")
+                runs.append((await reader.readline()).strip())
+            if job.data == b"bad":
+                raise OSError("no disk")
+            if job.data == b"cancelled":
+                raise asyncio.CancelledError
+
+        async def generate(job: raftkit.Job) -> object:
+            yield
+
+        loop, met, turn = asyncio.get_running_loop(), asyncio.Event(), asyncio.Lock()
+        caller.set("main")
+        server = await asyncio.start_unix_server(echo, "echo")
+        reader, writer = await asyncio.open_unix_connection("echo")
+        assert await raftkit.work_async(handle, "g", "jobs", jobs=3, tries=2, drain=True) is None
+        writer.close()
+        server.close()
+        with ThreadPoolExecutor() as pool:
+            await raftkit.work_async(lambda job: pool.submit(int, job.data), "pooled", "jobs",
+                                     drain=True)
+        for kind, handler, key in (raftkit.UsageError, handle, "other"), (TypeError, generate, ""):
+            [error] = await asyncio.gather(raftkit.work_async(handler, "g", key),
+                                           return_exceptions=True)
+            assert isinstance(error, kind), error
+
+    caller = contextvars.ContextVar[str]("caller")
+    meeting, runs = list[raftkit.Job](), list[bytes]()
+    data = [b"meet"] * 3 + [b"bad", b"cancelled"] + [b"%d" % n for n in range(30)]
+    raftkit.append_all(data, key="jobs")
+    asyncio.run(main())
+    assert sorted(runs) == sorted(data + [b"bad", b"cancelled"])
+    assert sorted(json.loads(line)["message"]
+                  for line in sh("raft-each -g g --failed -J").splitlines()) == [
+        "OSError: no disk", "RuntimeError: the handler was cancelled"]
+    assert len(sh("raft-each -g pooled --failed -J").splitlines()) == 5
+    assert inspect.iscoroutinefunction(raftkit.work_async)
+    sync, later = ([(p.name, p.kind, p.default) for p in inspect.signature(f).parameters.values()]
+                   for f in (raftkit.work, raftkit.work_async))
+    assert sync == later
+
+
+def work_async_ends() -> None:
+    """Three jobs run, and a fourth waits. With tries=1, a failed try would lose a job."""
+
+    async def start(group: str, **options: Any) -> tuple[asyncio.Task[None], asyncio.Event]:
+        async def handle(job: raftkit.Job) -> None:
+            running.add(job.data)
+            if len(running) == 3:
+                are_running.set()
+            try:
+                await may_finish.wait()
+            except asyncio.CancelledError:
+                await asyncio.sleep(0)  # Cleaning up may await.
+                if job.data == b"raises":
+                    raise OSError("interrupted") from None
+                if job.data != b"returns":
+                    raise
+            finally:
+                running.remove(job.data)
+
+        are_running, may_finish = asyncio.Event(), asyncio.Event()
+        task = asyncio.create_task(
+            raftkit.work_async(handle, group, "jobs", jobs=3, tries=1, **options))
+        await asyncio.wait_for(are_running.wait(), 60)
+        return task, may_finish
+
+    async def cancel() -> None:
+        stop = threading.Event()
+        task, _ = await start("cancel", stop=stop)
+        task.cancel()
+        await asyncio.wait([task])
+        assert task.cancelled() and not running and not stop.is_set()
+        assert left("cancel") == data
+
+    async def finish() -> None:
+        stop = threading.Event()
+        task, may_finish = await start("finish", stop=stop)
+        stop.set()
+        may_finish.set()
+        await task
+        assert left("finish") == [b"waits"]
+
+    async def outlast() -> None:
+        stop = threading.Event()
+        task, _ = await start("outlast", stop=stop, grace=0.1)
+        stop.set()
+        await task
+        assert not running and left("outlast") == data
+
+    async def interrupt() -> None:
+        task, _ = await start("interrupt")
+        os.kill(os.getpid(), signal.SIGINT)
+        await task
+
+    async def silence() -> None:
+        task, _ = await start("silence")
+        sh("raft-cluster pause all")
+        task.cancel()
+        assert (await asyncio.wait([task], timeout=60))[0]
+        sh("raft-cluster resume all")
+
+    running, data = set[bytes](), [b"plain", b"raises", b"returns", b"waits"]
+    raftkit.append_all(data, key="jobs")
+    for main in cancel, finish, outlast:
+        asyncio.run(main())
+    # asyncio.run() cancels all tasks that are left, in any order.
+    asyncio.run(start("leave"))
+    assert left("leave") == data
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    raises(KeyboardInterrupt, lambda: asyncio.run(interrupt()))
+    assert left("interrupt") == data
+    asyncio.run(silence())
+
+
+def work_async_closed() -> None:
+    def has_worker() -> bool:
+        return bool(sh("raft-dump --latest -k '@each/@workers/*'"))
+
+    loop = asyncio.new_event_loop()
+    task = loop.create_task(raftkit.work_async(asyncio.sleep, "g", "jobs", tries=1))
+    loop.run_until_complete(asyncio.to_thread(wait_for, has_worker))
+    loop.close()
+    raftkit.append_all(["a", "b"], key="jobs")
+    wait_for(lambda: not has_worker())
+    assert left("g") == [b"a", b"b"] and not task.done()
 
 
 def work_child() -> None:
