@@ -59,7 +59,10 @@ failure_report_doubt(struct tries *t, const struct client_request *q)
 	t->doubt = t->last;
 	if (strncmp(t->doubt.text, "outcome unknown", 15) != 0)
 		error_wrap(&t->doubt, "outcome unknown");
-	if (t->doubt.hint[0] == '\0')
+	/* A hint about that header is for those who write HTTP themselves. Our
+	 * callers cannot set it. */
+	if (t->doubt.hint[0] == '\0' ||
+	    strstr(t->doubt.hint, "Idempotency-Key") != NULL)
 		hint_doubt(t, q);
 	t->reported = t->doubt;
 }

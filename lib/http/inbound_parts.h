@@ -183,7 +183,7 @@ struct inbound {
 	uint64_t burst_us;  /* When to send `answered`; 0: not set. */
 	uint64_t date_s;    /* The Unix time of `date`. */
 	char date[sizeof "Date: Thu, 17 Dec 2026 12:31:44 GMT\r\n"];
-	char refusal[256]; /* Why the last request was refused. */
+	char refusal[512]; /* Why the last request was refused. */
 	struct inbound_counts counts;
 	uint64_t writes;     /* Requests other than GET and HEAD. */
 	uint64_t warned_ms;  /* When the last warning was traced. */

@@ -294,7 +294,7 @@ explain_clear_text(const struct link *l)
 	struct inbound *in = l->in;
 	const bool has_socket = l->is_loopback && in->for_users != NULL &&
 				!is_for_page(l->request);
-	char word[sizeof in->refusal / 2] = "";
+	char word[128] = "";
 
 	if (has_socket)
 		rk_shell_word(in->for_users->path, word, sizeof word);

@@ -195,17 +195,26 @@ users_identify(struct link *l)
 	snprintf(who->name, sizeof who->name, "%u@%s", peer.uid, u->host);
 }
 
+/* The remedies are in the order of what they grant, the least first. */
 void
 users_explain(const struct link *l, enum who_scope wanted, char *text,
 	      size_t size)
 {
+	const char *scope = scope_name(wanted);
+	char remedies[256] = "use a certificate with that scope";
+
+	if (wanted < SCOPE_ADMIN)
+		snprintf(remedies, sizeof remedies,
+			 "use a certificate, if possible for only some keys "
+			 "(raft-setup invite --scope=%s --keys=PATTERN; see "
+			 "raftkit-recipes(7)); or give the member local-users "
+			 "= %s, for all users and keys",
+			 scope, scope);
 	snprintf(text, size,
-		 "the local user %.90s has the scope %s, and this needs %s: be "
-		 "root or in the group " ADMIN_GROUP ", or %s%s",
-		 l->who->name, scope_name(l->who->scope), scope_name(wanted),
-		 wanted < SCOPE_ADMIN ? "give the member local-users = "
-				      : "use a certificate with the scope ",
-		 scope_name(wanted));
+		 "the local user %.90s has the scope %s, and this needs %s: "
+		 "%s; or be root or in the group " ADMIN_GROUP
+		 ", which is an admin",
+		 l->who->name, scope_name(l->who->scope), scope, remedies);
 }
 
 /* ---- names ---- */
@@ -280,7 +289,9 @@ users_name(struct link *l)
 	struct users *u = l->in->users;
 	const struct lookup *k;
 
-	if (l->who->scope == SCOPE_NONE)
+	/* The member cannot tell who this is. A known user without rights is
+	 * looked up, too, for the message that refuses it. */
+	if (l->refusal != NULL)
 		return true;
 	k = lookup_of(u, l->uid, now_ms);
 	if (k == NULL)

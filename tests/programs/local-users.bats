@@ -82,7 +82,7 @@ end() { # SIGNAL PID
 	as "$ALICE:$GROUP" raft-append group
 	as "$ALICE:$GROUP" raft-forget --yes --before=2
 	run -8 as "$BOB" raft-dump
-	[[ $output == *"$BOB@"*"group raftkit"*"local-users = read"* ]]
+	[[ $output == *"$BOB@"*"--scope=read --keys="*"local-users = read"*"group raftkit"* ]]
 	run_census 8 as "$BOB" raft-status -e "$url"
 	# shellcheck disable=SC2154 # Set by run.
 	[[ $stderr == *"only encrypted"*"-e unix:$HERE/run/1.sock"* ]]
@@ -217,6 +217,16 @@ serve_as_set_up() {
 	run -8 as "$BOB" raft-append no
 	[[ $output == *"PrivateUsers=no"* ]]
 	run -8 as "$ALICE:$GROUP" raft-dump
+}
+
+@test "local users: a user without rights is named, and offered the narrowest remedy first" {
+	serve a --require-tls
+	printf 'alice:x:%s:1::/:/bin/sh\n' "$ALICE" >passwd
+	nsenter -t "$node" -m mount --bind "$HERE/passwd" /etc/passwd
+	run -8 as "$ALICE" raft-append -k web/jobs no
+	[[ $output == *"the local user alice@"*"--scope=append --keys="*"local-users = append"*"is an admin"* ]]
+	run -8 as "$ALICE" raft-forget --yes --before=2
+	[[ $output == *"the local user alice@"*"certificate"*"group raftkit"* ]]
 }
 
 @test "local users: a name service that hangs delays nobody for long" {

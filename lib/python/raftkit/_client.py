@@ -9,8 +9,8 @@ from contextlib import AbstractContextManager
 from ctypes import byref, c_char_p, c_uint64, c_void_p, cast
 
 from . import _c
-from ._base import (Absent, Entry, Rejected, UsageError, c_ms, c_number, c_text, call,
-                    data_of, mutex, text_of)
+from ._base import (Absent, Entry, OutcomeUnknown, Rejected, UsageError, c_ms, c_number,
+                    c_text, call, data_of, mutex, text_of)
 from ._c import lib
 from ._connection import Connection, Pool
 from ._follow import Table, entries
@@ -82,6 +82,12 @@ def _append_once(connection: Connection, data: list[bytes], keyed: _c.Keyed,
             connection.process = 0
 
 
+def _repeat_hint(session: str | None, seq: int) -> str:
+    if session is None:
+        return "it may be committed. To make an append safe to repeat, pass session= and seq="
+    return f"it may be committed. To repeat safely, pass the same data with {session=}, {seq=}"
+
+
 class Client:
     """A client that threads can share. What is None is as for the programs."""
 
@@ -113,10 +119,13 @@ class Client:
         later = None if delay is None else _c.Later(in_ms=c_ms(delay, "delay"), is_whole=True)
         if not rows:
             return []
-        with self._pool.borrow() as connection:
-            if session is None:
-                return _append_once(connection, rows, keyed, later)
-            return _append(connection, rows, keyed, later, session, seq, _c.Appended())
+        try:
+            with self._pool.borrow() as connection:
+                if session is None:
+                    return _append_once(connection, rows, keyed, later)
+                return _append(connection, rows, keyed, later, session, seq, _c.Appended())
+        except OutcomeUnknown as error:
+            raise OutcomeUnknown(error.text, _repeat_hint(session, seq)) from None
 
     def append(self, data: bytes | str, *, key: str | None = None,
                only_if: str | int | None = None, ttl: float | None = None,

@@ -19,6 +19,10 @@ call() { # FUNCTION
 	call errors
 }
 
+@test "python: after an unknown outcome, the hint names parameters and no HTTP header" {
+	call unknown_outcome
+}
+
 @test "python: a lock excludes raft-lock, and says when it is lost" {
 	cluster_start 1
 	call locks

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import contextvars
+import http.server
 import inspect
 import itertools
 import json
@@ -99,6 +100,39 @@ def errors() -> None:
         raises(raftkit.Absent, lambda: next(client.follow(start=1)))
         assert next(client.follow(start=1, skip=True)).data == b"x"
     raises(ValueError, lambda: client.get("k"))
+
+
+def unknown_outcome() -> None:
+    def hint_of(call: Callable[[], object]) -> str:
+        try:
+            call()
+        except raftkit.OutcomeUnknown as error:
+            return error.hint
+        raise AssertionError("no OutcomeUnknown")
+
+    class Member(http.server.BaseHTTPRequestHandler):
+        """Replies as a leader that has lost its majority."""
+
+        def do_POST(self) -> None:
+            self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            body = json.dumps({"type": "/v1/problems/outcome-unknown",
+                               "hint": "repeat with the same Idempotency-Key"}).encode()
+            self.send_response(504)
+            self.send_header("Raft-Node", "1")
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+        do_GET = do_DELETE = do_POST
+
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Member)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    with raftkit.Client(f"127.0.0.1:{server.server_port}", timeout=2) as client:
+        assert hint_of(lambda: client.append("x")) == (
+            "it may be committed. To make an append safe to repeat, pass session= and seq=")
+        assert hint_of(lambda: client.append_all("xy".split(), session="s", seq=7)) == (
+            "it may be committed. To repeat safely, pass the same data with session='s', seq=7")
+        assert hint_of(lambda: client.delete("k")) == "the key may have been deleted"
 
 
 def locks() -> None:

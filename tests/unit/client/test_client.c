@@ -183,6 +183,23 @@ append_is_unknown_when_cut_to_the_end(void **state)
 }
 
 static void
+hint_for_an_unknown_outcome_names_no_header(void **state)
+{
+	static const struct script script[] = {
+		{FAKE_REPLY, 504, "",
+		 "{\"type\":\"/v1/problems/outcome-unknown\","
+		 "\"hint\":\"repeat with the same Idempotency-Key\"}"},
+		{0}};
+	struct member m;
+
+	(void)state;
+	meet(&m, script, 60000);
+	assert_int_equal(append(&m, NULL), RK_UNKNOWN);
+	assert_string_equal(m.err.hint, "it may be committed");
+	part(&m);
+}
+
+static void
 reason_for_an_unknown_outcome_outlasts_a_silent_attempt(void **state)
 {
 	static const struct script script[] = {
@@ -628,6 +645,7 @@ main(void)
 		cmocka_unit_test(append_is_sent_again_after_a_cut_or_silence),
 		cmocka_unit_test(first_call_waits_for_a_member_that_is_silent),
 		cmocka_unit_test(append_is_unknown_when_cut_to_the_end),
+		cmocka_unit_test(hint_for_an_unknown_outcome_names_no_header),
 		cmocka_unit_test(
 			reason_for_an_unknown_outcome_outlasts_a_silent_attempt),
 		cmocka_unit_test(
