@@ -64,7 +64,8 @@ endif
 B ?= build/$(KIND)
 
 DEPS = libcurl jansson gnutls libzstd zlib
-DEPS_LEAST = libcurl >= 7.81 jansson >= 2.13 gnutls >= 3.7 libzstd >= 1.4
+# A member needs a newer libcurl, and checks that when it starts; see lib/wire/outbound.c.
+DEPS_LEAST = libcurl >= 7.76 jansson >= 2.13 gnutls >= 3.7 libzstd >= 1.4
 DEPS_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(DEPS) 2>/dev/null)
 DEPS_LIBS := $(shell $(PKG_CONFIG) --libs $(filter-out zlib,$(DEPS)) 2>/dev/null)
 # The others are loaded when they are used; see lib/base/lazy.h.
@@ -160,7 +161,7 @@ always:
 
 # An empty library that is linked with what lazy.c loads. It tells that file the
 # sonames, which differ between libcurl's flavours, and dpkg-shlibdeps the packages.
-# The functions tell it their versions, and are those that lazy.c looks for.
+# The functions tell it the versions that a member needs.
 $B/needed.so: | libraries
 	$(call begin,LINK)
 	$Q$(CC) $(LDFLAGS) -shared -o $@ -Wl,--no-as-needed $(DEPS_LIBS) \

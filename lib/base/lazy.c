@@ -16,7 +16,8 @@ static const struct {
 	const char *file;
 	const char *newest; /* A function that too old versions lack. */
 } libraries[] = {
-	[LAZY_CURL] = {RK_CURL_FILE, "curl_url_strerror"},
+	/* All versions have it: load_curl() compares the version itself. */
+	[LAZY_CURL] = {RK_CURL_FILE, "curl_version_info"},
 	[LAZY_GNUTLS] = {RK_GNUTLS_FILE, "gnutls_priority_init2"},
 	[LAZY_ZSTD] = {"libzstd.so.1", "ZSTD_compressStream2"},
 };

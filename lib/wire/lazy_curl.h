@@ -9,6 +9,15 @@
 
 #include "base/lazy.h"
 
+/* Clients are also built with older headers, as on RHEL 9. A member of such a
+ * build runs if it finds a library that is new enough. */
+#if LIBCURL_VERSION_NUM < 0x075000
+#define CURLOPT_PREREQFUNCTION ((CURLoption)(CURLOPTTYPE_FUNCTIONPOINT + 312))
+#define CURLOPT_PREREQDATA     ((CURLoption)(CURLOPTTYPE_OBJECTPOINT + 313))
+#define CURL_PREREQFUNC_OK     0
+#define CURL_PREREQFUNC_ABORT  1
+#endif
+
 /* The macros of libcurl that check the types of options cannot make indirect
  * calls. tests/tools/lint/curl.sh compiles with them. */
 #ifndef LINT_CURL_TYPES

@@ -39,7 +39,8 @@
 #define NO_AUTHORITIES "/dev/null"
 
 /* The oldest version that is tested. Before 7.80, nothing keeps libcurl from
- * sending a request twice; see on_send(). The Makefile checks the same. */
+ * sending a request twice; see on_send(). The build accepts older versions, as
+ * clients do not load libcurl. */
 #define CURL_LEAST      0x075100
 #define CURL_LEAST_TEXT "7.81 with OpenSSL, or 7.83.1"
 
@@ -497,7 +498,8 @@ load_curl(struct rk_error *err)
 		  "libcurl %s is too old; a member needs " CURL_LEAST_TEXT,
 		  version->version);
 	curl_global_cleanup();
-	return err->code;
+	return error_hint(err, "clients work on this host; run the members on "
+			       "hosts with a newer libcurl");
 }
 
 enum rk_code

@@ -1,38 +1,41 @@
-# suite.mk - build with the oldest gcc, glibc and libcurl, and test with that libcurl
+# suite.mk - build with the oldest gcc, glibc and libraries, and test with them
 #
-# They come from conda-forge, as no release of Debian has them together. The other
-# libraries are this machine's, and so is glibc when the tests run.
+# They come from conda-forge, as no release of Debian has them together. The build and the
+# clients use the library versions of RHEL 9. Members need a newer libcurl, and find it
+# beside the compiler. glibc is this machine's when the tests run.
 OLDEST_PACKAGES = gcc_impl_linux-64=10 sysroot_linux-64=2.34 libcurl=7.81
+RHEL_PACKAGES = libcurl=7.76.1 gnutls=3.7.6 jansson=2.14 zstd=1.5.1 zlib=1.2.11
 OLDEST_ROOT = $(abspath build/conda/oldest)
-OLDEST_HEADERS = gnutls jansson.h jansson_config.h zstd.h zstd_errors.h zlib.h zconf.h \
-	cmocka.h
+RHEL_ROOT = $(abspath build/conda/rhel-9)
 OLDEST_BATS = cluster-names forwarded revoke tls
 OLDEST_TESTS = $(filter $B/tests/test_outbound%,$(UNIT_BIN)) \
-	$(OLDEST_BATS:%=tests/programs/%.bats)
+	$(OLDEST_BATS:%=tests/programs/%.bats) tests/system/oldest/clients.bats
 
+# With new dtags, LD_LIBRARY_PATH comes before the rpath; clients.bats needs that.
 check-oldest:
 	@sh tests/tools/deps.sh build test full
-	@$(MAKE) --no-print-directory $(OLDEST_ROOT)/others
-	@$(MAKE) --no-print-directory B=build/oldest WERROR=1 \
+	@$(MAKE) --no-print-directory $(RHEL_ROOT)/others
+	@RHEL_LIBRARIES=$(RHEL_ROOT)/lib PKG_CONFIG_PATH=$(RHEL_ROOT)/lib/pkgconfig \
+	$(MAKE) --no-print-directory B=build/oldest WERROR=1 \
 		CC=$(OLDEST_ROOT)/bin/x86_64-conda-linux-gnu-gcc \
-		DEPS_CFLAGS='-isystem $(OLDEST_ROOT)/include -isystem $(OLDEST_ROOT)/others' \
-		LDFLAGS='-L$(OLDEST_ROOT)/lib -L$(OLDEST_ROOT)/others \
-			-Wl,-rpath,$(OLDEST_ROOT)/lib,--allow-shlib-undefined' \
-		DEPS_LIBS='-lcurl -lgnutls -ljansson -lzstd' QUICK_LD= oldest-now
+		DEPS_CFLAGS='-isystem $(RHEL_ROOT)/include -isystem $(RHEL_ROOT)/others' \
+		LDFLAGS='-L$(RHEL_ROOT)/lib -L$(RHEL_ROOT)/others \
+			-Wl,-rpath,$(OLDEST_ROOT)/lib,-rpath,$(RHEL_ROOT)/lib \
+			-Wl,--enable-new-dtags,--allow-shlib-undefined' \
+		QUICK_LD= oldest-now
 
 oldest-now: all $(TOOL_BIN) $(filter $B/%,$(OLDEST_TESTS))
 	@$(RUN_TESTS) --jobs $(JOBS) $(OLDEST_TESTS)
 
-$(OLDEST_ROOT)/others:
+$(RHEL_ROOT)/others:
 	@command -v micromamba >/dev/null || { \
 		echo 'Nothing was tested: that needs micromamba.' >&2; \
 		exit 1; }
-	@rm -rf $(@D) && micromamba create -q -y -p $(@D) -c conda-forge $(OLDEST_PACKAGES)
+	@rm -rf $(OLDEST_ROOT) $(RHEL_ROOT) build/oldest
+	@micromamba create -q -y -p $(OLDEST_ROOT) -c conda-forge $(OLDEST_PACKAGES)
+	@micromamba create -q -y -p $(RHEL_ROOT) -c conda-forge $(RHEL_PACKAGES)
 	@mkdir $@.new
-	@for name in $(OLDEST_HEADERS); do ln -s /usr/include/$$name $@.new || exit; done
-	@for name in gnutls jansson zstd z cmocka; do \
-		ln -s "$$($(CC) -print-file-name=lib$$name.so)" $@.new || exit; \
-	done
+	@ln -s /usr/include/cmocka.h "$$($(CC) -print-file-name=libcmocka.so)" $@.new
 	@mv $@.new $@
 
 .PHONY: check-oldest oldest-now
