@@ -74,13 +74,9 @@ static enum rk_code
 refuse_forgotten(const struct new_group *g, const char *why,
 		 struct rk_error *err)
 {
-	char hint[64];
-
-	snprintf(hint, sizeof hint, "to begin there: --from=%" PRIu64,
-		 g->first);
-	return cmd_error(err, RK_ABSENT, hint,
-			 "--from=%s: %s; the first entry that is kept is "
-			 "%" PRIu64,
+	return cmd_error(err, RK_ABSENT, "to begin there, leave out --from",
+			 "--from=%s: %s; the first entry that is kept for "
+			 "workers is %" PRIu64,
 			 g->each->from.text, why, g->first);
 }
 

@@ -33,8 +33,9 @@ check_margin(int fd, size_t len, struct rk_error *err)
 	if ((uint64_t)s.f_bavail * s.f_frsize >= margin + len)
 		return RK_OK;
 	return cmd_error(err, RK_REJECTED,
-			 "nothing was saved. Free some space, or save to "
-			 "another disk; raft-backup -z needs less",
+			 "nothing was saved. Delete old backups, or save to "
+			 "another disk. If they are not compressed, set "
+			 "BACKUP_OPTIONS=-z",
 			 "the backup would leave less than %" PRIu64
 			 " MiB free on a member's disk",
 			 margin / MIB);

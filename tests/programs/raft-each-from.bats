@@ -126,9 +126,10 @@ append_later() { # DATA
 	raft-forget --yes --before="$kept"
 	for from in "$old" $((kept - 1)) 1h "$(time_of "$kept")"; do
 		run -3 take new --from="$from" --skip
-		[[ $output == *"forgotten; the first entry that is kept is $kept"*"--from=$kept"* ]]
+		[[ $output == *"forgotten; the first entry that is kept for workers is $kept"*'leave out --from'* ]]
 	done
 	takes '2 3' new --from="$kept"
+	[ "$(take advised | paste -sd ' ')" = '2 3' ]
 	takes 3 later --from="$(time_of "$next")"
 	takes '' fresh --from=now
 	raft-append -k app 4
@@ -192,7 +193,7 @@ append_later() { # DATA
 	run -125 take web/g "$tls" --from=now -k db
 	run -125 take db/g "$tls" --from=now
 	run -3 take web/g "$tls" --from=1h
-	[[ $output == *"the first entry that is kept is $kept"* ]]
+	[[ $output == *"the first entry that is kept for workers is $kept"* ]]
 	has_no_groups
 	takes '1 2' web/kept "$tls" --from="$kept"
 	takes 2 web/time "$tls" --from="$(time_of "$index")"

@@ -113,7 +113,7 @@ kill_unit() { # HOST UNIT
 	needs_program nginx
 	hosts_start
 	follow 'keep = '
-	on host2 'raft-status -J' | holds -s 'map(select(.keep == ["logs/*=30d,20GiB"])) | length == 3'
+	on host2 'raft-status -J' | holds -s 'map(select(.status.keep == ["logs/*=30d,20GiB"])) | length == 3'
 	start_collector
 	for host in host1 host2; do
 		start_nginx "$host"
