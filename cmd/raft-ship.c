@@ -42,14 +42,6 @@ static const struct cmd_spec spec = {
 		    "'/var/log/nginx/*.log'\n",
 };
 
-/* Whether the other logs would fail in the same way. */
-static bool
-is_general(const struct shipping *s, int status)
-{
-	return status == RK_UNREACHABLE || status == RK_NO_LEADER ||
-	       status == RK_UNKNOWN || s->channel.has_lost_lock;
-}
-
 static int
 ship_once(const struct logs *all, struct log *l)
 {
@@ -66,8 +58,6 @@ ship_once(const struct logs *all, struct log *l)
 		log_note_absence(l);
 		status = l->has_missed ? RK_ABSENT : RK_OK;
 	}
-	if (l->is_open)
-		state_unlock(&l->state);
 	return status;
 }
 
@@ -78,8 +68,15 @@ run_once(const struct logs *all)
 	int worst = (int)all->failure, status = RK_OK;
 	size_t i;
 
-	for (i = 0; i < all->count && !is_general(all->shipping, status); i++) {
-		status = ship_once(all, all->items[i]);
+	for (i = 0; i < all->count; i++) {
+		struct log *l = all->items[i];
+
+		if (logs_all_fail(all, (enum rk_code)status))
+			logs_enroll(all, l);
+		else
+			status = ship_once(all, l);
+		if (l->is_open)
+			state_unlock(&l->state);
 		worst = status > worst ? status : worst;
 	}
 	return worst;

@@ -34,6 +34,7 @@ struct follower {
 	struct logs *all;
 	struct channel *channel;
 	uint64_t told; /* Tells the failure that was reported last; 0: none. */
+	size_t next;   /* The log with which the next round begins. */
 };
 
 /* Whether the failure stays until the user does something about it. */
@@ -147,26 +148,34 @@ is_hopeless(const struct follower *f)
 }
 
 /* Visit each log once. `*is_busy`: a log has lines left for its next turn.
- * Returns the exit status if the follower must give up. */
+ * Returns the exit status if the follower must give up.
+ *
+ * An outage ends the round, and the next round begins with the next log. So a
+ * new log is enrolled after one timeout, and not after one for each log. */
 static int
 do_round(struct follower *f, bool *is_busy)
 {
 	struct rk_error err;
+	enum rk_code rc = RK_OK;
 	size_t i;
 
 	*is_busy = false;
-	for (i = 0; i < f->all->count; i++) {
+	for (i = f->next; i < f->all->count && !logs_all_fail(f->all, rc);
+	     i++) {
 		struct log *l = f->all->items[i];
-		const enum rk_code rc = visit(f, l, &err);
 
+		rc = visit(f, l, &err);
 		if (f->channel->signals.count > 0)
-			break;
+			return RK_OK;
 		if (rc && is_hopeless(f))
 			return log_fail(l, &err);
 		if (rc)
 			report_failure(f, l, &err);
 		*is_busy |= l->sender.has_more && l->watch.reported == 0;
 	}
+	f->next = i < f->all->count ? i : 0;
+	for (; i < f->all->count; i++)
+		logs_enroll(f->all, f->all->items[i]);
 	return RK_OK;
 }
 

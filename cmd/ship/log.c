@@ -12,7 +12,6 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "shared/progress.h"
-#include "ship/match.h"
 #include "ship/migrate.h"
 
 /* A rotation may disturb a pass, or leave a file unreadable for a moment. */
@@ -283,22 +282,25 @@ uses_deleted(const struct fileset *files)
 	return false;
 }
 
+/* List the files, and find out where each one continues. `*may_send`: they may
+ * have new lines. */
 static enum rk_code
-try_pass(struct log *l, struct fileset *files, bool is_strict,
-	 struct rk_error *err)
+place_files(struct log *l, struct fileset *files, bool is_strict,
+	    bool *may_send, struct rk_error *err)
 {
 	struct state *state = &l->state;
 	bool is_unchanged;
 
+	*may_send = false;
 	if (fileset_make(files, l->path, state, 0, err))
 		return err->code;
 	is_unchanged =
 		fileset_digest(files, NAMING_LEARNED, true) == state->digest;
 	if (!is_unchanged && skips_binary(l, files))
 		return RK_OK;
-	if (!is_unchanged &&
-	    (refuse_compressed(files, err) ||
-	     match_files(state, l->path, is_strict, files, &l->waits, err)))
+	if (!is_unchanged && (refuse_compressed(files, err) ||
+			      match_files(state, l->path, &l->shipping->others,
+					  is_strict, files, &l->waits, err)))
 		return err->code;
 	if (l->shipping->follows)
 		hold_update(&state->hold, files->live);
@@ -312,11 +314,55 @@ try_pass(struct log *l, struct fileset *files, bool is_strict,
 			return err->code;
 		migrate_clean(state);
 	}
+	*may_send = true;
+	return RK_OK;
+}
+
+static enum rk_code
+try_pass(struct log *l, struct fileset *files, bool is_strict,
+	 struct rk_error *err)
+{
+	bool may_send;
+
+	if (place_files(l, files, is_strict, &may_send, err))
+		return err->code;
+	if (!may_send)
+		return RK_OK;
 	if (send_files(l, err))
 		return err->code;
 	if (!l->waits && !l->sender.has_more)
-		state->digest = fileset_digest(files, NAMING_LEARNED, true);
+		l->state.digest = fileset_digest(files, NAMING_LEARNED, true);
 	return RK_OK;
+}
+
+enum rk_code
+log_enroll(struct log *l, struct rk_error *err)
+{
+	struct fileset files;
+	enum rk_code rc;
+	bool ignored;
+
+	if (l->state.saved != 0 || l->state.pending_len > 0)
+		return RK_OK;
+	snprintf(l->state.key, sizeof l->state.key, "%s", l->key);
+	rc = place_files(l, &files, false, &ignored, err);
+	fileset_close(&files);
+	return rc;
+}
+
+/* One run with --cluster-id must move all logs to that cluster, and not only
+ * those that have a new line. */
+static void
+adopt_given_cluster(struct log *l)
+{
+	struct channel *ch = &l->shipping->channel;
+
+	if (!l->shipping->has_many || !ch->is_cluster_given ||
+	    l->state.cluster[0] == '\0')
+		return;
+	channel_connect(ch, "");
+	snprintf(l->state.cluster, sizeof l->state.cluster, "%s",
+		 rk_client_cluster(ch->client));
 }
 
 static enum rk_code
@@ -332,6 +378,7 @@ send_all(struct log *l, struct rk_error *err)
 		send_check_resend(s);
 	if (send_pending(s, err))
 		return err->code;
+	adopt_given_cluster(l);
 	snprintf(l->state.key, sizeof l->state.key, "%s", l->key);
 	for (;;) {
 		const uint64_t before = s->done_bytes;

@@ -6,12 +6,14 @@
 #ifndef SHIP_LOG_H
 #define SHIP_LOG_H
 
+#include "ship/match.h"
 #include "ship/send.h"
 
 /* What all logs of the process have in common. */
 struct shipping {
 	struct cmd cmd;
 	struct channel channel;
+	struct match_others others;
 	const char *key;  /* Of -k; "": none. */
 	const char *base; /* Of --state. */
 	bool follows;
@@ -60,6 +62,11 @@ RK_CHECKED enum rk_code log_open(struct log *l, struct rk_error *err);
  * next batch or pass, or by log_save(). */
 RK_CHECKED enum rk_code log_pass(struct log *l, struct rk_error *err);
 void log_save(struct log *l);
+
+/* Record where a new log begins, but send nothing. Without that record, a later
+ * first pass would skip the files that were compressed meanwhile. The log is
+ * open. */
+RK_CHECKED enum rk_code log_enroll(struct log *l, struct rk_error *err);
 
 /* Report the failure of a pass, and return the exit status. */
 int log_fail(const struct log *l, const struct rk_error *err);

@@ -303,6 +303,9 @@ count_nuls(struct file *f)
 
 	if (!is_stream(f) && open_reader(f))
 		count = lseek(f->reader->fd, 0, SEEK_DATA);
+	/* The whole file is one hole, as lastlog may be. */
+	if (count < 0 && errno == ENXIO && f->stamp.size_bytes > 1)
+		return f->stamp.size_bytes;
 	count = count > 0 ? count : 0;
 	do {
 		n = logfile_read(f, count, f->head, FILE_WINDOW);

@@ -227,6 +227,34 @@ by_path(const void *x, const void *y)
 	return order != 0 ? order : (int)b->origin - (int)a->origin;
 }
 
+static bool
+is_other_candidate(const struct search *s, const char *path, const char *other)
+{
+	size_t i;
+
+	for (i = 0; strcmp(path, other) != 0 && i < s->count; i++) {
+		if (strcmp(s->items[i].path, other) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Whether `path` leads through a link to another path that was found. Behind a
+ * link to a directory, both paths would share one state. A link to a file keeps
+ * a state that it already has. */
+static bool
+is_alias(const struct search *s, const char *path)
+{
+	struct path other;
+
+	if (state_resolve(path, &other) &&
+	    is_other_candidate(s, path, other.text))
+		return true;
+	return realpath(path, other.text) != NULL &&
+	       is_other_candidate(s, path, other.text) &&
+	       !state_exists(s->all->shipping->base, path);
+}
+
 /* The log of which `path` is a rotated file, by its name; NULL: there is none.
  */
 static const char *
@@ -262,6 +290,8 @@ is_log(const struct search *s, const struct candidate *c)
 {
 	const char *live = find_live_log(s, c->path);
 
+	if (is_alias(s, c->path))
+		return false;
 	if (live != NULL && c->origin == ORIGIN_FILE &&
 	    is_news(s->all, c->path))
 		cmd_note(&s->all->shipping->cmd,
@@ -349,12 +379,13 @@ add_logs(struct search *s)
 	}
 }
 
-/* A match is removed if it is gone, or if a new log has made it a rotated file.
- */
+/* A match is removed if it is gone, or if a new log has made it a rotated file
+ * or an alias. */
 static bool
 is_obsolete(const struct search *s, const struct log *l, bool has_changed)
 {
-	if (has_changed && find_live_log(s, l->path) != NULL)
+	if (has_changed &&
+	    (find_live_log(s, l->path) != NULL || is_alias(s, l->path)))
 		return true;
 	return l->is_match && l->watch.due_ms != 0 && log_is_gone(l);
 }
@@ -401,32 +432,9 @@ logs_search(struct logs *all)
 	mem_free(s.items);
 }
 
-void
-logs_init(struct logs *all, struct shipping *s, char **args)
-{
-	*all = (struct logs){.shipping = s, .args = args};
-	if (s->has_many)
-		logs_search(all);
-	else
-		append(all, make_absolute(&s->cmd, args[0]).text, s->key);
-}
-
-void
-logs_close(struct logs *all)
-{
-	size_t i;
-
-	for (i = 0; i < all->count; i++)
-		log_free(all->items[i]);
-	for (i = 0; i < all->reported_count; i++)
-		mem_free(all->reported[i]);
-	mem_free(all->items);
-	mem_free(all->reported);
-}
-
 /* ---- a file of another log ---- */
 
-/* Whether one of the log's positions is in this file. Without a time of birth,
+/* Whether the log ships this file. Without a time of birth,
  * an inode may be that of another file, so the path decides. */
 static bool
 has_file(const struct log *l, const struct stamp *stamp, const char *resolved)
@@ -435,7 +443,8 @@ has_file(const struct log *l, const struct stamp *stamp, const char *resolved)
 	size_t i;
 
 	for (i = 0; l->is_open && i < l->state.count; i++, p++) {
-		if (p->absence == 0 && logfile_is_same(&p->stamp, stamp) &&
+		if (p->absence == 0 && p->phase != PHASE_SKIPPED &&
+		    logfile_is_same(&p->stamp, stamp) &&
 		    (stamp->birth_ns != 0 || strcmp(p->path, resolved) == 0))
 			return true;
 	}
@@ -461,8 +470,67 @@ belongs_to_another(const struct logs *all, const struct log *l)
 	return false;
 }
 
-enum rk_code
-logs_ship(const struct logs *all, struct log *l, struct rk_error *err)
+/* Whether `f` is FILE of `l`, or has the name of one of its rotated files. */
+static bool
+has_name(const struct log *l, const struct file *f)
+{
+	struct path resolved;
+
+	return state_resolve(l->path, &resolved) &&
+	       (strcmp(resolved.text, f->path) == 0 ||
+		fileset_is_rotated_name(resolved.text, f->path));
+}
+
+/* See struct match_others. */
+static bool
+claim(const void *logs, const struct state *own, const struct file *f)
+{
+	const struct logs *all = logs;
+	size_t i;
+
+	for (i = 0; i < all->count; i++) {
+		const struct log *l = all->items[i];
+
+		if (&l->state != own &&
+		    (has_file(l, &f->stamp, f->path) ||
+		     (f->naming == NAMING_LEARNED && has_name(l, f))))
+			return true;
+	}
+	return false;
+}
+
+/* ---- the logs ---- */
+
+void
+logs_init(struct logs *all, struct shipping *s, char **args)
+{
+	*all = (struct logs){.shipping = s, .args = args};
+	if (s->has_many) {
+		s->others = (struct match_others){claim, all};
+		logs_search(all);
+	} else {
+		append(all, make_absolute(&s->cmd, args[0]).text, s->key);
+	}
+}
+
+void
+logs_close(struct logs *all)
+{
+	size_t i;
+
+	for (i = 0; i < all->count; i++)
+		log_free(all->items[i]);
+	for (i = 0; i < all->reported_count; i++)
+		mem_free(all->reported[i]);
+	mem_free(all->items);
+	mem_free(all->reported);
+}
+
+/* Open the log, and call `step` for it, unless its file belongs to another. */
+static enum rk_code
+visit(const struct logs *all, struct log *l,
+      enum rk_code (*step)(struct log *, struct rk_error *),
+      struct rk_error *err)
 {
 	const struct shipping *s = all->shipping;
 
@@ -474,5 +542,27 @@ logs_ship(const struct logs *all, struct log *l, struct rk_error *err)
 		return err->code;
 	if (s->has_many && belongs_to_another(all, l))
 		return RK_OK;
-	return log_pass(l, err);
+	return step(l, err);
+}
+
+enum rk_code
+logs_ship(const struct logs *all, struct log *l, struct rk_error *err)
+{
+	return visit(all, l, log_pass, err);
+}
+
+void
+logs_enroll(const struct logs *all, struct log *l)
+{
+	struct rk_error ignored;
+
+	/* The next pass of the log meets the same failure, and reports it. */
+	(void)!visit(all, l, log_enroll, &ignored);
+}
+
+bool
+logs_all_fail(const struct logs *all, enum rk_code rc)
+{
+	return rc == RK_UNREACHABLE || rc == RK_NO_LEADER || rc == RK_UNKNOWN ||
+	       all->shipping->channel.has_lost_lock;
 }

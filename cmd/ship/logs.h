@@ -40,4 +40,10 @@ void logs_search(struct logs *all);
 RK_CHECKED enum rk_code logs_ship(const struct logs *all, struct log *l,
 				  struct rk_error *err);
 
+/* Whether the other logs would fail, too, after one has failed with `rc`. */
+bool logs_all_fail(const struct logs *all, enum rk_code rc);
+
+/* In place of logs_ship() after such a failure: see log_enroll(). */
+void logs_enroll(const struct logs *all, struct log *l);
+
 #endif /* SHIP_LOGS_H */

@@ -25,12 +25,15 @@
  *    cannot be read.
  *
  * 5. Unusual names: learn_names(). If a position has followed its file to a
- * name such as old-1.gz, later rotations have made names like that one.
+ *    name such as old-1.gz, later rotations have made names like that one. A
+ *    new file at the last path of a position has such a learned name, too.
  *
  * 6. New files: add_new_files(). A file that no position has claimed belongs to
  *    the log only if its name says so. It is app.log itself, or a file that was
  *    written and rotated between two passes; judge_rotated() tells such a file
- *    from a copy, and from an old archive.
+ *    from a copy, and from an old archive. With --many, a file is left to
+ *    another log if that log has shipped it, or has a better claim to its name.
+ *    That covers a log that is renamed for good, from a.log to b.log.
  *
  * 7. A position that is still without a file is reported as "lines may be
  *    missing", unless it was shipped to its end: update_absent(). */
@@ -56,6 +59,7 @@
 struct match {
 	struct state *state;
 	struct fileset *l;
+	const struct match_others *others;
 	/* The new positions. They borrow the paths and notes until commit(). */
 	struct position *begin, *end;
 	struct position *was_live; /* NULL: there was no FILE. */
@@ -458,6 +462,18 @@ has_new_copy(const struct match *m, struct file *f)
 	return false;
 }
 
+static bool
+has_new_archive(const struct match *m, const struct position *p)
+{
+	const struct file *f;
+
+	for (f = m->l->files; f < m->l->files + m->l->count; f++) {
+		if (f->position == NULL && is_archive_of(f, p->path))
+			return true;
+	}
+	return false;
+}
+
 /* A deleted file is the last resort, as a later run could not find it. */
 static void
 find_deleted(struct match *m)
@@ -474,7 +490,8 @@ find_deleted(struct match *m)
 					 : p->phase == PHASE_LIVE &&
 						   has_new_copy(m, f))
 				continue;
-			m->expects_archive |= p->phase == PHASE_LIVE;
+			m->expects_archive |=
+				p->phase == PHASE_LIVE || has_new_archive(m, p);
 			claim(p, f, "a deleted file, which is still open");
 		}
 	}
@@ -709,6 +726,23 @@ add_rotated(struct match *m, struct file *f)
 	}
 }
 
+static bool
+is_foreign(const struct match *m, const struct file *f)
+{
+	return m->others->claim != NULL &&
+	       m->others->claim(m->others->logs, m->state, f);
+}
+
+/* A file with a usual name gets a position, by which its archive is recognized
+ * later. A learned name must not get one, or it would stay learned for ever. */
+static void
+leave_to_others(struct match *m, struct file *f)
+{
+	f->verdict = "it belongs to another log";
+	if (f->naming != NAMING_LEARNED)
+		add(m, f, PHASE_SKIPPED);
+}
+
 static void
 add_new_files(struct match *m)
 {
@@ -728,6 +762,8 @@ add_new_files(struct match *m)
 		if (f == m->l->live) {
 			f->verdict = "a new file, which is FILE";
 			add(m, f, PHASE_LIVE);
+		} else if (is_foreign(m, f)) {
+			leave_to_others(m, f);
 		} else {
 			add_rotated(m, f);
 		}
@@ -930,11 +966,12 @@ try_match(struct match *m, const char *log, bool is_strict,
 }
 
 enum rk_code
-match_files(struct state *s, const char *log, bool is_strict, struct fileset *l,
-	    bool *waits, struct rk_error *err)
+match_files(struct state *s, const char *log, const struct match_others *others,
+	    bool is_strict, struct fileset *l, bool *waits,
+	    struct rk_error *err)
 {
 	const size_t missed_len = strlen(s->missed);
-	struct match m = {.state = s, .l = l};
+	struct match m = {.state = s, .l = l, .others = others};
 	const enum rk_code rc = try_match(&m, log, is_strict, err);
 
 	if (rc)

@@ -11,6 +11,15 @@
 
 #include "ship/fileset.h"
 
+/* The other logs of the process. */
+struct match_others {
+	/* Whether a log whose state is not `own` ships `f`, which is new to
+	 * that state. NULL: there are no other logs. */
+	bool (*claim)(const void *logs, const struct state *own,
+		      const struct file *f);
+	const void *logs;
+};
+
 /* List the files of `log` in `l`, which the caller closes in any case. Give
  * each position its file, and each new file a position. Add to `missed` what
  * cannot be shipped. `*waits`: a file is left for a later pass.
@@ -18,6 +27,7 @@
  * After a failure the state is unchanged, and another try may succeed. With
  * `is_strict`, it also fails if files with unrelated names come or go. */
 RK_CHECKED enum rk_code match_files(struct state *s, const char *log,
+				    const struct match_others *others,
 				    bool is_strict, struct fileset *l,
 				    bool *waits, struct rk_error *err);
 

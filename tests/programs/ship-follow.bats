@@ -102,6 +102,31 @@ holds_deleted_file() {
 	[ ! -s said ]
 }
 
+# Rotate, and pause the follower when it has shipped the new file. Fails if the follower has
+# already closed the rotated file, as it does after three seconds.
+pause_after_rotation() {
+	kill -CONT "$follower"
+	mv app.log "app.log.$n"
+	echo $((++n)) >app.log
+	wait_for has_shipped "$(seq -s ' ' "$n")"
+	kill -STOP "$follower"
+	holds_file "app.log.$((n - 1))"
+}
+
+@test "raft-ship -f: xz of a rotated file that it still holds is no gap" {
+	local n=1
+	echo 1 >app.log
+	follow
+	wait_for has_shipped 1
+	wait_for pause_after_rotation
+	echo late >>"app.log.$((n - 1))"
+	xz "app.log.$((n - 1))"
+	kill -CONT "$follower"
+	wait_for has_shipped "$(seq -s ' ' "$n") late"
+	stop_following
+	[ ! -s said ]
+}
+
 @test "raft-ship -f: a file that it last saw empty is shipped once, deleted or compressed" {
 	local way n=0
 	touch app.log

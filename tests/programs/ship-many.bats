@@ -234,3 +234,90 @@ holds_state_of() { # NAME
 	many --cluster-id="$(field_of 1 cluster)" '*.log'
 	log_has a.log 2
 }
+
+@test "raft-ship --many --cluster-id: one run moves the quiet logs to the new cluster, too" {
+	echo 1 | tee {busy,quiet}.log
+	many '*.log'
+	cluster_stop
+	export RAFT_CLUSTER_DIR=$PWD/other
+	cluster_start 1
+	echo 2 >>busy.log
+	run -8 many '*.log'
+	many --cluster-id="$(field_of 1 cluster)" '*.log'
+	echo 3 >>quiet.log
+	many '*.log'
+	log_has quiet.log 3
+}
+
+# Rotate as logrotate does with `create' and `compress'.
+compress_log() { # FILE
+	mv "$1" "$1.1"
+	touch "$1"
+	gzip "$1.1"
+}
+
+@test "raft-ship --many: a log that appears during an outage loses no line" {
+	echo 1 >a.log
+	many '*.log'
+	echo 2 | tee -a a.log new.log
+	run -4 many -e unix:nobody -t 100ms '*.log'
+	compress_log new.log
+	echo 3 >>new.log
+	many '*.log'
+	log_has new.log '2 3'
+}
+
+@test "raft-ship -f --many: during an outage, a new log does not wait for each other log" {
+	touch busy-{a..z}{a..h}.log
+	follow_many -t 1s '*.log'
+	wait_for holds_state_of busy-zh.log
+	raft-cluster kill all
+	echo 1 | tee -a busy-*.log >/dev/null
+	wait_for grep retrying said
+	echo 1 >new.log
+	wait_for eval 'test -s state/new.log.*/state'
+	compress_log new.log
+	raft-cluster up
+	wait_for log_has new.log 1
+}
+
+@test "raft-ship --many: after a log is renamed, the later files of that name get its new key" {
+	echo 1 >a.log
+	many '*.log'
+	mv a.log b.log
+	echo 2 >>b.log
+	many '*.log'
+	mv b.log b.log.1
+	echo 3 >b.log
+	many '*.log'
+	echo 4 >a.log
+	mv b.log.1 b.log.2
+	gzip b.log.2
+	mv b.log b.log.1
+	echo 5 >b.log
+	many '*.log'
+	log_has a.log '1 2 4'
+	log_has b.log '3 5'
+}
+
+@test "raft-ship --many: a path with a link is no second log beside its target" {
+	mkdir v1 v2
+	echo 1 >v1/z.log
+	ln -s v1 current
+	ln -s z.log v1/latest.log
+	run -0 many '*/*.log'
+	[ -z "$output" ]
+	echo 2 >v2/z.log
+	ln -sfn v2 current
+	echo 3 >>v1/z.log
+	run -0 many '*/*.log'
+	[ -z "$output" ]
+	log_has v1/z.log '1 3'
+	log_has v2/z.log 2
+	[ "$(entry_count)" = 3 ]
+}
+
+@test "raft-ship --many: a sparse file without data is not read" {
+	truncate -s 1T lastlog || skip 'this file system has no large sparse files'
+	timeout 60 raft-ship --many --state=state 'last*'
+}
