@@ -206,7 +206,8 @@ users_explain(const struct link *l, enum who_scope wanted, char *text,
 	if (wanted < SCOPE_ADMIN)
 		snprintf(remedies, sizeof remedies,
 			 "use a certificate, if possible for only some keys "
-			 "(raft-setup invite --scope=%s --keys=PATTERN; see "
+			 "(raft-setup invite --scope=%s --keys=PATTERN NAME; "
+			 "see "
 			 "raftkit-recipes(7)); or give the member local-users "
 			 "= %s, for all users and keys",
 			 scope, scope);

@@ -224,7 +224,7 @@ serve_as_set_up() {
 	printf 'alice:x:%s:1::/:/bin/sh\n' "$ALICE" >passwd
 	nsenter -t "$node" -m mount --bind "$HERE/passwd" /etc/passwd
 	run -8 as "$ALICE" raft-append -k web/jobs no
-	[[ $output == *"the local user alice@"*"--scope=append --keys="*"local-users = append"*"is an admin"* ]]
+	[[ $output == *"the local user alice@"*"--scope=append --keys=PATTERN NAME"*"local-users = append"*"is an admin"* ]]
 	run -8 as "$ALICE" raft-forget --yes --before=2
 	[[ $output == *"the local user alice@"*"certificate"*"group raftkit"* ]]
 }

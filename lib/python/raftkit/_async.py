@@ -3,13 +3,14 @@
 import asyncio
 import contextvars
 import threading
+import time
 from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
 from queue import SimpleQueue
 
-from ._slots import _await, _Interrupted, _start
-from ._work import Job
+from ._slots import SIGNAL_S, _await, _Interrupted, _start
+from ._work import Job, log
 
 Handler = Callable[[Job], object]
 
@@ -31,8 +32,8 @@ class _Stop(threading.Event):
 class _Tasks:
     """A task for each running job. Only handle() is called outside the loop's thread."""
 
-    def __init__(self, handler: Handler) -> None:
-        self._handler = handler
+    def __init__(self, handler: Handler, stop: threading.Event) -> None:
+        self._handler, self._stop = handler, stop
         self._loop, self._context = asyncio.get_running_loop(), contextvars.copy_context()
         self._is_cancelled = False
         self.running: set[asyncio.Task[object]] = set()
@@ -52,6 +53,13 @@ class _Tasks:
         except asyncio.CancelledError as error:
             # Fail only this job. A CancelledError would end the worker without a word.
             raise RuntimeError("the handler was cancelled") from error
+        except Exception as error:
+            # The signal that has set `stop` also ends the handler's children.
+            time.sleep(SIGNAL_S)
+            if not self._stop.is_set():
+                raise
+            log.warning("entry %d was interrupted, and runs again: %r", job.index, error)
+            raise _Interrupted from None
 
     def _begin(self, job: Job, outcome: Outcome) -> None:
         if self._is_cancelled:
@@ -79,7 +87,8 @@ class _Tasks:
 async def run_on_loop(work: Callable[[Handler, threading.Event], object], handler: Handler,
                       stop: threading.Event | None) -> None:
     """Return or raise only when work() and all tasks have ended, unless cancelled twice."""
-    tasks, own_stop = _Tasks(handler), _Stop(stop)
+    own_stop = _Stop(stop)
+    tasks = _Tasks(handler, own_stop)
     result: Future[object] = Future()
 
     def run() -> None:

@@ -543,6 +543,8 @@ def work_async_ends() -> None:
                 are_running.set()
             try:
                 await may_finish.wait()
+                if group == "signalled":
+                    raise OSError("the child was killed")
             except asyncio.CancelledError:
                 await asyncio.sleep(0)  # Cleaning up may await.
                 if job.data == b"raises":
@@ -574,6 +576,14 @@ def work_async_ends() -> None:
         await task
         assert left("finish") == [b"waits"]
 
+    async def signalled() -> None:
+        stop = threading.Event()
+        task, may_finish = await start("signalled", stop=stop)
+        stop.set()
+        may_finish.set()
+        await task
+        assert left("signalled") == data
+
     async def outlast() -> None:
         stop = threading.Event()
         task, _ = await start("outlast", stop=stop, grace=0.1)
@@ -595,7 +605,7 @@ def work_async_ends() -> None:
 
     running, data = set[bytes](), [b"plain", b"raises", b"returns", b"waits"]
     raftkit.append_all(data, key="jobs")
-    for main in cancel, finish, outlast:
+    for main in cancel, finish, signalled, outlast:
         asyncio.run(main())
     # asyncio.run() cancels all tasks that are left, in any order.
     asyncio.run(start("leave"))

@@ -1,6 +1,7 @@
 """supplier.py - the other end of the recipe "A web application"
 
-It refuses an order while /mnt/refuse.ID exists, and holds it while /mnt/hold.ID does.
+It refuses an order while /mnt/refuse.ID exists, with the status that the file has, and
+holds it while /mnt/hold.ID does. A redirect leads to a page that answers 200.
 The files /mnt/tried and /mnt/received get a line with the id, and /mnt/links one for
 each connection.
 """
@@ -9,6 +10,7 @@ import json
 import os
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 
 def note(name: str, value: object) -> None:
@@ -28,10 +30,18 @@ class Supplier(BaseHTTPRequestHandler):
         note("tried", order)
         while os.path.exists(f"/mnt/hold.{order}"):
             time.sleep(0.05)
-        is_refused = os.path.exists(f"/mnt/refuse.{order}")
-        if not is_refused:
+        try:
+            self.answer(int(Path(f"/mnt/refuse.{order}").read_text()))
+        except FileNotFoundError:
             note("received", order)
-        self.send_response(500 if is_refused else 200)
+            self.answer(200)
+
+    def do_GET(self) -> None:
+        self.answer(200)
+
+    def answer(self, status: int) -> None:
+        self.send_response(status)
+        self.send_header("Location", "/login")
         self.send_header("Content-Length", "0")
         self.end_headers()
 

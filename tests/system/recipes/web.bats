@@ -54,8 +54,8 @@ has_failed() { # PATTERN
 }
 
 # One order is set aside after its tries, and succeeds when it is retried.
-refuse_and_retry() { # HOST ID PATTERN
-	touch "$MNT/refuse.$2"
+refuse_and_retry() { # HOST ID PATTERN [STATUS]
+	echo "${4-500}" >"$MNT/refuse.$2"
 	order "$1" "$2"
 	wait_for has_failed "$3"
 	was_tried "$2" 10
@@ -87,6 +87,7 @@ refuse_and_retry() { # HOST ID PATTERN
 	wait_for has_received {1..20}
 	wait_for is_serving host2
 	refuse_and_retry host2 21 'HTTPError: HTTP Error 500'
+	refuse_and_retry host2 23 'redirected to' 302
 
 	# The harness has raised the timeout.
 	on host2 'echo RAFT_TIMEOUT=2s >>/etc/default/shop; systemctl restart shop-web'
@@ -117,4 +118,7 @@ refuse_and_retry() { # HOST ID PATTERN
 	wait_for on host1 '! systemctl is-active shop-worker'
 	prints_nothing on host2 'raft-each -g shop/senders -k shop/orders --drain -- cat'
 	has_received {1..14}
+
+	on host1 'systemctl start shop-worker'
+	refuse_and_retry host1 15 'redirected to' 302
 }
