@@ -510,6 +510,7 @@ if [ -L "$0" ] || [ "$0" != "${PATH%%:*}/raft-cluster" ] || [ "$0" = "${0#/}" ];
 	*":$bin:"*) ;;
 	*) PATH=$bin:$PATH ;;
 	esac
+	export PATH
 fi
 
 verb='' count=3 options='' machine='' encrypt='' witness='' is_temporary='' is_new=''

@@ -91,6 +91,7 @@ check_option() { # OPTION VALUE COMMANDS
 
 # The other programs are in the same directory as this script.
 PATH=$(dirname "$(readlink -f "$0")"):$PATH:/usr/sbin:/sbin
+export PATH
 if [ "${1-}" = --complete ] && [ $# -gt 1 ]; then
 	shift
 	complete_words "$@"

@@ -109,8 +109,13 @@ do_join() { # INVITATION
 
 do_client() { # INVITATION
 	read_invitation "$1"
-	dir=${XDG_CONFIG_HOME:-$HOME/.config}/raftkit
-	[ "$(id -u)" -ne 0 ] || dir=$etc
+	if [ "$(id -u)" -eq 0 ]; then
+		dir=$etc
+	elif [ "${XDG_CONFIG_HOME-}${HOME-}" ]; then
+		dir=${XDG_CONFIG_HOME:-$HOME/.config}/raftkit
+	else
+		fail 2 'HOME is not set' "the programs find a user's settings by HOME or XDG_CONFIG_HOME; set one of them"
+	fi
 	case $dir in
 	*[,#]* | [!/]*) fail 2 "$dir cannot be named in a list of endpoints" 'set XDG_CONFIG_HOME' ;;
 	esac

@@ -189,6 +189,21 @@ load ../system/operations/on_hosts
 	end
 }
 
+@test "setup: each command works with an empty environment" {
+	on_hosts host1 host2 <<-'end'
+		allow_setup host1 host2
+		setup='env -i /usr/local/bin/raft-setup -q'
+		on host1 "$setup new --share-key && $setup invite >/mnt/invitation"
+		on host2 "$setup join - </mnt/invitation && $setup invite app >/mnt/invitation"
+		on client "unshare --map-user=1000 $setup client - </mnt/invitation 2>/mnt/told; [ \$? = 2 ]"
+		grep 'HOME is not set' mnt/told
+		on client "$setup client - </mnt/invitation && env -i /usr/local/bin/raft-append x"
+		on host1 "$setup authority save >/mnt/authority.tar && $setup remove 2"
+		on host1 "$setup authority load </mnt/authority.tar && raft-snapshot save -o /mnt/backup"
+		on host2 "$setup reset && $setup restore --authority=/mnt/authority.tar /mnt/backup"
+	end
+}
+
 @test "setup: a member whose certificate has expired joins again with a new invitation" {
 	on_hosts host1 host2 <<-'end'
 		allow_setup host1 host2

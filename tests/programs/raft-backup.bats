@@ -25,6 +25,13 @@ load helpers
 	[ ! -e "${first%-*}-20200101T020000Z.snap" ]
 }
 
+@test "raft-backup: it works without PATH and HOME" {
+	cluster_start 1
+	run -0 --separate-stderr env -i RAFT_CONFIG= RAFT_ENDPOINTS="$RAFT_ENDPOINTS" \
+		"$(command -v raft-backup)" "$BATS_TEST_TMPDIR"
+	raft-snapshot inspect --verify "$output"
+}
+
 @test "raft-backup: without a new snapshot none is removed" {
 	cd "$BATS_TEST_TMPDIR"
 	mkdir b

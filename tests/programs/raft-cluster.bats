@@ -289,6 +289,13 @@ dead() { # ID
 		"$(RAFT_CONFIG='' raft-cluster env)"'; raft-append x >&2; raft-dump --raw')" = x ]
 }
 
+@test "raft-cluster: it works with an empty environment" {
+	cd "$BATS_TEST_TMPDIR"
+	run -0 --separate-stderr env -i "$(command -v raft-cluster)" run -n 1 -- \
+		sh -c 'raft-append --print=none x && raft-dump --raw'
+	[ "$output" = x ]
+}
+
 @test "raft-cluster: called by its path it finds the other programs" {
 	local bin
 	bin=$(dirname "$(command -v raft-cluster)")
