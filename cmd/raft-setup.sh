@@ -23,6 +23,7 @@ Make this host a member or a client of a cluster. Each command may be repeated.
       --share-key            new, restore: data members get the authority's key
       --authority=FILE       restore: keep this authority, and its clients
       --witness              join: vote, but keep no history
+      --replace              join: remove the member that had this address
       --for=DUR              new, restore: the lifetime of certificates (365d)
       --scope=SCOPE          invite: a client may read, append or admin (append)
       --keys=PATTERN,...     invite: allow a client only these keys
@@ -73,8 +74,8 @@ complete_words() { # WORD...
 	first=$1 count=$#
 	shift $(($# - 1))
 	case $count:$first:$1 in
-	*:*:-*) printf '%s\n' --address= --share-key --authority= --witness --for= --scope= --keys= \
-		--quiet --help --version ;;
+	*:*:-*) printf '%s\n' --address= --share-key --authority= --witness --replace --for= \
+		--scope= --keys= --quiet --help --version ;;
 	1:*) printf '%s\n' new join client invite remove restore authority reset ;;
 	*:authority:*) printf '%s\n' save load drop ;;
 	*:restore:*) echo FILE ;;
@@ -98,7 +99,8 @@ if [ "${1-}" = --complete ] && [ $# -gt 1 ]; then
 	exit
 fi
 
-address='' shares='' authority='' witness='' life='' scope='' keys='' quiet='' has_changed=''
+address='' shares='' authority='' witness='' replaces='' life='' scope='' keys=''
+quiet='' has_changed=''
 for word; do
 	shift
 	case $word in
@@ -106,6 +108,7 @@ for word; do
 	--share-key) shares=yes ;;
 	--authority=?*) authority=${word#*=} ;;
 	--witness) witness=yes ;;
+	--replace) replaces=yes ;;
 	--for=?*) life=${word#*=} ;;
 	--scope=?*) scope=${word#*=} ;;
 	--keys=?*) keys=$keys${keys:+,}${word#*=} ;;
@@ -127,6 +130,7 @@ check_option --address "$address" 'new join restore'
 check_option --share-key "$shares" 'new restore'
 check_option --authority "$authority" restore
 check_option --witness "$witness" join
+check_option --replace "$replaces" join
 check_option --for "$life" 'new restore'
 check_option --scope "$scope" invite
 check_option --keys "$keys" invite

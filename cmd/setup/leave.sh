@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# leave.sh - remove a member, or set it aside
+# leave.sh - remove or replace a member, or set it aside
 
 is_listed() { # PATTERN
 	raft-cert list "$tls" 2>/dev/null | grep -q "$1"
@@ -29,6 +29,42 @@ do_remove() { # ID
 		RAFT_ENDPOINTS=$(endpoints) raft-cert -q send "$tls"
 	fi
 	invite_next_host
+}
+
+# Silence is no proof that the member $earlier is gone, as its host may be rebooting. The
+# proof is that the address answers with a member's certificate, and yet is not that member.
+check_earlier_is_gone() {
+	raft-status -q --tls="$tls" -e "only=$address" --wait=leader -t "$patience" ||
+		fail 5 "member $id does not answer at $address, so member $earlier stays" \
+			"if that is not this host's address, repeat this with --address=HOST. If it is,
+  run \`raft-setup remove $earlier' on another host"
+	list=$(ask raft-member list -J)
+	echo "$list" | grep -q "^{\"id\":$earlier,.*\"reachable\":false" ||
+		fail 7 "member $earlier still answers at $address, so it stays" \
+			'repeat this with --address=HOST, where HOST is the address of this host'
+}
+
+# Print the host of a member that has the authority's key.
+signer_host() {
+	url=$(ask raft-status -J | grep '"can_sign":true' | sed -n '1s/^{"id":[0-9]*,"address":"\([^"]*\).*/\1/p')
+	host_of "${url#*//}" | grep . || echo 'a host that has it'
+}
+
+# The revocation comes first: after the removal, a repeated command could not tell which
+# member had the address.
+replace_earlier_member() {
+	ask raft-status --wait=leader -t "$patience"
+	earlier=$(earlier_member) || return 0
+	check_earlier_is_gone
+	[ -e "$tls/ca-key.pem" ] ||
+		fail 3 "this host lacks the authority's key, so it cannot replace member $earlier" \
+			"run on $(signer_host): raft-setup remove $earlier"
+	ask raft-member remove --dry-run "$earlier" >/dev/null
+	# With status 3, this host had no record of the name, and has revoked it all the same.
+	RAFT_ENDPOINTS=$(endpoints) raft-cert -q revoke "$tls" "member $earlier" || [ $? -eq 3 ]
+	changed "member $earlier is revoked"
+	ask raft-member remove "$earlier" >/dev/null
+	changed "member $earlier is removed"
 }
 
 # Print what the cluster loses with this member; nothing if it is no voter among several.

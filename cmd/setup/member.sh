@@ -202,6 +202,16 @@ is_reached() {
 	return 1
 }
 
+# Print the id of another member that has this one's address; fail if none is known.
+earlier_member() {
+	ask raft-member list -J 2>/dev/null | grep -F "//$address\"" | ids_of_lines | grep -vx "$id"
+}
+
+advise_replace() {
+	echo "if that is this host before it was installed again, add --replace to \`raft-setup join',
+  or run \`raft-setup remove $earlier' on another host"
+}
+
 # A witness gets its vote only when two other members have one.
 wait_for_vote() {
 	if [ "$(setting "$conf" witness)" ] && ask raft-status --wait=leader -t "$patience" &&
@@ -210,9 +220,8 @@ wait_for_vote() {
 	else
 		ask raft-status --wait="voter=$id" -t "$patience" && return
 	fi
-	earlier=$(ask raft-member list -J 2>/dev/null | grep -F "//$address\"" | ids_of_lines | grep -vx "$id") &&
-		fail 5 "member $id has no vote yet, as member $earlier has the same address" \
-			"if that is this host before it was installed again: \`raft-setup remove $earlier' on another host"
+	earlier=$(earlier_member) &&
+		fail 5 "member $id has no vote yet, as member $earlier has the same address" "$(advise_replace)"
 	fail 5 "member $id has no vote yet, and goes on trying" \
 		"if the others cannot reach $address, open that port, or repeat this with
   --address=HOST. If this member was removed, or is a clone: raft-setup reset"
@@ -227,6 +236,11 @@ run_member() {
 		write_client_conf $etc "unix:/run/raftkit/,$address," "$tls"
 	else
 		note "$etc/client.conf was written by hand, and is unchanged"
+	fi
+	if [ "$replaces" ]; then
+		replace_earlier_member
+	elif [ "$command" = join ] && earlier=$(earlier_member); then
+		warn "member $id waits for its vote, as member $earlier has the same address$newline  $(advise_replace)"
 	fi
 	wait_for_vote
 }

@@ -16,6 +16,7 @@ refuses() { # TEXT ARG...
 	refuses 'option --for needs a value' new --for=
 	refuses 'unknown option --force' reset --force
 	refuses '--witness is for: join' new --witness
+	refuses '--replace is for: join' client --replace -
 	refuses 'join: wrong number of arguments' join
 }
 
