@@ -286,7 +286,8 @@ install: all
 	for link in $(MAN_LINKS); do \
 		ln -sf $${link#*:} $(DESTDIR)$(MANDIR)/man3/$${link%:*} || exit; \
 	done
-	sed -i 's|/usr/share|$(PREFIX)/share|' $(DESTDIR)$(MANDIR)/man7/raftkit*.7
+	sed -i 's|/usr/share|$(PREFIX)/share|' $(DESTDIR)$(MANDIR)/man7/raftkit*.7 \
+		$(DESTDIR)$(MANDIR)/man1/raft-setup.1
 	ln -sf ../man7/raftkit.7 $(DESTDIR)$(OVERVIEW)
 	umask 022 && mkdir -p $(DESTDIR)$(PREFIX) && \
 		tar -c -C cmd/files --owner=root:0 --group=root:0 \

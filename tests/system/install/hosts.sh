@@ -6,11 +6,12 @@
 #
 # In an empty directory. SYSTEM is what starts the services there: systemd, or none.
 # systemd wants a control group of its own, which must be removed at the end.
+# IMAGE=bare gives hosts that lack the packages; see prepare.sh.
 set -u
 
 HERE=$(cd "$(dirname "$0")" && pwd)
 SOURCES=${HERE%/tests/system/install}
-INSTALLED=$SOURCES/build/install/installed
+INSTALLED=$SOURCES/build/install/${IMAGE:-installed}
 GROUP=none
 SHARE=/usr/share
 export HERE SOURCES INSTALLED SYSTEM GROUP SHARE

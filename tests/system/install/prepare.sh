@@ -60,3 +60,20 @@ cp "$here"/builder/raftkit-*/build/raftkit_*.deb \
 	"$here"/builder/raftkit-*/build/libraftkit0_*.deb "$here/installed/tmp/"
 run_in installed 'apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb &&
 	rm -r /tmp/*.deb /var/lib/apt/lists'
+
+# For the playbook: a host that has what Ansible needs, and what the packages depend on.
+# It has no network, so apt gets no sources.
+rm -rf "$here/bare"
+cp -a "$here/installed" "$here/bare"
+run_in bare 'apt-get update && apt-get install -y --no-install-recommends python3 &&
+	dpkg --purge raftkit libraftkit0 && rm -rf /var/lib/apt/lists /etc/apt/sources.list*'
+
+# The packages of the last release, to upgrade from. They are made once, without optimising.
+release=$(awk '/^[0-9a-f]/ { last = $1 } END { print last }' tests/system/released/releases.txt)
+if [ ! -d "$here/packages-$release" ]; then
+	git archive --prefix=release/ "$release" | tar -x -C "$here/builder"
+	echo "$release $(git log -1 --format=%ct "$release").0" >"$here/builder/release/.commit"
+	run_in builder 'DEB_BUILD_OPTIONS=noopt make -C release deb'
+	mv "$here/builder/release/build" "$here/packages-$release"
+fi
+ln -sfn "packages-$release" "$here/released"

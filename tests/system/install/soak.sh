@@ -8,7 +8,9 @@ log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 began=$(date +%s)
 result=ok failures=0
-make -s check-install >"$log" 2>&1 || {
+# The tests of the playbook would triple that time.
+make -s check-install INSTALL_BATS='tests/system/install/install.bats tests/system/install/setup.bats' \
+	>"$log" 2>&1 || {
 	result='not ok' failures=1
 	sed 's/^/# /' "$log"
 }

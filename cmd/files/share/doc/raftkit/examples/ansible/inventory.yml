@@ -1,0 +1,32 @@
+# inventory.yml - the hosts of site.yml, and their settings
+
+all:
+  children:
+    # Three or more. A member needs a fixed address. If its host has several addresses, or
+    # the others reach it by name, give it a variable such as `raftkit_address: host1.example.net'.
+    raftkit_members:
+      hosts:
+        host1:
+        host2:
+        host3:
+    # Any number, or none.
+    raftkit_clients:
+      hosts:
+        web1:
+        web2:
+  vars:
+    # The members' setting `keep'; see raft-node(1). Allow disk space for twice the size.
+    raftkit_keep: ["logs/*=30d,20GiB"]
+    # Each member makes a backup every night; see member.backup among the examples.
+    raftkit_backup:
+      BACKUP_DIR: /var/lib/raftkit/backup
+      BACKUP_KEEP: 14
+      BACKUP_OPTIONS: -z
+    # The logs that each host ships. The group adm must be able to read them.
+    raftkit_logs: ["/var/log/*.log"]
+    # One host runs this command each night. It must work on all of them.
+    raftkit_nightly: raft-append --print=none -k nightly done
+    # Your services that use raftkit, such as workers. They are restarted after an upgrade.
+    raftkit_services: []
+    # How long to wait for a healthy cluster, before and after a member is restarted.
+    raftkit_wait: 10m

@@ -1,0 +1,370 @@
+# site.yml - set up, repair and upgrade a raftkit cluster and its clients
+#
+# Copy this directory, put the .deb files of one version into its subdirectory `packages',
+# and edit inventory.yml. Then run this as often as you like:
+#
+#   ansible-playbook -i inventory.yml site.yml
+#
+# It needs only ansible-core. raft-setup(1) says what a run does, and what it leaves to you.
+
+- name: Look at the cluster
+  hosts: raftkit_members:raftkit_clients
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Refuse --check, as each step depends on the one before
+      ansible.builtin.assert:
+        that: not ansible_check_mode
+        quiet: true
+
+    # The later plays skip a host that is unreachable here.
+    - name: Copy the packages
+      ansible.builtin.copy:
+        src: "{{ item }}"
+        dest: /var/cache/raftkit/
+        mode: "644"
+      with_fileglob: packages/*.deb
+      register: copied
+
+    - name: Check that there are packages
+      ansible.builtin.assert:
+        that: copied.results | default([]) | length > 0
+        fail_msg: put the .deb files into {{ playbook_dir }}/packages
+        quiet: true
+
+    # Any member may be down or rebuilt, so ask them all, even with --limit.
+    - name: Ask each member for its state
+      ansible.builtin.shell: |
+        for conf in /etc/raftkit/[0-9]*.conf; do
+          [ -e "$conf" ] || continue
+          # raft-setup has finished if the member has a vote and a join line.
+          grep -q '^join' "$conf" && raft-status -q -t 30s --wait=voter="$(basename "$conf" .conf)" &&
+            echo working || echo broken
+          exit
+        done
+        ls -d /var/lib/raftkit/[0-9]*/log >/dev/null 2>&1 && echo broken || echo empty
+      delegate_to: "{{ item }}"
+      loop: "{{ groups.raftkit_members }}"
+      # With run_once, an unreachable member would end the run.
+      when: inventory_hostname == ansible_play_hosts[0]
+      ignore_unreachable: true
+      changed_when: false
+      register: states
+
+    - name: Sort the members by their state
+      vars:
+        answers: "{{ hostvars[ansible_play_hosts[0]].states.results | selectattr('stdout', 'defined') | list }}"
+      ansible.builtin.set_fact:
+        working: "{{ answers | selectattr('stdout', '==', 'working') | map(attribute='item') | list }}"
+        broken: "{{ answers | selectattr('stdout', '==', 'broken') | map(attribute='item') | list }}"
+        empty: "{{ answers | selectattr('stdout', '==', 'empty') | map(attribute='item') | list }}"
+
+    # Without a working member, only a first run may go on. If that run was interrupted, it
+    # has left one broken member, and `raft-setup new' continues there.
+    - name: Choose the member that issues invitations
+      ansible.builtin.set_fact:
+        inviter: "{{ (working + broken + groups.raftkit_members) | first }}"
+        is_first_run: "{{ working | length == 0 }}"
+        # The apt module cannot upgrade two packages that each need the other's version.
+        apt_install: >-
+          apt-get install -y --no-install-recommends --no-remove -o DPkg::Lock::Timeout=300
+          {{ copied.results | map(attribute='item') | map('basename')
+             | map('regex_replace', '^', '/var/cache/raftkit/') | map('quote') | join(' ') }}
+
+- name: Never begin a second cluster
+  hosts: raftkit_members:raftkit_clients
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Check that no host has belonged to a cluster
+      when: is_first_run
+      block:
+        - name: Look for a client's settings
+          ansible.builtin.stat:
+            path: /etc/raftkit/client.conf
+          register: client_conf
+
+        - name: Check the members and the clients
+          ansible.builtin.assert:
+            that:
+              - empty | length + broken | length == groups.raftkit_members | length
+              - broken | length <= 1
+              - inventory_hostname in broken or not client_conf.stat.exists
+            fail_msg: >-
+              No member works, and this is not a new site. Bring a majority of the members
+              back, or see "Restore a backup" in raft-setup(1).
+            quiet: true
+
+# This comes before the upgrade, which needs a healthy cluster.
+- name: Set up the members that are new, rebuilt or broken
+  hosts: raftkit_members
+  serial: 1
+  become: true
+  gather_facts: false
+  vars:
+    address: "{{ '--address=' ~ raftkit_address if raftkit_address is defined else '' }}"
+  tasks:
+    - name: Skip a member that works
+      ansible.builtin.meta: end_host
+      when: inventory_hostname in working
+
+    - &compare_packages
+      name: Compare the packages with those that are installed
+      ansible.builtin.command: "{{ apt_install }} --simulate"
+      register: packages
+      failed_when: false
+      changed_when: packages.rc != 0 or 'Conf ' in packages.stdout
+
+    - &install_packages
+      name: Install the packages
+      ansible.builtin.shell: apt-get update; {{ apt_install }}
+      environment:
+        DEBIAN_FRONTEND: noninteractive
+      when: packages is changed
+
+    - name: Begin the cluster
+      ansible.builtin.command: raft-setup -q new --share-key {{ address }}
+      when: inventory_hostname == inviter
+      register: result
+      changed_when: "'changed:' in result.stdout"
+
+    - name: Join the cluster
+      when: inventory_hostname != inviter
+      block:
+        - name: Invite the member
+          ansible.builtin.command: raft-setup invite
+          delegate_to: "{{ inviter }}"
+          changed_when: false
+          no_log: true
+          register: invitation
+
+        - name: Join, in place of the member that had this address
+          ansible.builtin.command:
+            cmd: raft-setup -q join --replace {{ address }} -
+            stdin: "{{ invitation.stdout }}"
+          no_log: true
+          register: result
+          changed_when: "'changed:' in result.stdout | default('')"
+      # no_log hides the invitation, but also the error and its remedy.
+      rescue: &show_error
+        - name: Show the error
+          ansible.builtin.fail:
+            msg: "{{ ansible_failed_result.stderr | default(ansible_failed_result.msg) }}"
+
+- name: Upgrade the members, one at a time
+  hosts: raftkit_members
+  serial: 1
+  become: true
+  gather_facts: false
+  tasks:
+    - *compare_packages
+
+    # Two of two voters are healthy, too, but neither may stop.
+    - name: Wait until a member may stop
+      ansible.builtin.shell: &await_spare_voter |
+        raft-status --wait=healthy -t {{ raftkit_wait }} || exit
+        [ "$(raft-member list -J | grep -c '"kind":"voter"')" -ge 3 ] && exit
+        echo 'the cluster has fewer than three voters, so no member may stop' >&2
+        exit 1
+      when: packages is changed
+      changed_when: false
+
+    # The package restarts the member.
+    - *install_packages
+
+    - name: Wait until the member is back
+      ansible.builtin.command: raft-status --wait=healthy -t {{ raftkit_wait }}
+      when: packages is changed
+      changed_when: false
+
+# This comes after the upgrade, as older members may not know the settings.
+- name: Set retention and backups, on one member at a time
+  hosts: raftkit_members
+  serial: 1
+  become: true
+  gather_facts: false
+  vars:
+    id: "{{ settings.stdout_lines[0] }}"
+  tasks:
+    - name: Read the member's id, and its other settings
+      ansible.builtin.shell: |
+        basename /etc/raftkit/[0-9]*.conf .conf && grep -v '^keep *=' /etc/raftkit/[0-9]*.conf
+      changed_when: false
+      register: settings
+
+    - name: Set retention
+      ansible.builtin.copy:
+        dest: /etc/raftkit/{{ id }}.conf
+        mode: "644"
+        validate: raft-node serve --config=%s --print-config
+        content: |
+          {% for line in settings.stdout_lines[1:] %}
+          {{ line }}
+          {% endfor %}
+          {% for rule in raftkit_keep %}
+          keep = {{ rule }}
+          {% endfor %}
+
+    # A handler would be forgotten if the run were interrupted.
+    - name: Check whether the settings have changed since the member started
+      ansible.builtin.shell: |
+        since=$(systemctl show --timestamp=us+utc -P InactiveExitTimestamp raftkit@{{ id }})
+        find /etc/raftkit/{{ id }}.conf -newermt "$since"
+      changed_when: false
+      register: newer
+
+    - name: Restart the member
+      when: newer.stdout != ''
+      block:
+        - name: Wait until a member may stop
+          ansible.builtin.shell: *await_spare_voter
+          changed_when: false
+
+        - name: Restart the member's service
+          ansible.builtin.systemd:
+            name: raftkit@{{ id }}
+            state: restarted
+
+        - name: Wait until the member is back
+          ansible.builtin.command: raft-status --wait=healthy -t {{ raftkit_wait }}
+          changed_when: false
+
+    - name: Configure the backups
+      ansible.builtin.copy:
+        dest: /etc/raftkit/{{ id }}.backup
+        mode: "644"
+        content: |
+          {% for name, value in raftkit_backup | dictsort %}
+          {{ name }}={{ value }}
+          {% endfor %}
+
+    - name: Make a backup each night
+      ansible.builtin.systemd:
+        name: raftkit-backup@{{ id }}.timer
+        enabled: true
+        state: started
+
+- name: Set up the clients, and the services of all hosts
+  hosts: raftkit_members:raftkit_clients
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Install or upgrade a client
+      when: inventory_hostname not in groups.raftkit_members
+      block:
+        - *compare_packages
+        - *install_packages
+
+    - name: Give root a certificate
+      when: inventory_hostname not in groups.raftkit_members
+      vars:
+        user: root
+        config: /etc/raftkit/client.conf
+        client: "{{ inventory_hostname }}"
+      block: &certify
+        # A client.conf may exist although the certificate has expired, or the set-up was
+        # interrupted. This request also renews a certificate that is due.
+        - name: Try the certificate of {{ user }}
+          ansible.builtin.command:
+            cmd: runuser -u {{ user }} -- env RAFT_CONFIG={{ config }} raft-dump -t 30s -n 1 --format=%i
+            chdir: /
+          register: tried
+          failed_when: false
+          changed_when: false
+
+        - name: Invite {{ user }}
+          ansible.builtin.command: raft-setup invite {{ client }}
+          delegate_to: "{{ inviter }}"
+          when: tried.rc != 0
+          changed_when: false
+          no_log: true
+          register: invitation
+
+        - name: Get a certificate for {{ user }}
+          ansible.builtin.command:
+            cmd: runuser -u {{ user }} -- env -u XDG_CONFIG_HOME raft-setup -q client -
+            stdin: "{{ invitation.stdout }}"
+            chdir: /
+          when: tried.rc != 0
+          no_log: true
+      rescue: *show_error
+
+    - name: Create the shipper's user
+      ansible.builtin.user:
+        name: raftkit-ship
+        system: true
+        home: /var/lib/raftkit-ship
+        shell: /usr/sbin/nologin
+
+    # Each shipper has its own name, so that raft-status warns of each certificate that expires.
+    - name: Give the shipper a certificate for the logs of its host
+      vars:
+        user: raftkit-ship
+        config: /var/lib/raftkit-ship/.config/raftkit/client.conf
+        client: --keys=logs/{{ inventory_hostname }}/* ship-{{ inventory_hostname }}
+      block: *certify
+      rescue: *show_error
+
+    - name: Write the units
+      ansible.builtin.copy:
+        dest: /etc/systemd/system/{{ item.key }}
+        content: "{{ item.value }}"
+        mode: "644"
+      loop: "{{ units | dict2items }}"
+      loop_control:
+        label: "{{ item.key }}"
+      vars:
+        units:
+          raftkit-ship.service: |
+            [Unit]
+            Description=Ship this host's logs to raftkit
+
+            [Service]
+            User=raftkit-ship
+            SupplementaryGroups=adm
+            ExecStart=raft-ship -f --many -k logs/{{ inventory_hostname }} \
+                --state=/var/lib/raftkit-ship/state {{ raftkit_logs | map('quote') | join(' ') }}
+            Restart=always
+            RestartSec=5
+
+            [Install]
+            WantedBy=multi-user.target
+          raftkit-nightly.service: |
+            [Unit]
+            Description=The nightly job, on one of the hosts
+            Wants=network-online.target raftkit.target
+            After=network-online.target raftkit.target
+
+            [Service]
+            Type=oneshot
+            ExecStart=raft-once -v -t 2h --every=1d nightly -- {{ raftkit_nightly }}
+            KillMode=mixed
+          raftkit-nightly.timer: |
+            [Timer]
+            OnCalendar=04:00
+
+            [Install]
+            WantedBy=timers.target
+
+    - name: Start the shipper and the timer
+      ansible.builtin.systemd:
+        name: "{{ item }}"
+        daemon_reload: true
+        enabled: true
+        state: started
+      loop: [raftkit-ship.service, raftkit-nightly.timer]
+
+    # The package restarts only members. A service that does not run here is skipped.
+    - name: Restart the services that are older than the programs or their unit
+      ansible.builtin.shell: |
+        set -e
+        systemctl -q is-active {{ item }} || exit 0
+        since=$(systemctl show --timestamp=us+utc -P InactiveExitTimestamp {{ item }})
+        newer=$(find /usr/bin/raft-node "$(systemctl show -P FragmentPath {{ item }})" -newerct "$since")
+        [ -n "$newer" ] || exit 0
+        systemctl restart {{ item }}
+        echo restarted
+      loop: "{{ ['raftkit-ship'] + raftkit_services }}"
+      register: result
+      changed_when: result.stdout == 'restarted'

@@ -1,0 +1,132 @@
+#!/usr/bin/env bats
+#
+# The example playbook, with real Ansible, on hosts with systemd that lack the packages.
+
+load ../../programs/helpers
+load installed
+
+setup() {
+	needs_installed
+	[ "$SYSTEM" = systemd ] || skip "$(cat "$MADE/system")"
+}
+
+on_site() {
+	cat "$HERE/playbook.bash" - | IMAGE=bare on_unrelated ash birch cedar web
+}
+
+@test "playbook: it sets up a site, changes nothing the second time, and repairs clients" {
+	on_site <<-'end'
+		UNREACHABLE=cedar play_fails 'No member works'
+		play -vvv
+		voters_are '1 2 3'
+		[ "$(on ash 'raft-status -J' | grep -cF '"keep":["logs/*=30d,20GiB"]')" -eq 3 ]
+		on cedar 'systemctl is-active raftkit-backup@3.timer && systemctl start raftkit-backup@3 &&
+			raft-snapshot inspect --verify /var/lib/raftkit/backup/*.snap.zst'
+		for name in ash web; do
+			ships $name first
+			on $name '[ "$(stat -c %U /proc/$(systemctl show -P MainPID raftkit-ship))" = raftkit-ship ]'
+			fails 8 $name 'runuser -u raftkit-ship -- raft-append -k logs/birch/dpkg.log forged'
+			on ash "raft-cert list /var/lib/raftkit/tls | grep '^ship-$name '"
+			on $name 'systemctl is-active raftkit-nightly.timer && systemctl start raftkit-nightly'
+		done
+		[ "$(on web 'raft-dump -k nightly --raw')" = done ]
+		play_changes_nothing
+
+		# Both certificates of web expire, and the set-up of cedar's shipper was interrupted.
+		# The first member is unreachable, which must not keep the others from being repaired.
+		own=/var/lib/raftkit-ship/.config/raftkit
+		on ash 'cd /var/lib/raftkit/tls && raft-cert client --for=1s . brief && cp brief/{cert,key}.pem /mnt'
+		on web "for dir in /etc/raftkit $own; do cp /mnt/*.pem \$dir/tls; done
+			while raft-dump -t 10s -n 1; do sleep 1; done; systemctl restart raftkit-ship"
+		on cedar "sed -i '2,\$d' $own/client.conf && systemctl restart raftkit-ship"
+		UNREACHABLE=ash play_fails UNREACHABLE -vvv
+		on web 'raft-append repaired'
+		ships web second
+		ships cedar second
+		no_log_has_a_secret
+	end
+}
+
+@test "playbook: it heals the cluster after a member is wiped, and never begins a second one" {
+	on_site <<-'end'
+		# The first wipe meets members that still need an upgrade.
+		install_release ash birch cedar
+		three ash birch cedar --share-key
+		on ash 'raft-append before && cp -r /var/lib/raftkit/tls /mnt/old'
+		cluster=$(cluster_of ash)
+		rebuild ash
+		UNREACHABLE='birch cedar' play_fails 'No member works'
+		on birch 'systemctl stop raftkit@2'
+		play_fails 'No member works' --limit ash
+		on ash '[ ! -e /var/lib/raftkit ]'
+		on birch 'systemctl start raftkit@2'
+
+		play -vvv
+		voters_are '2 3 4'
+		has_version_of site/packages ash birch cedar web
+		fails 8 birch "raft-dump --tls=/mnt/old -e only=$(address_of cedar)"
+
+		on cedar 'systemctl stop raftkit@3 && rm -r /var/lib/raftkit'
+		play_fails 'raft-setup reset' -vvv
+		on cedar 'raft-setup reset'
+		play -vvv
+		voters_are '2 4 5'
+		for name in ash birch cedar; do [ "$(cluster_of $name)" = "$cluster" ]; done
+		on web 'raft-dump --raw | grep -x before'
+		on cedar 'systemctl is-active raftkit-backup@5.timer'
+		ships cedar healed
+		no_log_has_a_secret
+
+		# Only the client remembers the cluster.
+		on ash 'raft-snapshot save -o /mnt/backup.snap'
+		for name in ash birch cedar; do rebuild $name; done
+		play_fails 'No member works'
+		on ash '[ ! -e /var/lib/raftkit ]'
+		on birch 'dpkg -i /var/cache/raftkit/*.deb && raft-setup -q restore --share-key /mnt/backup.snap'
+		play
+		voters_are '1 2 3'
+		on web 'raft-dump --raw | grep -x before'
+	end
+}
+
+@test "playbook: it upgrades the last release under load, and loses no line and no job" {
+	on_site <<-'end'
+		install_release ash birch cedar web
+		on ash 'raft-setup new --share-key' >said
+		on birch "$(next_line)" >said
+		play_fails 'fewer than three voters' --limit ash
+		has_version_of mnt ash
+		on cedar "$(next_line)"
+
+		on ash 'raft-setup invite web' | on web 'raft-setup client -'
+		unit() { # NAME COMMAND
+			printf '[Service]\nExecStart=%s\nKillMode=mixed\n' "$2" |
+				on web "cat >/etc/systemd/system/$1.service && systemctl start $1"
+		}
+		touch mnt/app.log
+		unit app-ship 'raft-ship -f -k app --state=/var/lib/app-ship /mnt/app.log'
+		unit worker 'raft-each -g work -k jobs --newline -- tee -a /mnt/done'
+		on web 'i=0; while [ ! -e /mnt/enough ]; do echo $((++i)); sleep 0.5; done |
+			tee -a /mnt/app.log | raft-append -k jobs --print=none' &
+		load=$!
+		until [ -s mnt/done ]; do sleep 0.1; done
+		sed -i 's/raftkit_services: .*/raftkit_services: [app-ship, worker]/' site/inventory.yml
+		play
+		touch mnt/enough
+		wait $load
+
+		has_version_of site/packages ash birch cedar web
+		for name in ash birch cedar web; do
+			on $name '! ls -l /proc/[0-9]*/exe | grep "raft-.* (deleted)"'
+		done
+		for name in ash birch cedar; do
+			on $name 'journalctl -q -o short-unix -u "raftkit@*" _PID=1' >>events
+		done
+		# Each member stopped twice, for the packages and for `keep', and never two at once.
+		[ "$(sort -n events | grep -oE 'Stopping|Started' | xargs)" = \
+			"Started Started Started$(printf ' Stopping Started%.0s' {1..6})" ]
+		on web 'systemctl is-active app-ship && systemctl is-active worker'
+		on web 'timeout 600 sh -c "until raft-dump -k app --raw | cmp - /mnt/app.log &&
+			sort -nu /mnt/done | cmp - /mnt/app.log; do sleep 1; done"'
+	end
+}
