@@ -151,7 +151,7 @@ is_hopeless(const struct follower *f)
  * Returns the exit status if the follower must give up.
  *
  * An outage ends the round, and the next round begins with the next log. So a
- * new log is enrolled after one timeout, and not after one for each log. */
+ * new log is found after one timeout, and not after one for each log. */
 static int
 do_round(struct follower *f, bool *is_busy)
 {
@@ -174,9 +174,23 @@ do_round(struct follower *f, bool *is_busy)
 		*is_busy |= l->sender.has_more && l->watch.reported == 0;
 	}
 	f->next = i < f->all->count ? i : 0;
-	for (; i < f->all->count; i++)
-		logs_enroll(f->all, f->all->items[i]);
 	return RK_OK;
+}
+
+/* Give new logs their states before a request can wait for the cluster. The
+ * logs that have changed come first, as a new file may be one of theirs. */
+static void
+enroll_new_logs(struct logs *all)
+{
+	size_t i;
+
+	for (i = 0; all->has_new && i < all->count; i++) {
+		struct log *l = all->items[i];
+
+		if (log_glance(l) != l->watch.seen)
+			logs_enroll(all, l);
+	}
+	all->has_new = false;
 }
 
 /* False: a signal has asked the program to end. */
@@ -227,6 +241,7 @@ follow_logs(struct logs *all)
 			logs_search(all);
 			search_ms = cmd_now_ms() + SEARCH_MS;
 		}
+		enroll_new_logs(all);
 		/* The next line may be months away. */
 		rk_client_renew_certificate(f.channel->client);
 		status = do_round(&f, &is_busy);

@@ -342,7 +342,7 @@ log_enroll(struct log *l, struct rk_error *err)
 	enum rk_code rc;
 	bool ignored;
 
-	if (l->state.saved != 0 || l->state.pending_len > 0)
+	if (l->state.pending_len > 0)
 		return RK_OK;
 	snprintf(l->state.key, sizeof l->state.key, "%s", l->key);
 	rc = place_files(l, &files, false, &ignored, err);

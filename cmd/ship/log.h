@@ -63,9 +63,8 @@ RK_CHECKED enum rk_code log_open(struct log *l, struct rk_error *err);
 RK_CHECKED enum rk_code log_pass(struct log *l, struct rk_error *err);
 void log_save(struct log *l);
 
-/* Record where a new log begins, but send nothing. Without that record, a later
- * first pass would skip the files that were compressed meanwhile. The log is
- * open. */
+/* Find out which files the open log has, but send nothing. A new log saves the
+ * result: a later first pass would skip what was compressed meanwhile. */
 RK_CHECKED enum rk_code log_enroll(struct log *l, struct rk_error *err);
 
 /* Report the failure of a pass, and return the exit status. */

@@ -373,8 +373,10 @@ add_logs(struct search *s)
 			    !is_known(all, c->path) &&
 			    state_exists(all->shipping->base, c->path) ==
 				    has_state &&
-			    is_log(s, c))
+			    is_log(s, c)) {
 				add_log(all, c, &count);
+				all->has_new |= !has_state;
+			}
 		}
 	}
 }

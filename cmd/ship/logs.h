@@ -17,6 +17,7 @@ struct logs {
 	char **args;        /* The FILEs and patterns; NULL at the end. */
 	struct log **items; /* New logs come after those that have a state. */
 	size_t count, cap;
+	bool has_new; /* A search has added a log without a state. */
 	/* The last search: a hash of the paths that it found; 0: there was
 	 * none.
 	 */
@@ -43,7 +44,7 @@ RK_CHECKED enum rk_code logs_ship(const struct logs *all, struct log *l,
 /* Whether the other logs would fail, too, after one has failed with `rc`. */
 bool logs_all_fail(const struct logs *all, enum rk_code rc);
 
-/* In place of logs_ship() after such a failure: see log_enroll(). */
+/* As logs_ship(), but with log_enroll() in place of the pass. */
 void logs_enroll(const struct logs *all, struct log *l);
 
 #endif /* SHIP_LOGS_H */

@@ -213,7 +213,7 @@ holds_state_of() { # NAME
 	follow_many -t 300ms '*.log'
 	raft-cluster kill all
 	for name in a b c; do echo "$name" >>"$name.log"; done
-	for name in a b c; do wait_for grep -x "$name" state/"$name".log.*/state; done
+	for name in a b c; do wait_for eval "grep -x $name state/$name.log.*/state"; done
 	wait_for grep retrying said
 	[ "$(grep -c retrying said)" = 1 ]
 	raft-cluster up
@@ -320,4 +320,30 @@ compress_log() { # FILE
 @test "raft-ship --many: a sparse file without data is not read" {
 	truncate -s 1T lastlog || skip 'this file system has no large sparse files'
 	timeout 60 raft-ship --many --state=state 'last*'
+}
+
+@test "raft-ship -f --many: it records a new log before it waits for the cluster" {
+	echo 1 >a.log
+	many '*.log'
+	raft-cluster kill all
+	echo 2 | tee -a a.log new.log
+	follow_many -t 0 '*.log'
+	wait_for eval 'test -s state/new.log.*/state'
+}
+
+@test "raft-ship -f --many: the copy of a rotation is no new log, though it matches" {
+	seq 2000 >app.log
+	follow_many '*.log'
+	wait_for log_has app.log "$(seq -s ' ' 2000)"
+	kill -STOP "$follower"
+	echo 2001 >>app.log
+	copytruncate app-old.log
+	echo 2002 >>app.log
+	echo 1 >other.log
+	sleep 1 # The next search is due.
+	kill -CONT "$follower"
+	wait_for log_has other.log 1
+	wait_for log_has app.log "$(seq -s ' ' 2002)"
+	stop_following
+	[ "$(entry_count)" = 2003 ]
 }

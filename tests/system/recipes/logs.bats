@@ -133,12 +133,12 @@ kill_unit() { # HOST UNIT
 	host_kill host3
 	release host3 sqlite3
 	request host1 201 300
+	on host1 'sed -i /^timeout/d /etc/raftkit/client.conf'
 	kill_unit host1 ship
 	wait_for has_shipped "logs/$(name_of host1)/nginx/access.log" 300
 
 	# A minute without a leader.
 	on host2 'systemctl stop raftkit@2'
-	on host1 'sed -i /^timeout/d /etc/raftkit/client.conf'
 	add_site host1 blog 82
 	on host1 'nginx -s reload'
 	wait_for on host1 'ss -Hltn sport = :82 | grep .'
