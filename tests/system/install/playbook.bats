@@ -17,6 +17,9 @@ on_site() {
 @test "playbook: it sets up a site, changes nothing the second time, and repairs clients" {
 	on_site <<-'end'
 		UNREACHABLE=cedar play_fails 'No member works'
+		play_fails 'without --limit' --limit raftkit_members
+		sed -i 's|raftkit_logs: \[|&"/var/log/a %b $c/*", |
+			s|raftkit_nightly: .*|raftkit_nightly: cd /; printf %s "done" \| raft-append -k nightly|' site/inventory.yml
 		play -vvv
 		voters_are '1 2 3'
 		[ "$(on ash 'raft-status -J' | grep -cF '"keep":["logs/*=30d,20GiB"]')" -eq 3 ]
@@ -30,6 +33,8 @@ on_site() {
 			on $name 'systemctl is-active raftkit-nightly.timer && systemctl start raftkit-nightly'
 		done
 		[ "$(on web 'raft-dump -k nightly --raw')" = done ]
+		on web 'mkdir "/var/log/a %b \$c" && echo odd >"/var/log/a %b \$c/log" && chmod -R a+rX /var/log/a\ *'
+		on ash 'timeout 600 sh -c "until raft-dump -k \"logs/web/a*\" --raw | grep -x odd; do sleep 1; done"'
 		play_changes_nothing
 
 		# Both certificates of web expire, and the set-up of cedar's shipper was interrupted.
@@ -77,9 +82,13 @@ on_site() {
 		ships cedar healed
 		no_log_has_a_secret
 
-		# Only the client remembers the cluster.
+		# Only one member remembers the cluster, and then only the client.
 		on ash 'raft-snapshot save -o /mnt/backup.snap'
-		for name in ash birch cedar; do rebuild $name; done
+		for name in ash birch; do rebuild $name; done
+		sed -i 's/^\( *\)web:/#&/' site/inventory.yml
+		play_fails 'No member works'
+		sed -i 's/^#\( *web:\)/\1/' site/inventory.yml
+		rebuild cedar
 		play_fails 'No member works'
 		on ash '[ ! -e /var/lib/raftkit ]'
 		on birch 'dpkg -i /var/cache/raftkit/*.deb && raft-setup -q restore --share-key /mnt/backup.snap'

@@ -54,6 +54,10 @@ is_healthy() {
 	host_boot host1
 	wait_for grep /srv/secrets "$HOSTS/host1/var/log/boot-member.service.log"
 	boot_with ca host2
+	# They arrive file by file.
+	mkdir -p "$HOSTS/host1/srv/secrets/ca"
+	cp "$MNT"/ca/*.pem "$HOSTS/host1/srv/secrets/ca"
+	wait_for test -e "$HOSTS/host1/var/lib/raftkit/tls.new/ca-key.pem"
 	give_secret ca host1
 	is_healthy
 	is_private "$HOSTS/host1/var/lib/raftkit/tls"

@@ -9,7 +9,8 @@ all:
         host1:
         host2:
         host3:
-    # Any number, or none.
+    # Any number, or none. A host's name goes into its certificates, so it may have at most
+    # 59 characters, and cannot be an IPv6 address; give that in `ansible_host'.
     raftkit_clients:
       hosts:
         web1:
@@ -24,7 +25,7 @@ all:
       BACKUP_OPTIONS: -z
     # The logs that each host ships. The group adm must be able to read them.
     raftkit_logs: ["/var/log/*.log"]
-    # One host runs this command each night. It must work on all of them.
+    # One host runs these shell commands each night, as root. They must work on all hosts.
     raftkit_nightly: raft-append --print=none -k nightly done
     # Your services that use raftkit, such as workers. They are restarted after an upgrade.
     raftkit_services: []

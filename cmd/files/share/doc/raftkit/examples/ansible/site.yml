@@ -32,14 +32,20 @@
         fail_msg: put the .deb files into {{ playbook_dir }}/packages
         quiet: true
 
+    - name: Check that there are logs to ship
+      ansible.builtin.assert:
+        that: raftkit_logs | length > 0
+        fail_msg: name at least one file or pattern in raftkit_logs
+        quiet: true
+
     # Any member may be down or rebuilt, so ask them all, even with --limit.
     - name: Ask each member for its state
       ansible.builtin.shell: |
         for conf in /etc/raftkit/[0-9]*.conf; do
           [ -e "$conf" ] || continue
-          # raft-setup has finished if the member has a vote and a join line.
-          grep -q '^join' "$conf" && raft-status -q -t 30s --wait=voter="$(basename "$conf" .conf)" &&
-            echo working || echo broken
+          # The last step of `raft-setup new' adds the join line.
+          grep -q '^join' "$conf" || { echo unfinished; exit; }
+          raft-status -q -t 30s --wait=voter="$(basename "$conf" .conf)" && echo working || echo broken
           exit
         done
         ls -d /var/lib/raftkit/[0-9]*/log >/dev/null 2>&1 && echo broken || echo empty
@@ -56,14 +62,14 @@
         answers: "{{ hostvars[ansible_play_hosts[0]].states.results | selectattr('stdout', 'defined') | list }}"
       ansible.builtin.set_fact:
         working: "{{ answers | selectattr('stdout', '==', 'working') | map(attribute='item') | list }}"
-        broken: "{{ answers | selectattr('stdout', '==', 'broken') | map(attribute='item') | list }}"
+        unfinished: "{{ answers | selectattr('stdout', '==', 'unfinished') | map(attribute='item') | list }}"
         empty: "{{ answers | selectattr('stdout', '==', 'empty') | map(attribute='item') | list }}"
 
     # Without a working member, only a first run may go on. If that run was interrupted, it
-    # has left one broken member, and `raft-setup new' continues there.
+    # has left one unfinished member, and `raft-setup new' continues there.
     - name: Choose the member that issues invitations
       ansible.builtin.set_fact:
-        inviter: "{{ (working + broken + groups.raftkit_members) | first }}"
+        inviter: "{{ (working + unfinished + groups.raftkit_members) | first }}"
         is_first_run: "{{ working | length == 0 }}"
         # The apt module cannot upgrade two packages that each need the other's version.
         apt_install: >-
@@ -88,12 +94,13 @@
         - name: Check the members and the clients
           ansible.builtin.assert:
             that:
-              - empty | length + broken | length == groups.raftkit_members | length
-              - broken | length <= 1
-              - inventory_hostname in broken or not client_conf.stat.exists
+              - empty | length + unfinished | length == groups.raftkit_members | length
+              - unfinished | length <= 1
+              - inventory_hostname in unfinished or not client_conf.stat.exists
+              - ansible_limit is not defined
             fail_msg: >-
-              No member works, and this is not a new site. Bring a majority of the members
-              back, or see "Restore a backup" in raft-setup(1).
+              No member works. Bring a majority of the members back, or see "Restore a backup"
+              in raft-setup(1). A new site needs all its members, and a run without --limit.
             quiet: true
 
 # This comes before the upgrade, which needs a healthy cluster.
@@ -306,6 +313,15 @@
       block: *certify
       rescue: *show_error
 
+    # In the unit itself, systemd would give its own meaning to `;', `%' and `$'.
+    - name: Write the nightly job
+      ansible.builtin.copy:
+        dest: /usr/local/sbin/raftkit-nightly
+        content: |
+          #!/bin/sh -e
+          {{ raftkit_nightly }}
+        mode: "700"
+
     - name: Write the units
       ansible.builtin.copy:
         dest: /etc/systemd/system/{{ item.key }}
@@ -315,6 +331,9 @@
       loop_control:
         label: "{{ item.key }}"
       vars:
+        logs: >-
+          {{ [raftkit_logs] | flatten | map('to_json', ensure_ascii=false) | join(' ')
+             | replace('%', '%%') | replace('$', '$$') }}
         units:
           raftkit-ship.service: |
             [Unit]
@@ -324,7 +343,7 @@
             User=raftkit-ship
             SupplementaryGroups=adm
             ExecStart=raft-ship -f --many -k logs/{{ inventory_hostname }} \
-                --state=/var/lib/raftkit-ship/state {{ raftkit_logs | map('quote') | join(' ') }}
+                --state=/var/lib/raftkit-ship/state {{ logs }}
             Restart=always
             RestartSec=5
 
@@ -338,7 +357,7 @@
 
             [Service]
             Type=oneshot
-            ExecStart=raft-once -v -t 2h --every=1d nightly -- {{ raftkit_nightly }}
+            ExecStart=raft-once -v -t 2h --every=1d nightly -- /usr/local/sbin/raftkit-nightly
             KillMode=mixed
           raftkit-nightly.timer: |
             [Timer]
