@@ -162,7 +162,7 @@ kill_unit() { # HOST UNIT
 	# The second host has had no request since before the outage.
 	put_file /usr/local/bin/silent-hosts host3
 	put_file /etc/cron.d/silent-hosts host3
-	prints_nothing cron_runs host3 silent-hosts
+	prints_nothing cron_runs host3 /etc/cron.d/silent-hosts
 	request host1 701 701 81
 	wait_for has_collected host1 701 shop
 	[[ $(on host3 'silent-hosts "50 seconds"') =~ ^$(name_of host2)\ is\ silent\ since\ [^\ ]*$ ]]
