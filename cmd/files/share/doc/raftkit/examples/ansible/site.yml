@@ -43,7 +43,7 @@
       ansible.builtin.shell: |
         for conf in /etc/raftkit/[0-9]*.conf; do
           [ -e "$conf" ] || continue
-          # The last step of `raft-setup new' adds the join line.
+          # A first member gets its join line in the last step of raft-setup.
           grep -q '^join' "$conf" || { echo unfinished; exit; }
           raft-status -q -t 30s --wait=voter="$(basename "$conf" .conf)" && echo working || echo broken
           exit
