@@ -407,7 +407,9 @@ load ../system/operations/on_hosts
 		on host1 'mkdir /srv/small && mount -t tmpfs -o size=20m none /srv/small'
 		on host1 'echo BACKUP_DIR=/srv/small >/etc/raftkit/1.backup && systemctl start raftkit-backup@1'
 		# Only the compressed file has to fit.
-		on host1 'leave 999 && seq -f %010000g 4000 | raft-append --print=none && leave 276'
+		on host1 'leave 999 && seq -f %010000g 4000 | raft-append --print=none'
+		# The member takes more space after that append, and for its first snapshot of it.
+		on host1 'raft-snapshot save -o /srv/settled.snap && rm /srv/settled.snap && leave 276'
 		on host1 'echo BACKUP_OPTIONS=-z >/etc/raftkit/1.backup && systemctl start raftkit-backup@1'
 	end
 }

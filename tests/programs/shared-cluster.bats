@@ -52,7 +52,7 @@ is_near_its_size() {
 }
 
 @test "shared cluster: a flood of logs costs no lock, job or line, and the log returns to its size" {
-	local name round=0 holder consumer
+	local name backup round=0 holder consumer
 	cluster_start 3 "$STEADY --keep=logs/*=30d,20MiB"
 	move_to_disks 520m 540m 560m
 	mkdir backups
@@ -90,5 +90,5 @@ is_near_its_size() {
 	[ "$(xargs <finished)" = 'job1 job2 job3 job4 job5' ]
 	[ "$(wc -l <nights)" = "$round" ]
 	[ "$(raft-dump -q -k audit/deploy --raw | xargs)" = 'deploy1 deploy2 deploy3 deploy4 deploy5' ]
-	raft-snapshot verify backups/*.snap.zst
+	for backup in backups/*.snap.zst; do raft-snapshot inspect --verify "$backup"; done
 }
