@@ -180,6 +180,7 @@ has_all() { # ID LAST
 
 # Wait for the warning about member ID, and run the command that it names.
 follow_advice() { # ID
+	# shellcheck disable=SC2034 # PATIENCE is for wait_for.
 	local advice PATIENCE=60
 	reports_problem "$1" files-lost files_warning
 	run_census 1 raft-status --check

@@ -142,7 +142,7 @@ no_file_has() { # TEXT
 		'logs/*=forever,20GiB'; do
 		raft-node serve -D none --id=1 --print-config "--keep=$value" | grep -F "$value"
 	done
-	for value in 20GiB,30d 30d, 30d,0 30d,1KiB 30d,1d 30d,20GiB,1d 'logs/*=20GiB' 1,5GiB; do
+	for value in 20GiB,30d '30d,' 30d,0 30d,1KiB 30d,1d 30d,20GiB,1d 'logs/*=20GiB' 1,5GiB; do
 		run -2 raft-node serve -D none --id=1 --print-config "--keep=$value"
 	done
 	for value in 10GiB 'a=1d,10GiB'; do
@@ -156,7 +156,7 @@ no_file_has() { # TEXT
 @test "keep: raft-forget passes a queue without jobs, and stops at the first job of another" {
 	local job
 	cluster_start 1
-	put jobs done
+	put jobs 'done'
 	raft-each -k jobs -g idle --drain -- true
 	raft-each -k mail -g mailers --drain -- true
 	seq 1000 | raft-append -k logs/web --print=none

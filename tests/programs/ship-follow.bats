@@ -108,7 +108,7 @@ pause_after_rotation() {
 	kill -CONT "$follower"
 	mv app.log "app.log.$n"
 	echo $((++n)) >app.log
-	wait_for has_shipped "$(seq -s ' ' "$n")"
+	wait_for has_shipped "$(seq -s ' ' "$n")" || return
 	kill -STOP "$follower"
 	holds_file "app.log.$((n - 1))"
 }

@@ -59,8 +59,8 @@ load ship
 }
 
 # Write the variables of a holder of the lock to the file `fence'.
-note_fence() { # [OPTION...]
-	raft-lock "$@" shipper -- sh -c 'export -p | grep RAFT_IF' >fence
+note_fence() {
+	raft-lock shipper -- sh -c 'export -p | grep RAFT_IF' >fence
 }
 
 with_fence() { # COMMAND [ARG...]
