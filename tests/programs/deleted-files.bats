@@ -74,18 +74,21 @@ link_and_move() {
 	copy host/data links -l
 	copy host/data copy
 	wait_for rm -r host/data
+	# shellcheck disable=SC2317 # The test calls it.
 	afterwards() { mv copy host/data; }
 }
 
 prepare_mount_point() {
 	mv host/data old
 	mkdir host/data
+	# shellcheck disable=SC2317 # The test calls it.
 	afterwards() { copy old host/data; }
 }
 
 mount_empty_disk_over_parent() {
 	copy host/data copy
 	mount -t tmpfs empty host
+	# shellcheck disable=SC2317 # The test calls it.
 	afterwards() { copy copy host/data; }
 }
 
