@@ -598,8 +598,7 @@ enum outcome {
 };
 
 static const char *const verdicts[] = {
-	[OUTCOME_COMPRESSING] = "a compression of a file that is "
-				"still there",
+	[OUTCOME_COMPRESSING] = "compressed from a file that still exists",
 	[OUTCOME_COPY] = "a copy of another file",
 	[OUTCOME_BEFORE_STATE] = "it is from before the first run",
 	[OUTCOME_UNREADABLE] = "it cannot be decompressed",
