@@ -12,9 +12,10 @@ ON_DISTRO = sh tests/tools/deps.sh system && sh tests/system/distro/run.sh $(SUI
 check-distro: distro-$(or $(WHO),packages)
 
 # The packages are installed there, and only there. What was built for them is tested.
+# The first test compiles everything, which on a busy machine outlasts the usual limit.
 distro-packages:
 	@$(ON_DISTRO) sh -c 'sh tests/tools/deps.sh build test full deb && \
-		KEEP_NETWORK=1 $(RUN_TESTS) tests/system/distro/packages.bats && \
+		KEEP_NETWORK=1 TEST_SECONDS=1800 $(RUN_TESTS) tests/system/distro/packages.bats && \
 		make check-libraries B=$D/build/plain'
 
 distro-root distro-user distro-container distro-confined: distro-from-$(FROM)
