@@ -127,7 +127,8 @@ CMD_OBJ := $(patsubst %.c,$B/%.o,$(filter-out $(CMD_SRC),\
 	$(wildcard cmd/*.c cmd/*/*.c lib/records/*.c)) \
 	$(patsubst %,lib/base/%.c,crc32c hash journal mem path thread))
 CMD_SH := $(patsubst cmd/%.sh,$B/bin/%,$(wildcard cmd/raft-*.sh))
-MAN := $(wildcard man/*.[1-9])
+# The pages of the manual, such as raft-ship.1, whose source is man/raft-ship.1.md.
+MAN := $(patsubst man/%.md,%,$(wildcard man/*.[1-9].md))
 SO = $B/lib/libraftkit.so.0
 STATIC = $B/lib/libraftkit.a
 
@@ -261,8 +262,12 @@ PYTHON := $(wildcard lib/python/raftkit/*.py) lib/python/raftkit/py.typed
 SHARED := $(shell cd cmd/files && find share lib ! -type d)
 
 # NAME.3:PAGE.3, for each other function that a page of section 3 lists under NAME.
-MAN_LINKS = $(shell awk 'FNR == 1 { page = substr(FILENAME, 5) } /^\.Nd/ { nextfile } \
-	/^\.Nm/ && $$2 ".3" != page { print $$2 ".3:" page }' man/*.3)
+MAN_LINKS = $(shell awk -F '[, ]+' 'FNR == 1 { page = substr(FILENAME, 5, length(FILENAME) - 7) } \
+	FNR >= 5 { for (i = 1; i <= NF && $$i != "-"; i++) if ($$i && $$i ".3" != page) \
+		print $$i ".3:" page; if (i <= NF) nextfile }' man/*.3.md)
+
+# The pages name the installed examples as the Debian packages place them.
+SHARE_IN_PAGES = s|/usr/share|$(PREFIX)/share|
 
 # The dynamic linker finds libraries in /usr/local/lib only through its cache.
 UPDATE_CACHE = $(if $(DESTDIR),,[ "$$(id -u)" -ne 0 ] || \
@@ -270,7 +275,7 @@ UPDATE_CACHE = $(if $(DESTDIR),,[ "$$(id -u)" -ne 0 ] || \
 	echo 'warning: the cache of the dynamic linker was not updated' >&2)
 
 PLACE = install -D -m 644 -t
-install: all
+install: all install-man
 	$(PLACE) $(DESTDIR)$(BINDIR) -m 755 -s --strip-program=$(STRIP) $(CMD_BIN)
 	$(PLACE) $(DESTDIR)$(BINDIR) -m 755 $(CMD_SH)
 	$(PLACE) $(DESTDIR)$(LIBDIR) -m 755 -s --strip-program=$(STRIP) $(SO)
@@ -280,27 +285,38 @@ install: all
 	$(PLACE) $(DESTDIR)$(INCLUDEDIR) $(HEADERS)
 	$(PLACE) $(DESTDIR)$(PYTHONDIR)/raftkit $(PYTHON)
 	echo '__version__ = "$(VERSION)"' >$(DESTDIR)$(PYTHONDIR)/raftkit/_version.py
-	for n in $(subst .,,$(sort $(suffix $(MAN)))); do \
-		$(PLACE) $(DESTDIR)$(MANDIR)/man$$n man/*.$$n || exit; \
-	done
-	for link in $(MAN_LINKS); do \
-		ln -sf $${link#*:} $(DESTDIR)$(MANDIR)/man3/$${link%:*} || exit; \
-	done
-	sed -i 's|/usr/share|$(PREFIX)/share|' $(DESTDIR)$(MANDIR)/man7/raftkit*.7 \
-		$(DESTDIR)$(MANDIR)/man1/raft-setup.1
-	ln -sf ../man7/raftkit.7 $(DESTDIR)$(OVERVIEW)
 	umask 022 && mkdir -p $(DESTDIR)$(PREFIX) && \
 		tar -c -C cmd/files --owner=root:0 --group=root:0 \
 			--mode=u=rwX,go=rX $(SHARED) | \
 		tar -x -C $(DESTDIR)$(PREFIX)
 	$(UPDATE_CACHE)
 
+# The programs work without their manual, so a missing converter only gets a warning.
+install-man:
+	@[ -n '$(DESTDIR)' ] || [ "$$(id -u)" -ne 0 ] || sh tests/tools/deps.sh man || true
+	@if ! command -v "$${LOWDOWN:-lowdown}" >/dev/null; then \
+		echo 'warning: the manual pages need lowdown, and were not installed' >&2; \
+		exit 0; \
+	fi; \
+	set -e; umask 022; \
+	for page in $(MAN); do \
+		dir='$(DESTDIR)$(MANDIR)'/man$${page##*.}; \
+		roff=$$(sh man/roff.sh man/$$page.md '$(VERSION)'); \
+		mkdir -p "$$dir"; \
+		rm -f "$$dir/$$page"; \
+		printf '%s\n' "$$roff" | sed '$(SHARE_IN_PAGES)' >"$$dir/$$page"; \
+	done; \
+	for link in $(MAN_LINKS); do \
+		ln -sf $${link#*:} '$(DESTDIR)$(MANDIR)'/man3/$${link%:*}; \
+	done; \
+	ln -sf ../man7/raftkit.7 '$(DESTDIR)$(OVERVIEW)'
+
 uninstall:
 	rm -f $(patsubst $B/bin/%,$(DESTDIR)$(BINDIR)/%,$(CMD_BIN) $(CMD_SH))
 	rm -f $(addprefix $(DESTDIR)$(LIBDIR)/,libraftkit.so.0 libraftkit.so \
 		libraftkit.a pkgconfig/raftkit.pc) \
 		$(patsubst lib/include/%,$(DESTDIR)$(INCLUDEDIR)/%,$(HEADERS))
-	rm -f $(patsubst man/%,$(DESTDIR)$(MANDIR)/man?/%,$(MAN)) \
+	rm -f $(addprefix $(DESTDIR)$(MANDIR)/man?/,$(MAN)) \
 		$(DESTDIR)$(OVERVIEW)
 	rm -f $(addprefix $(DESTDIR)$(MANDIR)/man3/,$(subst :, ,$(MAN_LINKS)))
 	rm -f $(addprefix $(DESTDIR)$(PREFIX)/,$(SHARED))
@@ -310,7 +326,7 @@ uninstall:
 	$(UPDATE_CACHE)
 
 html:
-	@sh tests/tools/deps.sh html
+	@sh tests/tools/deps.sh man
 	@sh tests/tools/html.sh build/html
 	@echo build/html/index.html
 
@@ -325,7 +341,7 @@ dist:
 # `debian', and puts the packages above it, into build/.
 D = build/deb
 deb:
-	@sh tests/tools/deps.sh build deb
+	@sh tests/tools/deps.sh build man deb
 	rm -rf $D build/*raftkit*_* && mkdir -p $D && cp -r .debian $D/debian
 	ln -s $(addprefix $(CURDIR)/,Makefile README.md cmd lib man tests) $D
 	echo $(COMMIT) >$D/.commit
@@ -335,7 +351,7 @@ deb:
 clean:
 	rm -rf build
 
-.PHONY: all html libraries check demo format install uninstall dist deb \
+.PHONY: all html libraries check demo format install install-man uninstall dist deb \
 	clean always $B/raftkit.pc
 .SECONDARY:
 

@@ -47,7 +47,8 @@ completes_member() {
 	[[ $output == *--tls=*/cluster/tls* ]]
 
 	lib=$(dirname "$(command -v raft-append)")/../lib
-	sed -n '/^#include <raftkit.h>/,/^}/{s/\\e/\\/g;p}' "$sources/man/raftkit.3" >example.c
+	sed '1,/^## DESCRIPTION/d' "$sources/man/raftkit.3.md" |
+		sed -n '/^#include <raftkit.h>/,/^}/p' >example.c
 	${RAFTKIT_CC:-cc} -I"$sources/lib/include" example.c -L"$lib" -lraftkit \
 		-Xlinker -rpath="$lib"
 	./a.out

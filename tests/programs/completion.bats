@@ -189,20 +189,20 @@ becomes() { # SHELL LINES LINES
 # raftkit(7) has those that programs share. Some pages have only the letter.
 @test "completion: every option is on its program's page, and the reverse" {
 	local page program name letter help
-	for page in "$root"/man/raft-*.1; do
-		program=$(basename "$page" .1)
+	for page in "$root"/man/raft-*.1.md; do
+		program=$(basename "$page" .1.md)
 		[ "$program" != raft-cluster ] || continue
 		"$program" --complete - | sed -n 's/^--\([a-z-]*\).*/\1/p' >known
-		sed 's/\\//g' "$page" "$root/man/raftkit.7" >pages
+		cat "$page" "$root/man/raftkit.7.md" >pages
 		help=$("$program" --help=all)
 		while read -r name; do
 			letter=
 			[[ ! $help =~ -(.),\ --${name}[^a-z] ]] || letter=${BASH_REMATCH[1]}
-			grep -qE -e "-$name\>|Fl (. , )*${letter:-$name}\>" pages ||
+			grep -qE -e "--$name\>|[[\`]-${letter:-$name}\>" pages ||
 				{ echo "$page lacks --$name" && return 1; }
 		done <known
-		sed -n 's/\\//g; /^\.It Fl/p' "$page" |
-			grep -oE -e ' -[a-z][a-z-]+' | cut -c 3- >described
+		grep -e '^- `-.*\\$' "$page" |
+			grep -oE -e '`--[a-z][a-z-]+' | cut -c 4- >described
 		[ -s known ]
 		[ -s described ]
 		grep -vxFf known described && return 1

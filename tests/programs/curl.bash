@@ -2,9 +2,9 @@
 
 # Print the examples from the heading FROM up to the heading TO, as the page does.
 examples_between() { # FROM TO
-	sed -n "/^\.S[hs] $1\$/,/^\.S[hs] $2\$/p" \
-		"${BASH_SOURCE[0]%/*}/../../man/raft-http.5" |
-		sed -n '/^\.Bd/,/^\.Ed/{/^\./d;s/\\e/\\/g;p;}'
+	sed -n "/^###* $1\$/,/^###* $2\$/p" \
+		"${BASH_SOURCE[0]%/*}/../../man/raft-http.5.md" |
+		awk '/^```/ { in_code = !in_code; next } in_code'
 }
 
 # Print all but the endless worker as a script for bash. The endless read ends after an

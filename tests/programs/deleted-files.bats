@@ -197,7 +197,7 @@ begin_anew() {
 	raft-cluster kill all
 	rm -r "$RAFT_CLUSTER_DIR"
 	cluster_start 1
-	eval "$(grep '^sort .* saved.ndjson' "$BATS_TEST_DIRNAME/../../man/raftkit-troubleshooting.7")"
+	eval "$(grep '^ *sort .* saved.ndjson' "$BATS_TEST_DIRNAME/../../man/raftkit-troubleshooting.7.md")"
 }
 
 @test "lost files: a sole voter without its history warns, and the advice saves all entries" {

@@ -22,8 +22,8 @@ count_requests() {
 	cluster_start 1
 	seq -f 'cache/%.0f=v' 20000 | raft-append -K= --print=none
 	raft-append -k other v
-	sed -n '/^raft-dump --latest -J/,/^.Ed/{ /^.Ed/!p }' \
-		"$BATS_TEST_DIRNAME/../../man/raft-append.1" | bash -eo pipefail
+	sed -n '/^raft-dump --latest -J/,/^```/{ /^```/!p }' \
+		"$BATS_TEST_DIRNAME/../../man/raft-append.1.md" | bash -eo pipefail
 	[ "$(raft-dump --latest --format=%k)" = other ]
 	[ "$(count_requests)" -lt 1000 ]
 	run -2 raft-append --delete -k 'cache/*'
@@ -77,8 +77,8 @@ count_requests() {
 	cluster_start 1
 	seq 3 | raft-append
 	raft-snapshot save -q -o backup.snap
-	sed -n '/^raft-snapshot extract backup/,/^.Ed/{ /^.Ed/!p }' \
-		"$BATS_TEST_DIRNAME/../../man/raft-snapshot.1" | bash -eo pipefail 2>said
+	sed -n '/^ *raft-snapshot extract backup.snap |/,/^ *```/{ /```/!p }' \
+		"$BATS_TEST_DIRNAME/../../man/raft-snapshot.1.md" | bash -eo pipefail 2>said
 	[ ! -s said ]
 	[ "$(raft-dump --raw | xargs)" = '1 2 3 1 2 3' ]
 	raft-snapshot extract backup.snap | raft-append -J 2>said

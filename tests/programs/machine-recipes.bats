@@ -92,11 +92,11 @@ answers() {
 }
 
 @test "machine-recipes: the manual shows what the files have" {
-	local page=$BATS_TEST_DIRNAME/../../man/raftkit-machine.7 file
-	# Without the indentation of the file; \e is a backslash in the page.
-	awk '/^\.\\" This is in / { file = substr($NF, 1, length($NF) - 1); next }
-		/^\.Ed/ { file = "" }
-		file && !/^\.Bd/ { gsub(/\\e/, "\\"); sub(/^[\t ]+/, ""); print >"shown." file }' "$page"
+	local page=$BATS_TEST_DIRNAME/../../man/raftkit-machine.7.md file
+	# Without the indentation of the file.
+	awk '/^<!-- This is in / { file = $5 }
+		/^```/ { in_code = !in_code; if (!in_code) file = ""; next }
+		in_code && file { sub(/^[\t ]+/, ""); print >"shown." file }' "$page"
 	for file in shown.*; do
 		sed 's/^[\t ]*//' "$recipes/${file#shown.}" >whole
 		grep -Fxvf whole "$file" && return 1
@@ -106,7 +106,7 @@ answers() {
 	[ -e shown.sum.c ]
 	# And all that are there are in the list.
 	for file in "$recipes"/*; do
-		grep -q "^\.It Pa.* ${file##*/}\( \|$\)" "$page"
+		grep -q -e "^- .*\`${file##*/}\`.*\\\\\$" "$page"
 	done
 	# The start that it shows is the whole way.
 	cp "$recipes/kv.pl" .

@@ -15,28 +15,48 @@ setup() {
 }
 
 @test "manual: the guide names every page outside the library's reference, and README's links exist" {
-	for page in man/*.[157]; do
-		name=${page#man/}
+	for page in man/*.[157].md; do
+		name=$(basename "$page" .md)
 		grep -qE "^\\| .*\`(man )?${name%.*}\`" man/README.md
 	done
 	grep -o '](\([^)]*\))' README.md | tr -d ']()' | xargs ls
 }
 
 @test "manual: the overview leads to every page outside the library's reference" {
-	for page in man/*.[157]; do
+	for page in man/*.[157].md; do
 		name=${page#man/}
-		[ "$name" = raftkit.7 ] || grep -x ".It Xr ${name%.*} ${name##*.}" man/raftkit.7
+		[ "$name" = raftkit.7.md ] || grep -e "^- \[[^]]*\]($name)" man/raftkit.7.md
 	done
 }
 
-@test "manual: in HTML, each page is in the index, and each of our references is a link" {
+@test "manual: in HTML, each link leads to a page, and to a heading there" {
+	local file fragment
 	sh tests/tools/html.sh "$BATS_TEST_TMPDIR/html"
-	for page in man/*.[1-9]; do
-		grep -qF "href=\"${page#man/}.html\"" "$BATS_TEST_TMPDIR/html/index.html"
-	done
 	cd "$BATS_TEST_TMPDIR/html"
-	grep -oh 'href="[^"#]*"' ./*.html | cut -d '"' -f 2 | sort -u | grep -v '^http' | xargs ls
-	cat ./*.html | tr -s '\n ' ' ' >../all
-	grep -q '<a class="Xr" >fdatasync(2)' ../all
-	run -1 grep -oE '<a class="Xr" >(raft|rk_)[^<]*' ../all
+	grep -q 'href="raft-each.1.html"' raft-ship.1.html
+	grep -o 'href="[^":]*"' ./*.html | grep -v '"\.\./' |
+		sed -E 's/^(.*):href="#/\1#/; s/^.*:href="//; s/"$//' | sort -u >../links
+	while IFS='#' read -r file fragment; do
+		ls "$file"
+		[ -z "$fragment" ] || grep -q "id=\"$fragment\"" "$file"
+	done <../links
+}
+
+@test "manual: for man(1), an option is a tagged paragraph, and a command can be pasted" {
+	sh man/roff.sh man/raft-ship.1.md 1.2.3 >"$BATS_TEST_TMPDIR/page"
+	cd "$BATS_TEST_TMPDIR"
+	grep -qxF '.TH RAFT-SHIP 1 "" "raftkit 1.2.3"' page
+	grep -A 1 -x .TP page | grep -F '\fB\-\-many\f'
+	grep -F '\(aq/var/log/nginx/*.log\(aq' page
+	run -1 grep -F .md page
+}
+
+@test "manual: lint finds a dead link, and a reference that is no link" {
+	local lint=$PWD/tests/tools/lint/links.py
+	cd "$BATS_TEST_TMPDIR"
+	mkdir man
+	printf '%s\n' '# a(1)' '## Two words' '[ok](#two-words) [b](b.md) [c](a.md#c) raft-x(1)' >man/a.md
+	run -1 python3 -B "$lint" man/a.md
+	[ "${#lines[@]}" -eq 3 ]
+	[[ $output == *'b.md: no such file'*'a.md#c: no such heading'*'raft-x(1) is not a link' ]]
 }

@@ -224,8 +224,8 @@ all_are_counted() {
 	SAFE=1 cluster_start 1 --sign-head=1d
 	metrics 1 | sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' | sort \
 		>"$BATS_TEST_TMPDIR/there"
-	sed -n 's/^\.It Va \(raftkit_[a-z_]*\).*/\1/p' \
-		"$BATS_TEST_DIRNAME/../../man/raftkit-metrics.7" | sort |
+	grep -e '^- `raftkit_' "$BATS_TEST_DIRNAME/../../man/raftkit-metrics.7.md" |
+		grep -o 'raftkit_[a-z_]*' | sort |
 		diff "$BATS_TEST_TMPDIR/there" -
 }
 

@@ -31,10 +31,10 @@ load ../system/operations/on_hosts
 	on_hosts host1 <<-'end'
 		allow_setup host1
 		on host1 'raft-setup -q new'
-		sed -n '/^socket=/,/^.Ed/{ /^.Ed/!p }' "$SOURCES/man/raftkit.7" | sed 's/ -sSN / -sSN -m 1 /' >mnt/example
+		sed -n '/^socket=/,/^```/{ /^```/!p }' "$SOURCES/man/raftkit.7.md" | sed 's/ -sSN / -sSN -m 1 /' >mnt/example
 		on host1 'bash /mnt/example | grep \"data\":\"hi\"'
-		on host1 "$(grep ^curl "$SOURCES/man/raftkit-metrics.7") | grep ^raftkit_term"
-		on host1 "raft-snapshot take && $(sed -n 's|^\(head .*\)DIR|\1/var/lib/raftkit/1|p' "$SOURCES/man/raft-data.5")"
+		on host1 "$(grep ^curl "$SOURCES/man/raftkit-metrics.7.md") | grep ^raftkit_term"
+		on host1 "raft-snapshot take && $(sed -n 's|^\(head .*\)DIR|\1/var/lib/raftkit/1|p' "$SOURCES/man/raft-data.5.md")"
 	end
 }
 

@@ -154,7 +154,7 @@ load helpers
 	cluster_start 1
 	cd "$BATS_TEST_TMPDIR"
 	job=$(sed -n 's|^0 3 \* \* \* root \(.*\)/mnt|\1b|p' \
-		"$BATS_TEST_DIRNAME/../../man/raft-once.1")
+		"$BATS_TEST_DIRNAME/../../man/raft-once.1.md")
 	run -3 sh -c "${job/ backup / first }"
 	[[ $output == *'b: no such directory' ]]
 	mkdir b

@@ -464,9 +464,10 @@ is_past() { # MS
 
 # The example of the manual that has this line, for the cluster of this test.
 example() { # PATTERN
-	awk -v pattern="$1" '/^\.Ed/ && text ~ pattern { printf "%s", text }
-		{ text = /^\.[BE]d/ ? "" : text $0 "\n" }' \
-		"$BATS_TEST_DIRNAME/../../man/raft-once.1" |
+	awk -v pattern="$1" '/^```/ && in_code && text ~ pattern { printf "%s", text }
+		/^```/ { in_code = !in_code }
+		{ text = /^```/ ? "" : text $0 "\n" }' \
+		"$BATS_TEST_DIRNAME/../../man/raft-once.1.md" |
 		sed "s|/mnt|$PWD|; s|/usr/local/bin|$(dirname "$(command -v raft-once)")|"
 }
 

@@ -145,5 +145,5 @@ ran_the_same() {
 @test "readme: it begins a cluster of three hosts as the manual does" {
 	examples '## On three hosts' | grep '^host' >commands
 	grep -q 'raft-setup new' commands
-	sed -n '/^host1# raft-setup new/,/^.Ed/{ /^.Ed/!p }' "$ROOT/man/raft-setup.1" | cmp - commands
+	sed -n '/^host1# raft-setup new/,/^```/{ /^```/!p }' "$ROOT/man/raft-setup.1.md" | cmp - commands
 }

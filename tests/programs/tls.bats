@@ -176,8 +176,8 @@ follows_until_expiry() {
 	printf 'header = "Authorization: Bearer %s"\n' \
 		"$(raft-cert token -q --scope=admin others eve)" >with-token
 	# Each request of the manual, but those that need no right.
-	sed -n 's/^\.It Cm \([A-Z]* [^ ?]*\).*/\1/p' \
-		"$BATS_TEST_DIRNAME/../../man/raft-http.5" | sort -u |
+	grep -e '^- `[A-Z]* /' "$BATS_TEST_DIRNAME/../../man/raft-http.5.md" |
+		grep -oE '[A-Z]+ /[^ ?`A-Z]*' | sort -u |
 		grep -v '/livez\|/v1/join' >requests
 	[ "$(wc -l <requests)" -gt 20 ]
 	while read -r method path; do

@@ -68,13 +68,21 @@ setup() {
 }
 
 @test "install: each function that a page names leads to that page" {
-	for page in "$ROOT"/man/*.3; do
-		names=$(sed -n '/^\.Nd/q; s/^\.Nm \([^ ]*\).*/\1/p' "$page")
+	for page in "$ROOT"/man/*.3.md; do
+		names=$(sed -n '5,/^$/p' "$page" | tr ',\n' '  ' | sed 's/ - .*//')
 		[ -n "$names" ]
 		for name in $names; do
-			cmp "$page" "$MOVED/share/man/man3/$name.3"
+			grep -qi "^\.TH $(basename "$page" .3.md) 3 " "$MOVED/share/man/man3/$name.3"
 		done
 	done
+}
+
+@test "install: without lowdown, all but the manual is installed, with a warning" {
+	LOWDOWN=absent make_here install DESTDIR="$PWD/stage" 2>said
+	grep -q 'warning: the manual pages need lowdown' said
+	[ -x stage/usr/local/bin/raft-node ]
+	[ ! -e stage/usr/local/share/man ]
+	LOWDOWN=false run -2 make_here install DESTDIR="$PWD/stage"
 }
 
 @test "install: with DESTDIR, ldconfig does not run" {

@@ -4,23 +4,16 @@
 
 load examples
 
-# Text of a page without its escapes.
-unescape() {
-	sed 's/\\(aq/'\''/g; s/\\-/-/g; s/\\&//g; s/\\e/\\/g'
-}
-
 # Build the first program in the DESCRIPTION of a page.
 build() { # PAGE
-	sed -n '/^\.Sh DESCRIPTION/,$p' "$ROOT/man/$1.3" |
-		awk '/^#(include|define)/ { on = 1 } on && /^\.Ed/ { exit } on' |
-		unescape >"$1.c"
+	sed -n '/^## DESCRIPTION/,$p' "$ROOT/man/$1.3.md" |
+		awk '/^#(include|define)/ { on = 1 } on && /^```/ { exit } on' >"$1.c"
 	# shellcheck disable=SC2046 # Several options.
 	cc "$1.c" -o "$1" -pthread $(pkg-config --cflags --libs raftkit)
 }
 
 @test "manual: the commands of the tutorial print what it shows" {
-	awk '/^\.Ed/ { on = 0 } /^\$ / { on = 1 } on' "$ROOT/man/raftkit-tutorial.7" |
-		unescape >session
+	awk '/^```/ { on = 0 } /^\$ / { on = 1 } on' "$ROOT/man/raftkit-tutorial.7.md" >session
 	sed -n "s|/usr/share|$ROOT/cmd/files/share|; s/^\$ //p" session >commands
 	grep -v '^\$ ' session >expected
 	# Only the program that is killed may fail.
@@ -32,10 +25,9 @@ build() { # PAGE
 
 @test "manual: the code of the tutorial is that of the examples" {
 	local file
-	unescape <"$ROOT/man/raftkit-tutorial.7" |
-		awk '/^\.\\" This is in / { file = substr($NF, 1, length($NF) - 1); next }
-			/^\.Ed/ { file = "" }
-			file && !/^\.Bd/ { print >"shown." file }'
+	awk '/^<!-- This is in / { file = $5 }
+		/^```/ { in_code = !in_code; if (!in_code) file = ""; next }
+		in_code && file { print >"shown." file }' "$ROOT/man/raftkit-tutorial.7.md"
 	sed -n '/^#include/,$p' "$EXAMPLES/never-twice.c" | diff - shown.never-twice.c
 	[ "$(wc -l <shown.never-twice.c)" -le 30 ]
 	for file in table.c only-one.c store.c; do
@@ -46,8 +38,8 @@ build() { # PAGE
 
 @test "manual: the example of each page works" {
 	local page
-	for page in "$ROOT"/man/*.3; do
-		build "$(basename "$page" .3)"
+	for page in "$ROOT"/man/*.3.md; do
+		build "$(basename "$page" .3.md)"
 	done
 	# Some examples append without a session, which an election would leave in doubt.
 	cluster_start 3 "$STEADY"
@@ -68,8 +60,8 @@ build() { # PAGE
 	# These only have to succeed, as does that of any new page.
 	rm raftkit raftkit-admin rk_client_{open,append,append_keyed,read,key_get} \
 		rk_reader_open
-	for page in "$ROOT"/man/*.3; do
-		page=$(basename "$page" .3)
+	for page in "$ROOT"/man/*.3.md; do
+		page=$(basename "$page" .3.md)
 		[[ ! -e $page || $page =~ rk_serve_machine|rk_client_query ]] ||
 			"./$page" </dev/null
 	done
@@ -101,7 +93,7 @@ build() { # PAGE
 	cat "$ROOT"/lib/include/raftkit*.h | tr '\n' ' ' |
 		grep -oE '(RK_API|RK_CALL) [^;(#]*rk_[a-z_]+\(' |
 		sed -E 's/.*\<(rk_[a-z_]+)\($/\1/' | sort >declared
-	sed -n '/^\.Sh NAME/,/^\.Nd/s/^\.Nm \(rk_[a-z_]*\).*/\1/p' "$ROOT"/man/*.3 | sort >named
+	sed -sn '5,/^$/p' "$ROOT"/man/*.3.md | grep -o '\<rk_[a-z_]*' | sort >named
 	diff declared named
 	grep -qx rk_client_append named
 }

@@ -55,8 +55,8 @@ call() { # FUNCTION
 @test "python: the worker of the manual shares a group with raft-each, and ends with SIGTERM" {
 	local pid
 	cluster_start 1
-	awk '/^\.Sh DESCRIPTION/ { on = 1 } on && /^\.Ed/ { exit } on == 2; on && /^\.Bd/ { on = 2 }' \
-		"$ROOT/man/raftkit-python.7" >worker.py
+	awk '/^## DESCRIPTION/ { on = 1 } on && /^```/ && ++on > 2 { exit } on == 2 && !/^```/' \
+		"$ROOT/man/raftkit-python.7.md" >worker.py
 	[ "$(wc -l <worker.py)" -le 10 ]
 	raft-append -k names ann
 	[ "$(raft-each -g greeters -k names --drain -- cat)" = ann ]

@@ -47,8 +47,8 @@ compose() { # ARG...
 # Run the Nth example of the manual page.
 as_printed() { # N
 	local commands
-	commands=$(awk -v n="$1" '/^\.Ed/ { on = 0 } on; /^\.Bd/ { on = ++seen == n }' \
-		"$ROOT/man/raftkit-containers.7")
+	commands=$(awk -v n="$1" '/^```/ { fences++; next } fences == 2 * n - 1' \
+		"$ROOT/man/raftkit-containers.7.md")
 	[ -n "$commands" ]
 	sh -exc "$commands" </dev/null 3>&- 2>&1 | without_noise
 }

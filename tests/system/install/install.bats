@@ -143,7 +143,7 @@ setup() {
 @test "install: a service may have a low port and a socket, as the manual says" {
 	[ "$SYSTEM" = systemd ] || skip "there is no systemd"
 	on_installed host1 <<-'end'
-		sed -n 's/^\.Dl //p' "$SOURCES/man/raftkit-operations.7" >mnt/more.conf
+		sed -n '/^\[Service\]/,/^UMask=/p' "$SOURCES/man/raftkit-operations.7.md" >mnt/more.conf
 		on host1 'printf "%s = %s\n" new-cluster yes insecure yes \
 				listen 0.0.0.0:443,unix:/run/raftkit/1 >/etc/raftkit/1.conf
 			install -D -t /etc/systemd/system/raftkit@1.service.d /mnt/more.conf

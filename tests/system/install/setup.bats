@@ -35,7 +35,7 @@ setup() {
 		[ "$(on laptop 'wc -l <~ann/.config/raftkit/members')" -eq 3 ]
 
 		# The manual's nightly job is silent, and a user's unit stops before the member.
-		sed -n '/^PATH=\/usr/,/^0 3 /p' "$SOURCES/man/raft-once.1" >mnt/job
+		sed -n '/^PATH=\/usr/,/^0 3 /p' "$SOURCES/man/raft-once.1.md" >mnt/job
 		mail=$(cron_runs beta /mnt/job 2>&1)
 		[ -z "$mail" ]
 		on beta 'raft-snapshot inspect --verify /mnt/raft-*.snap'

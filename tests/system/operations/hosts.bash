@@ -82,19 +82,18 @@ lose() { # NAME
 	on "$1" 'rm -rf /var/lib/raftkit/* /var/lib/enabled /etc/raftkit/*'
 }
 
-PAGES=("$SOURCES"/man/raftkit-{operations,witness}.7 "$SOURCES/tests/system/operations/by-hand.7")
+PAGES=("$SOURCES"/man/raftkit-{operations,witness}.7.md "$SOURCES/tests/system/operations/by-hand.md")
 
 # The commands of one section of these pages, or of its Nth block, each with its prompt,
 # ended by NUL. It names the files in SHARE, as the installed page does.
 commands_of() { # SECTION [N]
 	awk -v section="$1" -v wanted="${2:-0}" -v share="${SHARE:-/usr/local/share}" '
-		/^\.S[sh]/ { in_section = substr($0, 5) == section }
-		/^\.Bd/ { in_block = 1; block += in_section; next }
-		/^\.Ed/ { in_block = 0 }
+		/^```/ { in_block = !in_block; block += in_block && in_section; next }
+		!in_block && sub(/^#+ /, "") { in_section = $0 == section }
 		!in_section || !in_block { next }
 		wanted && block != wanted { next }
 		/^[a-z0-9]+# / && n++ { printf "%c", 0 }
-		{ gsub(/\\e/, "\\"); gsub("/usr/share", share); print }
+		{ gsub("/usr/share", share); print }
 		END { if (n) printf "%c", 0 }' "${PAGES[@]}"
 }
 
@@ -126,7 +125,7 @@ pass_invitations() {
 
 # The first block of a section of raft-setup(1).
 commands_of_setup() { # SECTION
-	local PAGES=("$SOURCES/man/raft-setup.1")
+	local PAGES=("$SOURCES/man/raft-setup.1.md")
 	commands_of "$1" 1 | pass_invitations
 }
 

@@ -23,8 +23,13 @@ done
 # The Python module, and the tests that compare versions, take the version from this line.
 sed -i "s/^#define RK_VERSION_NUMBER .*/$(grep '^#define RK_VERSION_NUMBER ' lib/include/raftkit.h)/" \
 	"$tree/lib/include/raftkit.h"
-# A test demands that this page lists exactly the metrics of a member.
-cp man/raftkit-metrics.7 "$tree/man"
+# A test demands that this page lists exactly the metrics of a member. It reads them as mdoc,
+# the source of the pages up to 0.6.0.
+cp man/raftkit-metrics.7.md "$tree/man"
+{
+	grep '^curl' man/raftkit-metrics.7.md
+	grep -e '^- `raftkit_' man/raftkit-metrics.7.md | grep -o 'raftkit_[a-z_]*' | sed 's/^/.It Va /'
+} >"$tree/man/raftkit-metrics.7"
 cp -R "$build/bin" "$build/raftkit.pc" "$build/needed.so" "$there"
 cp -P "$build"/lib/libraftkit.* "$there/lib"
 cp "$build/tests/core-drive" "$there/tests" # It contains the core.

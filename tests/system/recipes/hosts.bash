@@ -247,17 +247,20 @@ teardown() {
 page_block() { # TEXT PATH
 	TEXT=$1 awk -v section="$RECIPE" -v path="$2" -v names="${NAMES[*]:1}" '
 		BEGIN { split(names, name) }
-		/^\.S[sh]/ { sub(/\\&/, ""); in_section = substr($0, 5) == section }
+		!in_block && sub(/^#+ /, "") { in_section = $0 == section }
+		/^```/ { in_block = !in_block }
 		!in_section { next }
-		/^\.Pa \// { last_path = $2 }
-		/^\.Bd/ { in_block = 1; text = ""; next }
-		/^\.Ed/ {
+		!in_block && !/^```/ {
+			for (rest = $0; match(rest, /`\/[^` ]*`/); rest = substr(rest, RSTART + RLENGTH))
+				last_path = substr(rest, RSTART + 1, RLENGTH - 2)
+		}
+		/^```/ && in_block { text = ""; next }
+		/^```/ {
 			found = path ? path == last_path : index(text, ENVIRON["TEXT"])
 			if (found) exit
-			in_block = 0; last_path = ""
+			last_path = ""
 		}
 		in_block {
-			gsub(/\\&/, ""); gsub(/\\\(aq/, "\047"); gsub(/\\e/, "\\")
 			gsub("/usr/share", "/usr/local/share")
 			prompt = match($0, /^host[1-5]# /) ? substr($0, 1, RLENGTH) : ""
 			$0 = substr($0, length(prompt) + 1)
@@ -265,7 +268,7 @@ page_block() { # TEXT PATH
 			text = text prompt $0 "\n"
 		}
 		END { if (found) printf "%s", text; exit !found }
-	' "$SOURCES/man/raftkit-recipes.7" || {
+	' "$SOURCES/man/raftkit-recipes.7.md" || {
 		printf '%s: no block for %s\n' "$RECIPE" "$1$2" >&2
 		return 1
 	}

@@ -204,7 +204,7 @@ has_rows() { # FILE
 	wait_for on host1 'journalctl | grep line-50'
 	sleep 2
 	zone=NIGHT+$(date -u +%T) # There it is midnight.
-	example=$(sed -n '/^journalctl/,/^.Ed/{ /^.Ed/!p }' "$SOURCES/man/raft-append.1")
+	example=$(sed -n '/^journalctl/,/^```/{ /^```/!p }' "$SOURCES/man/raft-append.1.md")
 	for _ in 1 2; do
 		on host1 "set -o pipefail; export TZ=$zone; $example"
 	done

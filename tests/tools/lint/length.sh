@@ -1,13 +1,12 @@
 #!/bin/sh
-# length.sh - name functions, files and pages of programs that are long
+# length.sh - name functions and files that are long
 #
 # That is no fault: think whether a reader is better off with two.
 set -eu
 
-git ls-files '*.c' '*.h' '*.sh' 'man/*.1' | while read -r file; do
+git ls-files '*.c' '*.h' '*.sh' | while read -r file; do
 	[ -e "$file" ] || continue
 	case $file in
-	*.1) most=200 ;;
 	*.sh) most=300 ;;
 	*) most=800 ;;
 	esac

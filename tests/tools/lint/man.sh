@@ -1,27 +1,23 @@
 #!/bin/sh
-# man.sh - mandoc finds nothing in any page, none is too wide
+# man.sh - each page of the manual converts cleanly, is found by whatis, and fits 80 columns
 set -eu
 
-pages=$(git ls-files 'man/*.[1-9]')
-[ -n "$pages" ] || exit 0
-# shellcheck disable=SC2086 # A list of files.
-mandoc -T lint -W warning $pages
+export LC_ALL=C.UTF-8
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
 
-for page in $pages; do
-	if wide=$(mandoc -T utf8 -O width=78 "$page" |
-		LC_ALL=C.UTF-8 sed 's/.\x08//g' |
-		LC_ALL=C.UTF-8 grep -E '^.{81}'); then
-		printf '%s: wider than 80 columns:\n%s\n' "$page" "$wide"
-		exit 1
-	fi
-	if grep -q '^\.TS' "$page" && [ "$(head -n 1 "$page")" != "'\\\" t" ]; then
-		printf '%s: its first line must ask man(1) to run tbl\n' "$page"
-		exit 1
-	fi
-	# Of a text that is longer than its column groff puts each word on a
-	# line of its own.
-	if grep -n '^\.Bl -column' "$page"; then
-		printf '%s: use .Bl -tag, which fits any width\n' "$page"
-		exit 1
-	fi
-done
+check() { # FILE
+	page=$(basename "$1" .md)
+	[ "$(head -n 1 "$1")" = "# ${page%.*}(${page##*.})" ] || echo 'line 1 is not the title'
+	sh man/roff.sh "$1" 1 >"$work/$page" || echo 'it cannot be converted'
+	lexgrog "$work/$page" | grep -qF ": \"${page%.*} - " || echo 'whatis does not find its name'
+	# groff's warnings are findings, too.
+	groff -k -t -man -ww -Tutf8 -P-cbou "$work/$page" >"$work/text"
+	grep -E '^.{81}' "$work/text" | sed 's/^ */wider than 80 columns: /'
+	grep -E '\]\(|\*\*[A-Za-z][^*]*\*\*|\*[A-Z]+\*|^ *(```|#{2,3} [A-Z])' "$work/text" |
+		sed 's/^ */markup in the text: /'
+}
+
+for file in ${1+"$@"} $([ $# -gt 0 ] || git ls-files 'man/*.[1-9].md'); do
+	check "$file" 2>&1 | sed "s|^|$file: |"
+done | awk '1; END { exit NR > 0 }'

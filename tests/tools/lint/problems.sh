@@ -7,6 +7,6 @@ for kind in ${kinds:?}; do
 	grep -qE "^	+reports_problem( [^ ]+ $kind( |\$)|\\(n, \"$kind\")" \
 		tests/programs/*.bats tests/unit/report/*.c ||
 		printf '%s: no test calls reports_problem for it\n' "$kind"
-	grep -qxF ".It Cm $kind" man/raftkit-troubleshooting.7 ||
+	grep -qxF -e "- \`$kind\`\\" man/raftkit-troubleshooting.7.md ||
 		printf '%s: is not in raftkit-troubleshooting(7)\n' "$kind"
 done | awk '1; END { exit NR > 0 }'
