@@ -446,6 +446,31 @@ report_missing(const struct dump *d, const char *source, struct rk_error *err)
 			 "no such entry at index %" PRId64, d->what.from);
 }
 
+/* If `-k logs` has found nothing, and a key such as logs/web1 exists, tell a
+ * user at a terminal how to select that key. */
+static void
+suggest_prefix(const struct dump *d, const char *source)
+{
+	const char *key = d->keys.key;
+	char prefix[RK_KEY_BYTES + sizeof "/*"];
+	struct dump probe = {.cmd = d->cmd,
+			     .keys = {.key = prefix, .latest = true},
+			     .is_probe = true,
+			     .what = {.level = d->what.level}};
+	struct rk_error ignored;
+
+	if (key == NULL || strchr(key, '*') != NULL || d->cmd.quiet ||
+	    !isatty(STDERR_FILENO))
+		return;
+	snprintf(prefix, sizeof prefix, "%s/*", key);
+	probe.cmd.quiet = true;
+	if (read_source(&probe, source, &ignored) == RK_OK && probe.count > 0)
+		cmd_note(&d->cmd,
+			 "-k %s selects only that key; for the keys below it, "
+			 "use -k '%s'",
+			 key, prefix);
+}
+
 /* ---- --meta: the metadata of files ---- */
 
 /* Print a field of the JSON object, or a line if the value is known. */
@@ -725,7 +750,7 @@ static const struct cmd_option options[] = {
 	 "only this author; alice includes alice@HOST"},
 	{OPTION_SINCE, "since", "T",
 	 "accepted at or after T: 2026-11-23T07:12:13Z, @1795417933, "
-	 "yesterday, today, or 10m for ten minutes ago"},
+	 "yesterday, today, 15:48, or 10m for ten minutes ago"},
 	{OPTION_UNTIL, "until", "T", "accepted at or before T"},
 	{'y', "type", "data|noop|configuration|gone|delete,...",
 	 "only these types; gone: erased; delete: a deleted key"},
@@ -921,6 +946,8 @@ run(struct dump *d, char **sources, struct rk_error *err)
 	rc = read_source(d, sources[0], err);
 	if (rc)
 		return rc;
+	if (d->count == 0 && !d->what.follow)
+		suggest_prefix(d, sources[0]);
 	if (d->mode == OPTION_STATS)
 		stats_print(&d->cmd, &d->stats);
 	else if (d->single && d->count == 0 &&

@@ -131,7 +131,8 @@ uint64_t cmd_count(const struct cmd *c, const char *what, const char *text,
 uint64_t cmd_duration_ms(const struct cmd *c, const char *what,
 			 const char *text);
 /* Read a time, and return Unix time in ms: `2026-11-23T07:12:13Z`,
- * `@1795417933`, `yesterday`, `today`, or a duration before now. */
+ * `@1795417933`, `yesterday`, `today`, `yesterday 15:48`, `15:48` for today,
+ * or a duration before now. */
 uint64_t cmd_time_ms(const struct cmd *c, const char *what, const char *text);
 /* Read a time to come, and return Unix time in ms: a date, Unix time, `now`,
  * `tomorrow 03:00`, or `03:00` for the next time that the clock shows this. */

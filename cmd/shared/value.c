@@ -67,32 +67,6 @@ parse_day(const char *text, time_t now, uint64_t *time_ms)
 	return true;
 }
 
-uint64_t
-cmd_time_ms(const struct cmd *c, const char *what, const char *text)
-{
-	uint64_t time_ms, ago_ms, now_ms = cmd_unix_ms();
-	char ago[64], *end;
-
-	if (strcmp(text, "now") == 0)
-		return now_ms;
-	if (parse_date(text, &time_ms) || parse_unix(text, &time_ms) ||
-	    parse_day(text, (time_t)(now_ms / 1000), &time_ms))
-		return time_ms;
-	if (!isdigit((unsigned char)*text) || strpbrk(text, "-:") != NULL)
-		cmd_usage(c,
-			  "%s: '%s' is not a time like 2026-11-23, '2026-11-23 "
-			  "22:00', "
-			  "2026-11-23T07:12:13Z, @1795417933, yesterday, "
-			  "today, or 10m for ten minutes ago",
-			  what, text);
-	snprintf(ago, sizeof ago, "%s", text);
-	end = strstr(ago, " ago");
-	if (end != NULL && end[strlen(" ago")] == '\0')
-		*end = '\0';
-	ago_ms = cmd_duration_ms(c, what, ago);
-	return ago_ms < now_ms ? now_ms - ago_ms : 1;
-}
-
 /* Read a time of day, which may be empty, on the day `days` after today. With a
  * zone, the day is that of the zone. */
 static bool
@@ -117,6 +91,48 @@ parse_time_of_day(const char *text, int days, uint64_t *time_ms)
 	snprintf(date, sizeof date, "%04d-%02d-%02d%s%.64s", tm.tm_year + 1900,
 		 tm.tm_mon + 1, tm.tm_mday, *text != '\0' ? " " : "", text);
 	return parse_date(date, time_ms);
+}
+
+/* Read `15:48`, `today 15:48` or `yesterday 15:48`. Without the colon, a
+ * number is a duration. */
+static bool
+parse_recent_time(const char *text, uint64_t *time_ms)
+{
+	const bool is_yesterday =
+		strncmp(text, "yesterday ", strlen("yesterday ")) == 0;
+
+	if (is_yesterday || strncmp(text, "today ", strlen("today ")) == 0)
+		text = strchr(text, ' ');
+	return strchr(text, ':') != NULL &&
+	       parse_time_of_day(text + strspn(text, " "),
+				 is_yesterday ? -1 : 0, time_ms);
+}
+
+uint64_t
+cmd_time_ms(const struct cmd *c, const char *what, const char *text)
+{
+	uint64_t time_ms, ago_ms, now_ms = cmd_unix_ms();
+	char ago[64], *end;
+
+	if (strcmp(text, "now") == 0)
+		return now_ms;
+	if (parse_date(text, &time_ms) || parse_unix(text, &time_ms) ||
+	    parse_day(text, (time_t)(now_ms / 1000), &time_ms) ||
+	    parse_recent_time(text, &time_ms))
+		return time_ms;
+	if (!isdigit((unsigned char)*text) || strpbrk(text, "-:") != NULL)
+		cmd_usage(c,
+			  "%s: '%s' is not a time like 2026-11-23, '2026-11-23 "
+			  "22:00', 22:00, "
+			  "2026-11-23T07:12:13Z, @1795417933, yesterday, "
+			  "today, or 10m for ten minutes ago",
+			  what, text);
+	snprintf(ago, sizeof ago, "%s", text);
+	end = strstr(ago, " ago");
+	if (end != NULL && end[strlen(" ago")] == '\0')
+		*end = '\0';
+	ago_ms = cmd_duration_ms(c, what, ago);
+	return ago_ms < now_ms ? now_ms - ago_ms : 1;
 }
 
 /* Read `today` or `tomorrow`, which a time of day may follow. */

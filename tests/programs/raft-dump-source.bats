@@ -37,6 +37,45 @@ now() {
 	[[ $stderr == *"'lately' is not a time like"*yesterday* ]]
 }
 
+@test "raft-dump: a time of day means today, unless it follows the word yesterday" {
+	local time
+	cluster_start 1
+	raft-append --print=none a b
+	TZ=NOON$(date -u +%-H | awk '{ print $1 - 12 }')
+	export TZ
+	for time in 11:00 9:30:15 'today 11:00' 'yesterday 14:00'; do
+		[ "$(raft-dump --raw --since="$time" | xargs)" = 'a b' ]
+		prints_nothing raft-dump --raw --until="$time"
+		[ "$(raft-forget -n -J --before="$time" | jq .changed)" = false ]
+	done
+	for time in 14:00 'today 14:00'; do
+		prints_nothing raft-dump --raw --since="$time"
+		run -2 raft-forget -n --before="$time"
+		[[ $output == *'is in the future'* ]]
+	done
+	for time in 25:00 'today 11' 'today:00' 'tomorrow 11:00'; do
+		run -2 raft-dump --since="$time"
+	done
+	# A number alone is still a count of seconds, not an hour.
+	sleep 1.1
+	prints_nothing raft-dump --raw --since=1
+}
+
+@test "raft-dump: on a terminal, a key that only begins other keys gets a hint" {
+	local options
+	cluster_start 1
+	raft-append --print=none -k logs/web1 line
+	for options in '' --latest '-n 5' "$dir/1"; do
+		run script -qec "raft-dump -k logs $options" /dev/null </dev/null
+		[[ $output == *"-k 'logs/*'"* ]]
+	done
+	prints_nothing raft-dump -k logs 2>&1
+	for options in '-k log' '-k logs -q' "-k 'other/*'"; do
+		run -0 script -qec "raft-dump --raw $options" /dev/null </dev/null
+		[[ $output != *"/*'"* ]]
+	done
+}
+
 @test "raft-dump: --since and --until select by time, from anywhere" {
 	cluster_start 1
 	raft-append --print=none a b
