@@ -67,6 +67,20 @@ find_meant(const char *at, const char *end, const char *typed)
 	return meant;
 }
 
+/* Whether `typed` can hardly be another word than `name`, which it misspells:
+ * it needs one edit, or has only letters of that name. --start is no such slip
+ * for --stale. */
+static bool
+is_slip(const char *typed, const char *name)
+{
+	const size_t len = strspn(name, NAME_LETTERS);
+	char letters[NAME_BYTES];
+
+	snprintf(letters, sizeof letters, "%.*s", (int)len, name);
+	return edit_distance(typed, name, len) == 1 ||
+	       typed[strspn(typed, letters)] == '\0';
+}
+
 /* The next line that is not indented. */
 static const char *
 next_line(const char *at)
@@ -102,13 +116,14 @@ guess_explain(FILE *to, const char *help, const char *option)
 		last = next_paragraph(last);
 	if (strncmp(option, "--", 2) == 0)
 		meant = find_meant(second, last, option + 2);
-	if (meant != NULL) {
-		fprintf(to, "; did you mean --%.*s?\n",
+	if (meant != NULL)
+		fprintf(to, "; did you mean --%.*s?",
 			(int)strspn(meant, NAME_LETTERS), meant);
-	} else if (journal_prefix(STDERR_FILENO, LOG_ERR)[0] != '\0') {
-		fputc('\n', to); /* Each line would be an error of its own. */
-	} else {
-		fputc('\n', to);
+	fputc('\n', to);
+	if (meant != NULL && is_slip(option + 2, meant))
+		return;
+	/* In the journal, each line would be an error of its own. */
+	if (journal_prefix(STDERR_FILENO, LOG_ERR)[0] == '\0') {
 		print_part(to, help, next_line(help));
 		if (second < last && second[strspn(second, " ")] != '-')
 			print_part(to, second, next_paragraph(second) - 1);

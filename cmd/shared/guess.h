@@ -10,8 +10,8 @@
 #include <stdio.h>
 
 /* Finish the message about a wrong command line. If `option` is a misspelling,
- * name the right one. Otherwise print the usage lines, the commands and the
- * examples. */
+ * name the right one. Unless that guess is all but certain, also print the
+ * usage lines, the commands and the examples. */
 void guess_explain(FILE *to, const char *help, const char *option);
 
 #endif /* SHARED_GUESS_H */

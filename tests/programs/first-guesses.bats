@@ -68,6 +68,12 @@ teardown() {
 	[[ $output != *'did you mean'* ]]
 }
 
+@test "guesses: a suggestion that may be another word comes with the usage" {
+	run -2 raft-dump --start=3
+	[[ ${lines[0]} == *'did you mean --stale?' ]]
+	[[ $output == *'[-i '* ]]
+}
+
 programs() {
 	basename -a "$RAFTKIT_BIN"/raft-*
 }
