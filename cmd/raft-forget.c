@@ -293,8 +293,8 @@ enum {
 static const struct cmd_option options[] = {
 	{OPTION_BEFORE, "before", "INDEX|TIME",
 	 "forget the entries before this index or time: 2026-11-23, "
-	 "2026-11-23T07:12:13Z, @1795417933, yesterday, today, or 2h for two "
-	 "hours ago"},
+	 "2026-11-23T07:12:13Z, @1795417933, yesterday, today, 15:48, or 2h "
+	 "for two hours ago"},
 	{OPTION_KEEP, "keep", "SIZE|AGE",
 	 "forget all but the newest 10GiB, or entries older than 30d"},
 	{OPTION_ERASE, "erase", NULL,

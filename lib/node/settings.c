@@ -163,7 +163,7 @@ static const struct row rows[] = {
 	{"sync", KIND_SYNC, "full", 0, 1,
 	 "full, or off: a power cut loses entries", 0},
 	{"compression", KIND_FLAG, "yes", 0, 1,
-	 "compress entries and snapshots on narrow links", AT(compression)},
+	 "compress entries and snapshots on slow links", AT(compression)},
 };
 
 /* The raft-node of 0.3.0 makes an option of each setting that is listed, and
