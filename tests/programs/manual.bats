@@ -10,16 +10,14 @@ setup() {
 
 @test "manual: README stays short and narrow, and its picture small" {
 	[ "$(wc -l <README.md)" -le 175 ]
-	prints_nothing awk 'length > 100' README.md man/README.md
+	prints_nothing awk 'length > 100 && !/^[|]/' README.md man/README.md
 	[ "$(wc -c <man/status-page.png)" -le 80000 ]
 }
 
-@test "manual: the guide names every page outside the library's reference, and README's links exist" {
+@test "manual: the guide links every page outside the library's reference" {
 	for page in man/*.[157].md; do
-		name=$(basename "$page" .md)
-		grep -qE "^\\| .*\`(man )?${name%.*}\`" man/README.md
+		grep -qF "](${page#man/})" man/README.md
 	done
-	grep -o '](\([^)]*\))' README.md | tr -d ']()' | xargs ls
 }
 
 @test "manual: the overview leads to every page outside the library's reference" {

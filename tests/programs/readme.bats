@@ -126,20 +126,21 @@ ran_the_same() {
 	# A block of code begins with the name of its file.
 	awk '/^```./ { getline; file = $2 } /^```$/ { file = "" } file { print >file }' \
 		"$ROOT/man/README.md"
-	sessions man/README.md >session
-	print_session
-	diff <(grep -v '^\$ ' session) printed.log
+	python3 -B "$BATS_TEST_DIRNAME/session.py" --guide "$ROOT/man/README.md" 3>&-
 }
 
 @test "guide: the check for failed jobs is silent only if the group has none" {
 	local check
-	check=$(sessions man/README.md | sed -n '/--failed/s/^\$ //p')
+	check=$(sed -n '/--failed -J/s/^\$ //p' "$ROOT/man/README.md")
 	cluster_start 1
 	# The query fails, as the group does not exist. Most scripts lack pipefail.
 	[ -n "$(sh -c "$check")" ]
 	raft-append -k jobs one
 	raft-each -k jobs -g count --drain -- true
 	prints_nothing sh -c "$check"
+	raft-append -k jobs two
+	raft-each -k jobs -g count --drain -- false
+	[ -n "$(sh -c "$check")" ]
 }
 
 @test "readme: it begins a cluster of three hosts as the manual does" {

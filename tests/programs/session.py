@@ -1,10 +1,11 @@
 """Run the sessions in the section EXAMPLES of a manual page, and compare their output.
 
-usage: session.py PAGE
+usage: session.py [--guide] FILE
 
 A session is a block of code that begins with `$ `. A command goes on in the next line if it ends
 with a backslash or a pipe. All sessions of a page run in one shell, on a terminal of 80 columns,
-and no command may fail. Standard error counts as output.
+and no command may fail. Standard error counts as output. With --guide, the sessions of all sections
+run, and standard error is left out, because an election among three members may add messages.
 
 What differs from run to run is not compared: see VARYING. Nor is the number of blanks. In the
 shown output, `...` stands for any text within a line, or on a line of its own for any lines.
@@ -23,7 +24,7 @@ SEPARATOR = "=== end of command ==="
 VARYING = re.compile(r"""
     \d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?Z?)?  # a date, with its time
   | \d{8}T\d{6}(?:\.\d+)?Z                                   # the same in a file's name
-  | (?<![\d.])\d\d:\d\d(?::\d\d)?                            # a time of day
+  | (?:(?:to|yester)day\ )?(?<![\d.])\d\d:\d\d(?::\d\d)?     # a time of day
   | \b\d+(?:\.\d+)?\ ?(?:ms|s)\b                             # a short duration
   | (?<=pid\ )\d+ | (?<=127\.0\.0\.1:)\d+                    # a process, a port
   | \b[0-9a-f]{16,}\b                                        # an id or a hash
@@ -36,10 +37,9 @@ class Command:
     shown: str = ""
 
 
-def commands_of(page: str) -> list[Command]:
-    section = page.partition("\n## EXAMPLES\n")[2].partition("\n## ")[0]
+def commands_of(text: str) -> list[Command]:
     commands: list[Command] = []
-    for block in re.findall(r"^```\w*\n(.*?)^```$", section, re.MULTILINE | re.DOTALL):
+    for block in re.findall(r"^```\w*\n(.*?)^```$", text, re.MULTILINE | re.DOTALL):
         if not block.startswith("$ "):
             continue
         for line in block.splitlines(keepends=True):
@@ -79,10 +79,15 @@ def run(commands: list[Command]) -> list[str]:
 
 
 def main() -> int:
-    commands = commands_of(Path(sys.argv[1]).read_text(encoding="utf-8"))
+    is_guide = sys.argv[1] == "--guide"
+    text = Path(sys.argv[-1]).read_text(encoding="utf-8")
+    examples = text.partition("\n## EXAMPLES\n")[2].partition("\n## ")[0]
+    commands = commands_of(text if is_guide else examples)
     if not commands:
-        print("the page has no session under EXAMPLES")
+        print("there is no session")
         return 1
+    if is_guide:
+        commands.insert(0, Command("exec 2>messages.log\n"))
     outputs = run(commands)
     wrong = [(command, printed) for command, printed in zip(commands, outputs[:-1])
              if not matches(command.shown, printed)]
