@@ -446,21 +446,23 @@ report_missing(const struct dump *d, const char *source, struct rk_error *err)
 			 "no such entry at index %" PRId64, d->what.from);
 }
 
-/* If `-k logs` has found nothing, and a key such as logs/web1 exists, tell a
- * user at a terminal how to select that key. */
+/* If `-k logs` has found nothing, but the keys below it have entries that the
+ * other options select, tell a user at a terminal. The search ends at the first
+ * entry. With --latest it would fetch all values first, so there is none. */
 static void
 suggest_prefix(const struct dump *d, const char *source)
 {
 	const char *key = d->keys.key;
 	char prefix[RK_KEY_BYTES + sizeof "/*"];
 	struct dump probe = {.cmd = d->cmd,
-			     .keys = {.key = prefix, .latest = true},
-			     .is_probe = true,
-			     .what = {.level = d->what.level}};
+			     .what = d->what,
+			     .keys = {.key = prefix},
+			     .by = d->by,
+			     .is_probe = true};
 	struct rk_error ignored;
 
-	if (key == NULL || strchr(key, '*') != NULL || d->cmd.quiet ||
-	    !isatty(STDERR_FILENO))
+	if (key == NULL || strchr(key, '*') != NULL || d->keys.latest ||
+	    d->cmd.quiet || !isatty(STDERR_FILENO))
 		return;
 	snprintf(prefix, sizeof prefix, "%s/*", key);
 	probe.cmd.quiet = true;

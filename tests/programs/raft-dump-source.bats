@@ -65,15 +65,19 @@ now() {
 	local options
 	cluster_start 1
 	raft-append --print=none -k logs/web1 line
-	for options in '' --latest '-n 5' "$dir/1"; do
+	for options in '' --since=1h '-n 5' "$dir/1"; do
 		run script -qec "raft-dump -k logs $options" /dev/null </dev/null
 		[[ $output == *"-k 'logs/*'"* ]]
 	done
 	prints_nothing raft-dump -k logs 2>&1
-	for options in '-k log' '-k logs -q' "-k 'other/*'"; do
+	# Nor if the advised command would print nothing either.
+	for options in '-k log' '-k logs -q' "-k 'other/*'" '-k logs --until=1h'; do
 		run -0 script -qec "raft-dump --raw $options" /dev/null </dev/null
 		[[ $output != *"/*'"* ]]
 	done
+	# This has an error of its own, and a search would fetch all values below the key.
+	run -3 script -qec 'raft-dump --latest -k logs' /dev/null </dev/null
+	[[ $output != *"/*'"* ]]
 }
 
 @test "raft-dump: --since and --until select by time, from anywhere" {
