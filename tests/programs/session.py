@@ -68,12 +68,14 @@ def run(commands: list[Command]) -> list[str]:
     """Return the output of each command that has succeeded, and then the rest of the output."""
     script = Path(os.environ["BATS_TEST_TMPDIR"], "session.sh")
     script.write_text("".join(f"{c.text}echo '{SEPARATOR}'\n" for c in commands) + "wait\n")
+    # Tables hide the columns that do not fit, so a longer host name gets more room.
+    width = 80 + max(0, len(socket.gethostname()) - len(SHOWN_HOST))
     printed = subprocess.run(
-        ["script", "-qec", f"stty cols 80 -onlcr; bash -eo pipefail {script}", "/dev/null"],
+        ["script", "-qec", f"stty cols {width} -onlcr; bash -eo pipefail {script}", "/dev/null"],
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, check=False,
         env={**os.environ, "SHELL": "/bin/sh", "NO_COLOR": "1"}).stdout.decode()
     # A line of progress is overwritten, so only what follows its last CR stays on the screen.
-    printed = re.sub(r".*\r|\x1b\[K", "", printed)
+    printed = re.sub(r".*\r|\x1b\[[JK]", "", printed)
     printed = re.sub(rf"(?<![\w/.-]){re.escape(socket.gethostname())}\b", SHOWN_HOST, printed)
     return printed.split(SEPARATOR + "\n")
 
