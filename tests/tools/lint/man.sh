@@ -9,6 +9,10 @@ trap 'rm -rf "$work"' EXIT
 check() { # FILE
 	page=$(basename "$1" .md)
 	[ "$(head -n 1 "$1")" = "# ${page%.*}(${page##*.})" ] || echo 'line 1 is not the title'
+	# To lowdown, a line of a paragraph that begins with "0. " is the start of a list.
+	awk '/^ *```/ { in_code = !in_code }
+		!in_code && /^ *[0-9]+\. / && before != "" && !in_list { print NR ": looks like a list" }
+		{ before = $0; in_list = $0 != "" && (in_list || /^1\. /) }' "$1"
 	sh man/roff.sh "$1" 1 >"$work/$page" || echo 'it cannot be converted'
 	lexgrog "$work/$page" | grep -qF ": \"${page%.*} - " || echo 'whatis does not find its name'
 	# groff's warnings are findings, too.
