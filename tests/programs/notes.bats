@@ -86,12 +86,12 @@ on_terminal() { # COMMAND
 	is_silent raft-lock --timeout=60 name true
 }
 
-@test "notes: one date for --since and --until, or a time of day alone, is explained" {
+@test "notes: one date for --since and --until, or an impossible time, is explained" {
 	run -0 raft-dump --since=2026-01-01 --until=2026-01-01
 	[[ $output == *'a date alone means 00:00'* ]]
 	is_silent raft-dump --since=2026-01-01 --until=2026-01-02
-	run -2 raft-dump --since=22:00
-	[[ ${lines[0]} == *"is not a time like"*"'2026-11-23 22:00'"* ]]
+	run -2 raft-dump --since=25:00
+	[[ ${lines[0]} == *"is not a time like"*"'2026-11-23 22:00', 22:00"* ]]
 }
 
 @test "notes: a huge entry and an invalid key are refused with the right cause" {
