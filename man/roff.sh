@@ -14,6 +14,7 @@ page=$(basename "$file" .md)
 # Drop the title, which goes into the header, and raise the other headings by one level.
 # Reduce each link to its text.
 flatten() {
+	# shellcheck disable=SC2016 # The backquotes are Markdown's.
 	expand -t 4 "$file" | sed -E '1d
 		/^ *```/,/^ *```/b
 		s/^##/#/
