@@ -30,10 +30,9 @@ LONGEST = $(foreach name,raft-each-leases cluster-full cluster-transfer cluster-
 	half-alive operations-recover machine-faults raft-bench raft-each-queue raft-lock-lost \
 	interface cluster-membership raft-node-check session log-repair progress torn-write \
 	raft-once time-limits lock-waiters cluster-snapshot raft-append raft-member \
-	raft-lock-kept cluster-failover invitations,$(filter %/$(name).bats,$(TESTS))) \
+	raft-lock-kept cluster-failover,$(filter %/$(name).bats,$(TESTS))) \
 	$(foreach name,keep_older keep_keys outbound_name client_read client_hang \
-		server_recover_fault leases log_fault log_random log_recovery segment_damage \
-		snapshot_fault,$(filter %/test_$(name),$(TESTS))) \
+		server_recover_fault,$(filter %/test_$(name),$(TESTS))) \
 	$(filter %/http-abuse %/model-call,$(TESTS))
 
 # Unit tests and tools take from archives what they need: so they reach what is

@@ -112,9 +112,7 @@ def run_all(command: list[str], names: list[str], most: int) -> Iterator[Job]:
         while waiting or running:
             if waiting and len(running) < most and has_room(len(running)):
                 running.append(Job(command, waiting.popleft()))
-            # Otherwise the many short files at the end would begin only one for each poll.
-            if not waiting or len(running) >= min(most, JOBS_LEAST):
-                time.sleep(POLL_S)
+            time.sleep(POLL_S)
             for job in [job for job in running if job.has_ended()]:
                 running.remove(job)
                 yield job
