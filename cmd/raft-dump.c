@@ -448,7 +448,8 @@ report_missing(const struct dump *d, const char *source, struct rk_error *err)
 
 /* If `-k logs` has found nothing, but the keys below it have entries that the
  * other options select, tell a user at a terminal. The search ends at the first
- * entry. With --latest it would fetch all values first, so there is none. */
+ * entry. --latest gets no hint, because its search would first download all
+ * values below the key. */
 static void
 suggest_prefix(const struct dump *d, const char *source)
 {

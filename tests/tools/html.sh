@@ -6,7 +6,6 @@ dir=$1
 rm -rf "$dir"
 mkdir -p "$dir"
 cp "$(dirname "$0")/html.css" "$dir/style.css"
-cp man/*.png "$dir"
 
 render() { # FILE
 	sed -E 's/\]\(([^()/]*)\.md([#)])/](\1.html\2/g' "$1" |

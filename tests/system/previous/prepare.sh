@@ -25,7 +25,6 @@ sed -i "s/^#define RK_VERSION_NUMBER .*/$(grep '^#define RK_VERSION_NUMBER ' lib
 	"$tree/lib/include/raftkit.h"
 # A test demands that this page lists exactly the metrics of a member. It reads them as mdoc,
 # the source of the pages up to 0.6.0.
-cp man/raftkit-metrics.7.md "$tree/man"
 {
 	grep '^curl' man/raftkit-metrics.7.md
 	grep -e '^- `raftkit_' man/raftkit-metrics.7.md | grep -o 'raftkit_[a-z_]*' | sed 's/^/.It Va /'
