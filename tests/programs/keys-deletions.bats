@@ -22,6 +22,7 @@ count_requests() {
 	cluster_start 1
 	seq -f 'cache/%.0f=v' 20000 | raft-append -K= --print=none
 	raft-append -k other v
+	# shellcheck disable=SC2016 # The backquotes are Markdown's.
 	sed -n '/^raft-dump --latest -J/,/^```/{ /^```/!p }' \
 		"$BATS_TEST_DIRNAME/../../man/raft-append.1.md" | bash -eo pipefail
 	[ "$(raft-dump --latest --format=%k)" = other ]
@@ -77,6 +78,7 @@ count_requests() {
 	cluster_start 1
 	seq 3 | raft-append
 	raft-snapshot save -q -o backup.snap
+	# shellcheck disable=SC2016 # The backquotes are Markdown's.
 	sed -n '/^ *raft-snapshot extract backup.snap |/,/^ *```/{ /```/!p }' \
 		"$BATS_TEST_DIRNAME/../../man/raft-snapshot.1.md" | bash -eo pipefail 2>said
 	[ ! -s said ]

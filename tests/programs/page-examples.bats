@@ -20,6 +20,7 @@ page_works() { # PROGRAM
 	local session
 	cd "$BATS_TEST_TMPDIR"
 	for session in '0:$ seq 3\n1\n...' '1:$ seq 3\n1\n2' '1:$ echo a b\na c...' '1:$ false'; do
+		# shellcheck disable=SC2016 # The backquotes are Markdown's.
 		printf '\n## EXAMPLES\n```\n%b\n```\n' "${session#?:}" >page
 		run "-${session%%:*}" python3 -B "$BATS_TEST_DIRNAME/session.py" page
 	done

@@ -146,5 +146,6 @@ ran_the_same() {
 @test "readme: it begins a cluster of three hosts as the manual does" {
 	examples '## On three hosts' | grep '^host' >commands
 	grep -q 'raft-setup new' commands
+	# shellcheck disable=SC2016 # The backquotes are Markdown's.
 	sed -n '/^host1# raft-setup new/,/^```/{ /^```/!p }' "$ROOT/man/raft-setup.1.md" | cmp - commands
 }
