@@ -351,18 +351,30 @@ log_enroll(struct log *l, struct rk_error *err)
 }
 
 /* One run with --cluster-id must move all logs to that cluster, and not only
- * those that have a new line. */
-static void
-adopt_given_cluster(struct log *l)
+ * those that have a new line. The id may be mistyped, so it is recorded only
+ * after that cluster has answered a request. */
+static enum rk_code
+adopt_given_cluster(struct log *l, struct rk_error *err)
 {
 	struct channel *ch = &l->shipping->channel;
+	uint64_t ignored;
+	enum rk_code rc;
 
 	if (!l->shipping->has_many || !ch->is_cluster_given ||
 	    l->state.cluster[0] == '\0')
-		return;
+		return RK_OK;
 	channel_connect(ch, "");
+	if (strcmp(l->state.cluster, rk_client_cluster(ch->client)) == 0)
+		return RK_OK;
+	rc = rk_client_last_seq(ch->client, l->state.next.session, &ignored,
+				err);
+	ch->is_denied = rc == RK_DENIED;
+	/* These two codes are answers about the session. */
+	if (rc && rc != RK_ABSENT && rc != RK_REJECTED)
+		return rc;
 	snprintf(l->state.cluster, sizeof l->state.cluster, "%s",
 		 rk_client_cluster(ch->client));
+	return RK_OK;
 }
 
 static enum rk_code
@@ -376,9 +388,8 @@ send_all(struct log *l, struct rk_error *err)
 	s->has_more = false;
 	if (s->is_stuck)
 		send_check_resend(s);
-	if (send_pending(s, err))
+	if (send_pending(s, err) || adopt_given_cluster(l, err))
 		return err->code;
-	adopt_given_cluster(l);
 	snprintf(l->state.key, sizeof l->state.key, "%s", l->key);
 	for (;;) {
 		const uint64_t before = s->done_bytes;

@@ -241,7 +241,8 @@ is_other_candidate(const struct search *s, const char *path, const char *other)
 
 /* Whether `path` leads through a link to another path that was found. Behind a
  * link to a directory, both paths would share one state. A link to a file keeps
- * a state that it already has. */
+ * a state that it already has. A link to one of its own rotated files, such as
+ * app.log to app-2027-01-03.log, is no alias: that file is no log. */
 static bool
 is_alias(const struct search *s, const char *path)
 {
@@ -252,6 +253,7 @@ is_alias(const struct search *s, const char *path)
 		return true;
 	return realpath(path, other.text) != NULL &&
 	       is_other_candidate(s, path, other.text) &&
+	       !fileset_is_rotated_name(path, other.text) &&
 	       !state_exists(s->all->shipping->base, path);
 }
 

@@ -249,6 +249,15 @@ holds_state_of() { # NAME
 	log_has quiet.log 3
 }
 
+@test "raft-ship --many --cluster-id: a mistyped id is refused, and not recorded" {
+	echo 1 >quiet.log
+	many '*.log'
+	run -8 many --cluster-id=0123456789abcdef '*.log'
+	echo 2 >>quiet.log
+	many '*.log'
+	log_has quiet.log '1 2'
+}
+
 # Rotate as logrotate does with `create' and `compress'.
 compress_log() { # FILE
 	mv "$1" "$1.1"
@@ -315,6 +324,23 @@ compress_log() { # FILE
 	log_has v1/z.log '1 3'
 	log_has v2/z.log 2
 	[ "$(entry_count)" = 3 ]
+}
+
+# rotatelogs -L and cronolog keep such a link.
+@test "raft-ship --many: a link to a file with a dated name is the log of those files" {
+	local form
+	for form in app-%s.log web.log.%s; do
+		local link=${form/[-.]%s/} first=${form/\%s/20270103} second=${form/\%s/20270104}
+		echo 1 >"$first"
+		ln -s "$first" "$link"
+		many '*.log*'
+		echo 2 >>"$first"
+		echo 3 >"$second"
+		ln -sf "$second" "$link"
+		many '*.log*'
+		log_has "$link" '1 2 3'
+	done
+	[ "$(entry_count)" = 6 ]
 }
 
 @test "raft-ship --many: a sparse file without data is not read" {
