@@ -248,6 +248,9 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	local leader follower own id client scope
 	begin
 	diff <(routes | sort) <(requests | cut -d ' ' -f 1,2 | sort -u)
+	# A member refuses this route until it has noticed the CA's key in its directory.
+	wait_for gets 400 member-1 -d '{}' "$leader/v1/issued"
+	wait_for gets 400 member-1 -d '{}' "$follower/v1/issued"
 	for id in 1 2; do
 		while read -r -a client; do
 			try "$id" "${client[@]}"

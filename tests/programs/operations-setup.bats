@@ -307,11 +307,13 @@ load ../system/operations/on_hosts
 @test "setup: the timer fails rather than take a member's margin" {
 	on_hosts host1 <<-'end'
 		allow_setup host1
-		on host1 'mount -o remount,size=1g /var/lib && raft-setup -q new && systemctl start raftkit-backup@1'
+		# mount would repeat the option uid=, whose user is unknown in a user's namespace.
+		on host1 'resize() { mount --options-mode=ignore -o "remount,size=$1" /var/lib; }'
+		on host1 'resize 1g && raft-setup -q new && systemctl start raftkit-backup@1'
 		on host1 'b=/var/lib/raftkit/backup && ls $b >/srv/before'
 		on host1 'head -c 9000000 /dev/urandom | base64 -w 10000 | raft-append --print=none'
 		# Make the disk so large that so many MiB are free.
-		on host1 'leave() { mount -o remount,size=$(($(df -m --output=used /var/lib | tail -n 1) + $1))m /var/lib; }'
+		on host1 'leave() { resize $(($(df -m --output=used /var/lib | tail -n 1) + $1))m; }'
 		# The backup begins above the margin, or below it.
 		for free in 260 200; do
 			for option in '' -z; do
