@@ -121,12 +121,15 @@ ran_the_same() {
 }
 
 @test "guide: the sessions print what they show, one after the other in one shell" {
+	# The python3 of provide_library may preload a sanitizer, which no other program may inherit.
+	local python
+	python=$(command -v python3)
 	export RAFT_CLUSTER_DIR=$PWD/raft-cluster
 	provide_library
 	# A block of code begins with the name of its file.
 	awk '/^```./ { getline; file = $2 } /^```$/ { file = "" } file { print >file }' \
 		"$ROOT/man/README.md"
-	python3 -B "$BATS_TEST_DIRNAME/session.py" --guide "$ROOT/man/README.md" 3>&-
+	"$python" -B "$BATS_TEST_DIRNAME/session.py" --guide "$ROOT/man/README.md" 3>&-
 }
 
 @test "guide: the check for failed jobs is silent only if the group has none" {
