@@ -57,11 +57,14 @@ forget_and_say() { # TEXT [OPTION...]
 }
 
 @test "raft-forget: entries before an index go, once" {
-	cluster_start 3 "$STEADY"
-	seq 100 | raft-append --print=none
-	run -0 raft-forget --dry-run --before=51
-	[[ $output == "would forget 50 entries, "*" KiB; the first one is 51" ]]
-	run -0 raft-forget --before=51
+	forgetting() {
+		cluster_start 3 "$STEADY"
+		seq 100 | raft-append --print=none
+		run -0 raft-forget --dry-run --before=51
+		[[ $output == "would forget 50 entries, "*" KiB; the first one is 51" ]]
+		run -0 raft-forget --before=51
+	}
+	report_of forgetting
 	[[ $output == "forgot 50 entries, "*" KiB; the first one is 51" ]]
 	for index in 1 50 51; do
 		run -0 raft-forget --before=$index

@@ -30,8 +30,12 @@ changes() {
 
 @test "raft-member: what is done already is not done again" {
 	local before
-	cluster_start 3 "$STEADY"
-	[ "$(raft-member remove 3)" = "quorum 2 of 3 -> 2 of 2" ]
+	removing() {
+		cluster_start 3 "$STEADY"
+		run -0 --separate-stderr raft-member remove 3
+	}
+	report_of removing
+	[ "$output" = "quorum 2 of 3 -> 2 of 2" ]
 	before=$(changes)
 	[ "$(raft-member remove 3)" = \
 		"quorum 2 of 2 -> 2 of 2 (it is so already)" ]
@@ -45,8 +49,11 @@ changes() {
 }
 
 @test "raft-member: set moves from any set to any set of known members" {
-	cluster_start 5 "$STEADY"
-	run -0 raft-member set "1=$(url_of 1)" "2=$(url_of 2)"
+	shrinking() {
+		cluster_start 5 "$STEADY"
+		run -0 raft-member set "1=$(url_of 1)" "2=$(url_of 2)"
+	}
+	report_of shrinking
 	[ "$output" = "quorum 3 of 5 -> 2 of 2" ]
 	run -7 --separate-stderr raft-member set "3=$(url_of 3)" \
 		"4=$(url_of 4)" "5=$(url_of 5)"
