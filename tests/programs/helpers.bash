@@ -259,8 +259,8 @@ takes_less_than() { # MEGABYTES PATH
 
 # Call the function SCENE, which starts a cluster and ends with the `run' of a change, and
 # leave the report of that change in $output. If a member stalls, the client repeats its
-# request, and may report that there was nothing left to do. SCENE is then called again
-# with a new cluster, at most twice.
+# request, and may report that there was nothing left to do, or exit 1 if it cannot print
+# that. SCENE is then called again with a new cluster, at most twice.
 report_of() { # SCENE
 	local try nothing='it is so already|nothing more to forget|nothing to erase'
 	for try in 1 2 3; do
@@ -269,7 +269,7 @@ report_of() { # SCENE
 			rm -r "$RAFT_CLUSTER_DIR"
 		fi
 		"$1"
-		[[ $output =~ $nothing ]] || break
+		[[ $output =~ $nothing || $status = 1 ]] || break
 	done
 }
 

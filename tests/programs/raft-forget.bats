@@ -74,7 +74,16 @@ forget_and_say() { # TEXT [OPTION...]
 	run -3 raft-dump -i 50
 	run -3 --separate-stderr raft-forget --before=1000
 	[[ $stderr == *"there is no entry 1000"* ]]
-	run -6 --separate-stderr sh -c 'raft-forget --before=52 >/dev/full'
+}
+
+@test "raft-forget: a result that cannot be printed exits 6" {
+	forgetting_to_a_full_device() {
+		cluster_start 3 "$STEADY"
+		seq 100 | raft-append --print=none
+		run --separate-stderr sh -c 'raft-forget --before=52 >/dev/full'
+	}
+	report_of forgetting_to_a_full_device
+	[ "$status" -eq 6 ]
 	[[ $stderr == *"the entries are forgotten"* ]]
 }
 

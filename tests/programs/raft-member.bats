@@ -44,7 +44,15 @@ changes() {
 	raft-member add 1 "$(url_of 1)"
 	[ "$(changes)" = "$before" ]
 	run -1 sh -c 'raft-member remove 3 >/dev/full'
-	run -6 --separate-stderr sh -c 'raft-member remove 2 >/dev/full'
+}
+
+@test "raft-member: a change that cannot be printed exits 6" {
+	removing_to_a_full_device() {
+		cluster_start 3 "$STEADY"
+		run --separate-stderr sh -c 'raft-member remove 2 >/dev/full'
+	}
+	report_of removing_to_a_full_device
+	[ "$status" -eq 6 ]
 	[[ $stderr == *"the change is made" ]]
 }
 
