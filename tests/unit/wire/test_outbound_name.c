@@ -22,7 +22,6 @@
 #include "fake_server.h"
 #include "wire/outbound.h"
 
-#define SLOW_MS   300
 #define SILENT_MS 20000
 
 /* As a heartbeat does, which is often. */
@@ -40,6 +39,7 @@ static struct {
 	atomic_bool is_dead;    /* The server is silent for any name. */
 	atomic_bool is_moved;   /* moving.test has its second address. */
 	atomic_bool is_known;   /* new.test is. */
+	atomic_bool is_held;    /* The answer for slow.test must wait. */
 	atomic_bool is_misused; /* libcurl has asked. */
 	atomic_bool is_direct;  /* The calls are those of a client. */
 } names;
@@ -63,8 +63,8 @@ look_up(const char *name, const char *service, const struct addrinfo *hints,
 	}
 	if (strcmp(name, "new.test") == 0 && !names.is_known)
 		return EAI_NONAME;
-	if (strcmp(name, "slow.test") == 0)
-		poll(NULL, 0, SLOW_MS);
+	while (strcmp(name, "slow.test") == 0 && names.is_held)
+		poll(NULL, 0, 10);
 	if (strcmp(name, "moving.test") == 0 && !names.is_moved)
 		return real("127.0.0.2", service, hints, result);
 	if (strcmp(name, "several.test") != 0)
@@ -266,6 +266,8 @@ name_is_looked_up_once_for_all_who_ask_meanwhile(void **state)
 	close_outbound(out);
 }
 
+/* The last call has ample time, because a call that runs out of time while it
+ * connects causes another lookup. */
 static void
 name_found_after_the_deadline_serves_the_next(void **state)
 {
@@ -276,7 +278,12 @@ name_found_after_the_deadline_serves_the_next(void **state)
 
 	(void)state;
 	name_url(s, "slow.test", url);
-	begin_many(out, url, SLOW_MS, &r);
+	names.is_held = true;
+	begin_many(out, url, 300, &r);
+	names.is_held = false;
+	assert_string_equal(r.why, "timed out while resolving the host's name");
+	await_lookups();
+	r.deadline_ms = 60000;
 	call_until_answered(out, url, true, &r);
 	assert_int_equal(names.asked, 1);
 	close_outbound(out);
