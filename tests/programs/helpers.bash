@@ -294,17 +294,21 @@ is_kind() { # ID KIND
 }
 
 # A port of 127.0.0.1 on which nobody listens, and nobody will: this test has not got it
-# before, and it belongs to no member that is down.
+# before, it belongs to no member that is down, and raft-cluster draws from another range.
 free_port() {
-	local port first=20000 count=12000 given=$BATS_FILE_TMPDIR/ports${BATS_TEST_NUMBER-}
+	local port first=10000 count=10000 given=$BATS_FILE_TMPDIR/ports${BATS_TEST_NUMBER-}
 	# See tests/tools/ports/shuf.
 	[ -z "${TEST_PORTS-}" ] || first=$((TEST_PORTS + 200)) count=100
-	while port=$((first + RANDOM % count)); do
-		! grep -qsw "$port" "$given" "$RAFT_CLUSTER_DIR/members" ||
-			continue
-		[ -n "$(ss -Hltn "sport = :$port")" ] || break
-	done
-	printf '%s\n' "$port" >>"$given"
+	# shellcheck disable=SC2094 # The lock is on the file that is read.
+	{
+		flock 8 || return
+		while port=$((first + RANDOM % count)); do
+			! grep -qsw "$port" "$given" "$RAFT_CLUSTER_DIR/members" ||
+				continue
+			[ -n "$(ss -Hltn "sport = :$port")" ] || break
+		done
+		printf '%s\n' "$port" >&8
+	} 8>>"$given"
 	printf '%s\n' "$port"
 }
 

@@ -112,6 +112,35 @@ run_scripts() { # STATUS SCRIPT...
 	done <got
 }
 
+# Run a command so many times at once.
+at_once() { # COUNT COMMAND...
+	local pids=() pid
+	while [ "${#pids[@]}" -lt "$1" ]; do
+		"${@:2}" 3>&- &
+		pids+=("$!")
+	done
+	for pid in "${pids[@]}"; do
+		wait "$pid"
+	done
+}
+
+@test "ports: free_port gives none that raft-cluster may draw before it is in use" {
+	local lowest
+	lowest=$(sed -n 's/.*shuf -n 1 -i \([0-9]*\)-.*/\1/p' \
+		"$BATS_TEST_DIRNAME/../../cmd/raft-cluster.sh")
+	TEST_PORTS='' at_once 20 free_port >got
+	[ "$(wc -l <got)" -eq 20 ]
+	[ "$(sort -n got | tail -n 1)" -lt "$lowest" ]
+}
+
+@test "ports: callers at the same moment get different ports" {
+	TEST_PORTS=${TEST_PORTS:-10000} at_once 50 free_port >got
+	[ "$(sort -u got | wc -l)" -eq 50 ]
+	TEST_PORTS=10000 TEST_PORTS_USED=used \
+		at_once 10 "$BATS_TEST_DIRNAME/../tools/ports/shuf" -n 1 -i 20000-32000 >got
+	[ "$(sort -u got | wc -l)" -eq 10 ]
+}
+
 # Write a test file that loads the helpers.
 write_bats() { # FILE LINE...
 	mkdir -p "$(dirname "$1")"
