@@ -285,6 +285,9 @@ struct client_request {
 	/* A gateway's own reply counts as RK_DENIED, unless it reports an
 	 * outage. That ends the call if the other endpoints are absent. */
 	bool may_be_blocked;
+	/* The call only seeks an endpoint that answers: any reply ends it with
+	 * RK_OK, unless the reply reports an outage. */
+	bool takes_any_reply;
 	uint64_t wait_ms; /* How long the member may hold the request. */
 	/* How long a member may be silent, if longer than CLIENT_ATTEMPT_MS. */
 	uint64_t attempt_ms;

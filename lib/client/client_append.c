@@ -615,7 +615,7 @@ find_member(struct client *c, struct client_deadline *deadline,
 	const struct client_request request = {.path = "/v1/log?limit=0",
 					       .nothing_done =
 						       "nothing was appended",
-					       .may_be_blocked = true};
+					       .takes_any_reply = true};
 	struct rk_error why;
 	enum rk_code rc;
 

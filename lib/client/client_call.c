@@ -166,6 +166,13 @@ is_from_stranger(const struct client *c)
 	       (status / 100 == 2 || !problem_is_any(client_body(c)));
 }
 
+/* 501 only means that a gateway does not pass the method on. */
+static bool
+is_outage(int status)
+{
+	return status >= 500 && status != 501;
+}
+
 /* A reply from a stranger (is_from_stranger()) says nothing about the data: the
  * endpoint counts as unreachable. But with a 2xx or a 5xx, the request may have
  * been passed on. */
@@ -185,7 +192,7 @@ after_stranger(struct tries *t, const struct attempt *a)
 		failure_report_doubt(t, q);
 		return q->is_fenced ? STEP_NEXT : STEP_FAIL;
 	}
-	e->has_denied = q->may_be_blocked && (status < 500 || status == 501);
+	e->has_denied = q->may_be_blocked && !is_outage(status);
 	/* Keep what a member has said. */
 	if (t->last.code == RK_NO_LEADER || t->last.code == RK_DENIED)
 		return STEP_NEXT;
@@ -292,6 +299,8 @@ after_attempt(struct tries *t, const struct attempt *a)
 	c->was_reached = true;
 	c->endpoints[c->at].why[0] = '\0';
 	c->endpoints[c->at].cause = CAUSE_OTHER;
+	if (a->request->takes_any_reply && !is_outage(c->reply.status))
+		return STEP_DONE;
 	if (is_from_stranger(c)) {
 		(void)has_moved(c); /* For the next attempt. */
 		return after_stranger(t, a);

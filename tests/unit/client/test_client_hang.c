@@ -267,6 +267,21 @@ append_without_session_needs_no_right_to_read(void **state)
 	stop(&p);
 }
 
+static void
+append_without_session_stays_with_a_member_that_denies_only_reads(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	start(&p, 10000);
+	p.first.denies_reads = true;
+	p.second.hangs = true;
+	assert_int_equal(append(&p, NULL), RK_OK);
+	assert_int_equal(p.first.appends, 1);
+	assert_int_equal(p.second.appends, 0);
+	stop(&p);
+}
+
 /* A socket that takes no more connections, as of a host that drops packets. */
 static void
 append_without_session_goes_elsewhere_if_none_of_it_was_sent(void **state)
@@ -472,6 +487,8 @@ main(void)
 		cmocka_unit_test(
 			append_without_session_avoids_a_member_that_hangs_from_the_start),
 		cmocka_unit_test(append_without_session_needs_no_right_to_read),
+		cmocka_unit_test(
+			append_without_session_stays_with_a_member_that_denies_only_reads),
 		cmocka_unit_test(
 			append_without_session_goes_elsewhere_if_none_of_it_was_sent),
 		cmocka_unit_test(
