@@ -461,7 +461,10 @@ print_all(const struct cmd *c, const struct work *w)
 		cmd_note(c, "there are no jobs, queues or locks");
 	if (!c->json)
 		causes_note(c, w);
-	if (w->summary.truncated && !c->json)
+	if (w->is_partial)
+		cmd_warn(c, "there are too many rows to check all; some that "
+			    "need attention may be missing");
+	else if (w->summary.truncated && !c->json)
 		cmd_warn(c, "there are too many rows to show all; those that "
 			    "need attention were preferred");
 	return count_troubles(w) > 0 ? RK_FAILED : RK_OK;

@@ -136,6 +136,21 @@ put_records() { # PREFIX COUNT DATA
 	[[ $output == 'RAFT UNKNOWN - '*'(too many rows to check all)' ]]
 }
 
+@test "causes: --work warns if newer records may hide a failed job, with -J too" {
+	local finished='done web1 status=0 try=1 since=2026-01-01T03:00:00.000Z' form
+	run -3 raft-once backup -- sh -c 'exit 3'
+	put_records @once/n 1001 "$finished"
+	run -1 --separate-stderr raft-status --work
+	[[ $stderr == *'those that need attention were preferred'* ]]
+	run -1 --separate-stderr raft-status --work -J
+	[ -z "$stderr" ]
+	put_records @once/n 16384 "$finished"
+	for form in '' -J; do
+		run -0 --separate-stderr raft-status --work $form
+		[[ $stderr == *'too many rows to check all; some that need attention may be missing' ]]
+	done
+}
+
 @test "causes: a client that may not read a job's record does not get its message" {
 	local as_other
 	raft-cluster kill all
