@@ -74,13 +74,27 @@ count_requests() {
 	raft-dump -J -y delete | holds -s 'map(.by) == ["app", "app"]'
 }
 
+# Run the commands of raft-snapshot(1) that copy the entries of backup.snap.
+copy_backup() {
+	# shellcheck disable=SC2016 # The backquotes are Markdown's.
+	sed -n '/^ *raft-dump -J -y data,delete backup.snap/,/^ *```/{ /```/!p }' \
+		"$BATS_TEST_DIRNAME/../../man/raft-snapshot.1.md" | bash -o pipefail
+}
+
+@test "extract: the manual's commands copy nothing from a damaged backup" {
+	cluster_start 1
+	raft-append 'pay 200'
+	raft-snapshot save -q -o intact.snap
+	LC_ALL=C sed 's/pay 200/pay 900/' intact.snap >backup.snap
+	run -9 copy_backup
+	[ "$(raft-dump --raw)" = 'pay 200' ]
+}
+
 @test "extract: raft-append -J warns of a cluster's own records, and the manual leaves them out" {
 	cluster_start 1
 	seq 3 | raft-append
 	raft-snapshot save -q -o backup.snap
-	# shellcheck disable=SC2016 # The backquotes are Markdown's.
-	sed -n '/^ *raft-dump -J -y data,delete backup.snap/,/^ *```/{ /```/!p }' \
-		"$BATS_TEST_DIRNAME/../../man/raft-snapshot.1.md" | bash -eo pipefail 2>said
+	copy_backup 2>said
 	[ ! -s said ]
 	[ "$(raft-dump --raw | xargs)" = '1 2 3 1 2 3' ]
 	raft-snapshot extract backup.snap | raft-append -J 2>said
