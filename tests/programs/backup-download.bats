@@ -298,7 +298,8 @@ saves_like_leader() {
 	run -9 raft-snapshot restore old.snap -D new --id=1 --members=1=127.0.0.1:7401
 	[[ $output == *'is incomplete'* ]]
 	[ ! -e new ]
-	[ "$(data old.snap | tail -n 1)" = 1000 ]
+	run -9 --separate-stderr raft-dump --raw old.snap
+	[[ ${lines[-1]} == 1000 && $stderr == *'is incomplete'* ]]
 
 	# A directory needs the log behind such a snapshot.
 	find "$RAFT_CLUSTER_DIR/1/snapshot" -type f ! -name "$id.json" -delete
