@@ -220,14 +220,16 @@ sum_member() { # -D... --id=ID -l... --cluster=MEMBERS
 # they were started before.
 members_start() { # COMMAND [ARG...]
 	local id members
-	port=${port:-$(free_port)}
-	members=1=127.0.0.1:$port,2=127.0.0.1:$((port + 1)),3=127.0.0.1:$((port + 2))
 	for id in 1 2 3; do
-		"$@" -D"$id" --id="$id" -l"127.0.0.1:$((port + id - 1))" --cluster="$members" \
+		: "${addresses[id]:=127.0.0.1:$(free_port)}"
+	done
+	members=1=${addresses[1]},2=${addresses[2]},3=${addresses[3]}
+	for id in 1 2 3; do
+		"$@" -D"$id" --id="$id" -l"${addresses[id]}" --cluster="$members" \
 			2>>"$id.trace" 3>&- &
 		pids+=("$!")
 	done
-	export RAFT_ENDPOINTS=127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))
+	export RAFT_ENDPOINTS=${addresses[1]},${addresses[2]},${addresses[3]}
 	raft-status --wait=leader # Other programs soon give up where nobody listens.
 }
 
