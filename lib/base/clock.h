@@ -18,4 +18,11 @@ uint64_t clock_boot_ms(void);
  * too old to keep, and which delayed entries are due. */
 uint64_t clock_wall_ms(void);
 
+/* A duration in milliseconds, rounded up: a short pause must not vanish. */
+static inline uint64_t
+clock_ms_up(uint64_t us)
+{
+	return (us + 999) / 1000;
+}
+
 #endif /* BASE_CLOCK_H */

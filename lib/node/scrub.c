@@ -285,7 +285,7 @@ note_intact(struct node *n, const struct scrub_job *j)
 	struct history *h = machine_history(n->machine);
 	struct scrub *s = n->scrub;
 	uint64_t rest_ms =
-		(s->is_awaited ? RESTS_SHORT : RESTS) * j->took_us / 1000;
+		clock_ms_up((s->is_awaited ? RESTS_SHORT : RESTS) * j->took_us);
 	uint64_t unread = history_to_read(h);
 	bool is_there;
 	size_t i = find_lost(s, j->piece.from, &is_there);

@@ -271,8 +271,9 @@ done_finish(struct node *n, void *job, struct rk_error *err)
 	if (!err->code && !f->done) {
 		/* In the history, these are the bytes not read since
 		 * startup. */
-		pause_ms =
-			f->in_history ? 0 : PAUSE_FACTOR * f->elapsed_us / 1000;
+		pause_ms = f->in_history
+				   ? 0
+				   : clock_ms_up(PAUSE_FACTOR * f->elapsed_us);
 		if (pause_ms > PAUSE_MAX_MS)
 			pause_ms = PAUSE_MAX_MS;
 		i->check_ms = n->now_ms + pause_ms;

@@ -22,6 +22,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/prng.h"
 #include "core/pace.h"
@@ -421,7 +422,7 @@ handle_reply(struct node *n, struct transfer *t, const struct sent_chunk *c,
 static void
 throttle(struct node *n, struct transfer *t, rk_index last, uint64_t elapsed_us)
 {
-	uint64_t pause_ms = (PAUSE_FACTOR * elapsed_us + 999) / 1000;
+	uint64_t pause_ms = clock_ms_up(PAUSE_FACTOR * elapsed_us);
 
 	if (core_last(n->core).index == last)
 		return;

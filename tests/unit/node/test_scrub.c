@@ -14,11 +14,13 @@
 
 #include "base/error.h"
 #include "base/limits.h"
+#include "history/history_parts.h"
 #include "history/linefile.h"
 #include "history/tally.h"
 #include "member.h"
 #include "node/scrub.h"
 #include "node/writeback.h"
+#include "quick_clock.h"
 #include "sample.h"
 #include "snapshots/erase.h"
 #include "snapshots/erase_parts.h"
@@ -419,6 +421,23 @@ all_entries_get_a_summary_and_mended_ones_too(void **state)
 	assert_int_equal(t->chunks[0].from, 1);
 	assert_int_equal(t->chunks[0].to, t->chunks[1].from);
 	assert_int_equal(t->chunks[1].to, LINES + 1);
+}
+
+static void
+first_round_rests_however_quickly_a_piece_is_read(void **state)
+{
+	struct fixture *const f = *state;
+	struct node *const n = &f->node;
+	struct history *const h = machine_history(n->machine);
+
+	/* As after a start that has read nothing. */
+	h->verified = 0;
+	h->sums.unread = f->lines.len;
+	quick_clock_begin();
+	step(f);
+	quick_clock_end();
+	assert_int_equal(history_read_to(h), BLOCK);
+	assert_int_equal(scrub_deadline_ms(n), n->now_ms + 1);
 }
 
 static void
@@ -960,6 +979,7 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(all_pieces_are_mended),
 		TEST(all_entries_get_a_summary_and_mended_ones_too),
+		TEST(first_round_rests_however_quickly_a_piece_is_read),
 		TEST(too_many_open_files_delay_it),
 		TEST(lost_piece_does_not_keep_others_from_being_mended),
 		TEST(lost_piece_is_asked_for_again_while_readers_meet_it),

@@ -1,6 +1,6 @@
 # wrap.mk - the functions that these tests replace
 
-WRAP_test_server_recover = $(WRAP_test_installs),--wrap=file_sync_dir
+WRAP_test_server_recover = $(WRAP_TAKER),--wrap=file_sync_dir
 WRAP_test_server_recover_fault = $(WRAP_test_log_fault)
 WRAP_test_server_recover_resume = -Wl,--wrap=file_sync
 FULL_CALLS = history_append history_flush node_is_leader node_step node_fail \

@@ -6,6 +6,7 @@
 #include "members/diverged.h"
 #include "members/members.h"
 #include "members/members_parts.h"
+#include "quick_clock.h"
 #include "taker.h"
 
 static void
@@ -106,7 +107,7 @@ s9_two_switches_end_with_the_newer_one(void **state)
 }
 
 /* What was there before a restart is read back with rests between, in which the
- * member does other work. */
+ * member does other work. It rests however quickly a piece is read. */
 static void
 long_part_is_checked_in_pieces(void **state)
 {
@@ -128,6 +129,7 @@ long_part_is_checked_in_pieces(void **state)
 	taker_chunk(f, &s, 2, 1, 0, 1000); /* With the header. */
 	taker_answered(most);
 	taker_said.count = 0;
+	quick_clock_begin();
 	taker_chunk(f, &s, 2, 1, most, 1000);
 	while (!rested) {
 		taker_pass(f);
@@ -135,6 +137,7 @@ long_part_is_checked_in_pieces(void **state)
 		rested = install_deadline_ms(f->node) > 0;
 		taker_rest(until_ms);
 	}
+	quick_clock_end();
 	taker_wait(f, 1);
 	taker_installed(f, &s);
 	bytes_close(&s.bytes);
