@@ -50,6 +50,7 @@ static const struct release {
 	{"raft-each", "waiting"},
 	{"raft-each", "format"},
 	{"raft-each", "from"},
+	{"raft-each", "no-retry-on"},
 	{"raft-forget",
 	 "before keep erase force dry-run yes json endpoints timeout cluster "
 	 "tls cacert cert key token-file quiet verbose help version"},
@@ -101,6 +102,7 @@ static const struct release {
 	 "cluster tls cacert cert tls-key key token-file quiet verbose help "
 	 "version"},
 	{"raft-ship", "many"},
+	{"raft-ship", "exclude"},
 	{"raft-snapshot",
 	 "output verify data-dir id cluster cluster-name endpoints timeout "
 	 "json quiet verbose help version"},

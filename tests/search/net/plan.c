@@ -44,7 +44,8 @@ static const struct {
 	[WITH_6031D54F] = {"6031d54f", 25},
 	[WITH_E08E1149] = {"e08e1149", 25},
 	[WITH_39AE3072] = {"39ae3072", 25},
-	[WITH_1678E84F] = {"1678e84f", 35},
+	[WITH_1678E84F] = {"1678e84f", 25},
+	[WITH_316A2708] = {"316a2708", 35},
 	[WITH_NARROW] = {"narrow", 70},
 };
 _Static_assert(LEN(circumstances) == WITH_COUNT, "name every circumstance");
@@ -84,6 +85,12 @@ static const char *const conflicts[][2] = {
 	{"3a34355c", "1678e84f"},
 	{"ab0cb360", "1678e84f"},
 	{"6031d54f", "1678e84f"},
+	{"9a102be", "316a2708"},
+	{"458e4b4", "316a2708"},
+	{"3a34355c", "316a2708"},
+	{"ab0cb360", "316a2708"},
+	{"6031d54f", "316a2708"},
+	{"e08e1149", "316a2708"},
 	/* A leader before 0.4.0 needs fast links. */
 	{"narrow", "9a102be"},
 	{"narrow", "458e4b4"},
@@ -171,7 +178,8 @@ count_releases(const struct plan *p)
 	return (uint64_t)p->with[WITH_9A102BE] + p->with[WITH_458E4B4] +
 	       p->with[WITH_3A34355C] + p->with[WITH_AB0CB360] +
 	       p->with[WITH_6031D54F] + p->with[WITH_E08E1149] +
-	       p->with[WITH_39AE3072] + p->with[WITH_1678E84F];
+	       p->with[WITH_39AE3072] + p->with[WITH_1678E84F] +
+	       p->with[WITH_316A2708];
 }
 
 /* All but the nemeses and the circumstances. */
@@ -351,7 +359,7 @@ plan_cluster(const struct plan *p, struct cluster *c, char words[512])
 	c->is_narrow = p->with[WITH_NARROW];
 	c->is_verbose = p->is_verbose;
 	c->members[p->members - 1].is_witness = p->with[WITH_WITNESS];
-	for (i = WITH_9A102BE; i <= WITH_1678E84F; i++) {
+	for (i = WITH_9A102BE; i <= WITH_316A2708; i++) {
 		if (p->with[i])
 			m++->release = circumstances[i].name;
 	}

@@ -23,6 +23,7 @@ enum with {
 	WITH_E08E1149,
 	WITH_39AE3072,
 	WITH_1678E84F,
+	WITH_316A2708,
 	WITH_NARROW, /* The link to one member, for the whole round. */
 };
 #define WITH_COUNT (WITH_NARROW + 1)

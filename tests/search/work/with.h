@@ -16,6 +16,7 @@ enum circumstance {
 	WITH_E08E1149,
 	WITH_39AE3072,
 	WITH_1678E84F,
+	WITH_316A2708,
 	WITH_WITNESS,
 	WITH_NGINX,   /* Hosts reach the members only through it. */
 	WITH_CERTS,   /* Each work has a certificate for its own keys. */

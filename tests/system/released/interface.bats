@@ -49,6 +49,7 @@ options_of() { # PROGRAM
 	has_all option interface-0.5.0.txt <facts
 	has_all option interface-0.6.0.txt <facts
 	has_all option interface-0.7.0.txt <facts
+	has_all option interface-0.8.0.txt <facts
 }
 
 @test "interface: all alerts, units and shared files have their names" {
@@ -58,6 +59,7 @@ options_of() { # PROGRAM
 	has_all 'alert|file' interface-6.txt <facts
 	has_all alert interface-0.4.0.txt <facts
 	has_all alert interface-0.5.0.txt <facts
+	has_all alert interface-0.8.0.txt <facts
 }
 
 # Ask the leader, which has certificates.
@@ -336,6 +338,28 @@ say_problems() {
 		ask GET /metrics | say_problems
 	} >facts
 	has_all 'field|json|problem' interface-0.7.0.txt <facts
+}
+
+@test "interface: all that 0.8.0 has added is there" {
+	local worker
+	SAFE=1 cluster_start 1
+	exit_as_they_did exits-0.8.0.txt
+	run -1 raft-once job -- sh -c 'echo why >&2; false'
+	raft-append -k q bad slow
+	# shellcheck disable=SC2016 # For that shell.
+	raft-each -q -g g -k q -- sh -c '[ "$(cat)" = bad ] || exec sleep 120; echo why >&2; false' 3>&- &
+	worker=$!
+	wait_for eval 'raft-dump --latest --raw -k "@each-job/g/*" | grep ^running'
+	leader=$(url_of 1)
+	leader=https://${leader#*://}
+	raft-status -q --metrics=.
+	{
+		say_route GET /v1/work
+		say_json interface-0.8.0.txt
+		cat raftkit-work-*.prom | say_metric_names
+	} >facts
+	kill "$worker"
+	has_all 'field|json|metric' interface-0.8.0.txt <facts
 }
 
 @test "interface: each release has its options and a description of its library" {

@@ -43,3 +43,9 @@ run_python() { # FILE
 	serve_alone alone
 	run_python program-0.7.0.py
 }
+
+@test "python: a program for the module of 0.8.0 runs" {
+	unpack 0.8.0
+	serve_alone kept '--keep=audit/*=forever' '--keep=logs/*=forever,1GiB'
+	run_python program-0.8.0.py
+}
