@@ -36,6 +36,7 @@ of_program() { # PROGRAM
 		append) programs keys later ;;
 		cert) programs invitations revoke signers tls ;;
 		dump) programs head ;;
+		each | lock | once) programs wrapped ;;
 		forget) programs 'erase*' lost-keys ;;
 		member) programs cluster-membership invitations ;;
 		setup) programs operations-setup ;;

@@ -1,0 +1,26 @@
+#!/usr/bin/env bats
+# A command behaves under raft-once, raft-lock and raft-each as it does alone. wrapped.py
+# lists the differences, with their reasons.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	cluster_start 1
+}
+
+compare() { # WRAPPER
+	python3 -B "$BATS_TEST_DIRNAME/wrapped.py" "$1" 3>&-
+}
+
+@test "wrapped: a command under raft-once differs from the bare one only as listed" {
+	compare raft-once
+}
+
+@test "wrapped: a command under raft-lock differs from the bare one only as listed" {
+	compare raft-lock
+}
+
+@test "wrapped: a command under raft-each differs from the bare one only as listed" {
+	compare raft-each
+}
