@@ -308,8 +308,11 @@ client_discover(struct client *c)
 	    json_get_text(c->reply.json, "leader_url", &leader, &ignored))
 		return;
 	at = client_endpoint(c, leader, c->at);
-	if (at != c->at && may_switch_to(c, &c->endpoints[at]))
+	if (at != c->at && may_switch_to(c, &c->endpoints[at])) {
+		/* It would cost the process a descriptor for nothing. */
+		outbound_close_idle(c->out, c->endpoints[c->at].url);
 		c->at = at;
+	}
 	/* If the leader is out of reach, do not ask before each append. */
 	c->stays_until_ms =
 		c->at != at || strcmp(c->endpoints[at].url, leader) != 0

@@ -178,6 +178,9 @@ void outbound_use_settings_of(struct outbound *out,
  * has only one of each family, as a single host does. */
 size_t outbound_address_count(struct outbound *out, const char *url);
 
+/* Close the idle connections to `url`. */
+void outbound_close_idle(struct outbound *out, const char *url);
+
 /* The wrong server has answered at `url`. If that has a name, close the idle
  * connections to it, and look it up again. Returns whether it has other
  * addresses now; the answer may take up to `wait_ms`. */

@@ -617,7 +617,7 @@ const struct link_ops direct_ops = {.find = find,
 				    .close = close_socket};
 
 void
-direct_close_idle(struct outbound *out, const char *url)
+outbound_close_idle(struct outbound *out, const char *url)
 {
 	close_idle(out, url, UINT64_MAX);
 }

@@ -230,7 +230,7 @@ outbound_has_moved(struct outbound *out, const char *url, int wait_ms)
 
 	if (!has_joined(h))
 		return false;
-	direct_close_idle(out, url);
+	outbound_close_idle(out, url);
 	version = h->name.version;
 	names_resolve(&h->name, MOVED_AGAIN_MS);
 	for (;;) {

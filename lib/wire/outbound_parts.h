@@ -329,9 +329,6 @@ void peer_start(struct outbound_call *c,
 void direct_start(struct outbound_call *c,
 		  const struct outbound_request *request);
 
-/* Close the idle links to `url`. */
-void direct_close_idle(struct outbound *out, const char *url);
-
 /* ---- outbound_link.c: calls on links ---- */
 
 extern const struct link_ops peer_ops, direct_ops;

@@ -33,6 +33,45 @@ metric() { # NAME
 		tonumber >= 5000) and length == (map(.key) | unique | length)'
 }
 
+# Start a worker whose records of jobs do not arrive until its job ends with STATUS.
+start_withheld_worker() { # STATUS
+	local port
+	port=$(free_port)
+	touch withhold withheld
+	python3 -B "$BATS_TEST_DIRNAME/withhold.py" "$port" "${RAFT_ENDPOINTS##*:}" each-job 3>&- &
+	wait_for curl -sf "127.0.0.1:$port/livez"
+	start_worker -e "only=127.0.0.1:$port" -- sh -c "echo >>out; $WAIT; rm withhold; exit $1"
+}
+
+deliver_withheld() {
+	touch deliver
+	wait_for test -e delivered
+}
+
+@test "causes: a record that hangs costs no lease, and leaves no key if it arrives after the job" {
+	add a
+	start_withheld_worker 0
+	# That takes longer than a lease.
+	wait_for has_lines 7 withheld
+	touch go
+	wait_for queue '.left == 0 and .claims == []'
+	deliver_withheld
+	prints_nothing keys_of_jobs
+	[ "$(wc -l <out)" -eq 1 ]
+	raft-dump -J -k '@each/@workers/*' | holds -s 'length == 1'
+}
+
+@test "causes: a record that arrives after its failed job was dropped leaves no key" {
+	add a
+	start_withheld_worker 1
+	wait_for has_lines 1 withheld
+	touch go
+	wait_for queue '.failed == 1 and .claims == []'
+	raft-each -g g --drop
+	deliver_withheld
+	prints_nothing keys_of_jobs
+}
+
 @test "causes: the record of a long job counts as one lost run, and not as a running one" {
 	add a
 	start_worker --ttl=5s -- sh -c "$WAIT"

@@ -437,6 +437,26 @@ append_turns_to_the_leader(void **state)
 	stop(&k, c);
 }
 
+static void
+connection_to_a_follower_is_not_kept(void **state)
+{
+	struct rk_client *c;
+	struct rk_error err;
+	struct cluster k;
+	unsigned i, leader;
+
+	(void)state;
+	c = start(&k, 3);
+	for (leader = 2; leader > 0; leader--) {
+		for (i = 0; i < 3; i++)
+			k.members[i].leader = leader;
+		for (i = 0; i < 4; i++)
+			assert_int_equal(append(c, &err), RK_OK);
+	}
+	assert_true(fake_server_connections(k.members[0].server) >= 2);
+	stop(&k, c);
+}
+
 /* All members follow the one that hangs when they are asked first. */
 static void
 new_leader_is_named_while_the_old_one_hangs(void **state)
@@ -766,6 +786,7 @@ main(void)
 		cmocka_unit_test(
 			new_voter_is_joining_until_the_joint_phase_is_over),
 		cmocka_unit_test(append_turns_to_the_leader),
+		cmocka_unit_test(connection_to_a_follower_is_not_kept),
 		cmocka_unit_test(new_leader_is_named_while_the_old_one_hangs),
 		cmocka_unit_test(another_cluster_is_passed_over),
 		cmocka_unit_test(

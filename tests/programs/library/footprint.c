@@ -1,0 +1,229 @@
+/* footprint.c - print what each object takes from its process; see
+ * footprint.bats.
+ *
+ * Each line has a number of descriptors, a number of threads, and the object.
+ * The key `slow` must have one job, and the key `quick` many. */
+
+#include <dirent.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "raftkit_config.h"
+#include "raftkit_follow.h"
+#include "raftkit_worker.h"
+
+#define CHECK(what) check(what, #what, __LINE__)
+
+struct footprint {
+	int descriptors, threads;
+};
+
+static struct rk_client *client;
+static struct rk_error err;
+
+static void
+check(bool holds, const char *what, int line)
+{
+	if (holds)
+		return;
+	fprintf(stderr, "line %d: not %s; last error: %s\n", line, what,
+		err.text);
+	_exit(1);
+}
+
+static int
+count_names(const char *path)
+{
+	DIR *const dir = opendir(path);
+	int count = 0;
+
+	CHECK(dir != NULL);
+	while (readdir(dir) != NULL)
+		count++;
+	closedir(dir);
+	return count;
+}
+
+static struct footprint
+measure(void)
+{
+	return (struct footprint){count_names("/proc/self/fd"),
+				  count_names("/proc/self/task")};
+}
+
+static void
+report(struct footprint before, const char *object)
+{
+	const struct footprint now = measure();
+
+	printf("%d %d %s\n", now.descriptors - before.descriptors,
+	       now.threads - before.threads, object);
+}
+
+/* A thread is still listed for a moment after it was joined. */
+static void
+check_returned(struct footprint before)
+{
+	while (measure().threads > before.threads)
+		poll(NULL, 0, 10);
+	CHECK(measure().descriptors == before.descriptors);
+}
+
+/* Wait until the lock's thread has a connection. */
+static void
+await_renewal(struct rk_lock *lock)
+{
+	const uint64_t until_ms = rk_lock_until_ms(lock);
+
+	while (rk_lock_until_ms(lock) == until_ms)
+		poll(NULL, 0, 10);
+	CHECK(rk_lock_check(lock, NULL, &err) == RK_OK);
+}
+
+static void
+open_client(void)
+{
+	const struct footprint before = measure();
+	struct rk_key_value value;
+
+	CHECK(rk_client_open_env(&client, &err) == RK_OK);
+	CHECK(rk_client_key_get(client, "slow", RK_LINEARIZABLE, 0, 0, &value,
+				&err) == RK_OK);
+	report(before, "client");
+}
+
+static void
+hold_lock(void)
+{
+	const struct rk_lock_options options = {.ttl_ms = 60000,
+						.renew_ms = 100};
+	const struct footprint before = measure();
+	struct rk_lock *lock;
+
+	CHECK(rk_lock_take(client, "l", &options, NULL, &lock, &err) == RK_OK);
+	await_renewal(lock);
+	report(before, "lock");
+	CHECK(rk_lock_release(client, lock, &err) == RK_OK);
+	check_returned(before);
+}
+
+static void
+follow(void)
+{
+	const struct rk_follower_options options = {.keys.key = "slow"};
+	const struct footprint before = measure();
+	struct rk_follow_event event;
+	struct rk_follower *follower;
+
+	CHECK(rk_follower_open(client, &options, &follower, &err) == RK_OK);
+	while (!rk_follower_take(follower, &event))
+		poll(NULL, 0, 10);
+	CHECK(event.type == RK_FOLLOW_ENTRY);
+	report(before, "follower");
+	rk_follower_close(follower);
+	check_returned(before);
+}
+
+static struct rk_worker *
+open_worker(const char *group, const char *key)
+{
+	const struct rk_worker_options options = {.key = key, .ttl_ms = 30000};
+	struct rk_worker *worker;
+
+	CHECK(rk_worker_open(client, group, &options, &worker, &err) == RK_OK);
+	return worker;
+}
+
+static const struct rk_job *
+next_job(struct rk_worker *worker)
+{
+	const struct rk_job *job;
+
+	CHECK(rk_worker_next(client, worker, RK_WORKER_FOREVER, &job, &err) ==
+	      RK_OK);
+	return job;
+}
+
+/* The job runs until the cluster has a record of it. */
+static void
+run_slow_job(void)
+{
+	const struct footprint before = measure();
+	struct rk_worker *const worker = open_worker("slow", "slow");
+	const struct rk_job *const job = next_job(worker);
+	struct rk_key_value value;
+	char key[64];
+
+	snprintf(key, sizeof key, "@each-job/slow/%llu",
+		 (unsigned long long)job->index);
+	while (rk_client_key_get(client, key, RK_LINEARIZABLE, 0, 0, &value,
+				 &err) == RK_ABSENT)
+		poll(NULL, 0, 100);
+	CHECK(value.index != 0);
+	report(before, "worker");
+	CHECK(rk_worker_done(client, worker, &err) == RK_OK);
+	CHECK(rk_worker_close(client, worker, &err) == RK_OK);
+	check_returned(before);
+}
+
+/* The last job is slow, so the worker returns the rest of its claim. */
+static void
+run_quick_jobs(const char *group, const char *object)
+{
+	const struct footprint before = measure();
+	struct rk_worker *const worker = open_worker(group, "quick");
+	int i;
+
+	for (i = 0; i < 20; i++) {
+		next_job(worker);
+		CHECK(rk_worker_done(client, worker, &err) == RK_OK);
+	}
+	await_renewal(next_job(worker)->lock);
+	report(before, object);
+	CHECK(rk_worker_close(client, worker, &err) == RK_OK);
+	check_returned(before);
+}
+
+/* Leave so few descriptors that a worker cannot spare any. */
+static void
+use_up_descriptors(void)
+{
+	struct rlimit limit;
+	int fd;
+
+	CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
+	limit.rlim_cur = 100;
+	CHECK(setrlimit(RLIMIT_NOFILE, &limit) == 0);
+	do
+		fd = dup(STDOUT_FILENO);
+	while (fd >= 0 && fd < 80);
+}
+
+static void *
+idle(void *unused)
+{
+	pause();
+	return unused;
+}
+
+int
+main(void)
+{
+	pthread_t first;
+
+	/* With the first thread, a sanitizer starts one of its own. */
+	CHECK(pthread_create(&first, NULL, idle, NULL) == 0);
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	open_client();
+	hold_lock();
+	follow();
+	run_slow_job();
+	run_quick_jobs("quick", "worker with quick jobs");
+	use_up_descriptors();
+	run_quick_jobs("cramped", "cramped worker");
+	rk_client_close(client);
+	return 0;
+}
