@@ -34,7 +34,7 @@ PATIENCE_S = 120
 # but in `1>f' it is the file, and standard error is the pipe.
 FILES = [">f+", ">>f+", "2>f", "2>>f"]
 NULLS = ["null+", "2>null"]
-STREAMS = ["pipe+", "pipes", "1>f", "socket+"]
+STREAMS = ["pipe+", "pipes", "1>f", "socket+", "fifo+"]
 COLUMNS = FILES + NULLS + STREAMS + ["tty+", "closed"]
 ROWS = {
     "large output": COLUMNS,
@@ -145,6 +145,10 @@ class Cell:
             theirs.shutdown(socket.SHUT_RD)  # As systemd does.
             self.got[ours.detach()] = b""
             return theirs.detach()
+        if self.column == "fifo+":
+            os.mkfifo(self.folder / "fifo")
+            self.got[os.open(self.folder / "fifo", os.O_RDONLY | os.O_NONBLOCK)] = b""
+            return os.open(self.folder / "fifo", os.O_WRONLY)
         if self.column == "tty+":
             master, terminal = pty.openpty()
             tty.setraw(terminal)
@@ -183,6 +187,8 @@ class Cell:
         """Read once. False: this test reads no more from `fd`, and has closed it."""
         try:
             data = os.read(fd, 65536)
+        except BlockingIOError:  # A FIFO that the exit has emptied.
+            return True
         except OSError:  # A terminal without a writer.
             data = b""
         self.got[fd] += data
@@ -257,7 +263,7 @@ def may_differ(wrapper: str, row: str, column: str) -> bool:
 
 def wanted_message(wrapper: str, row: str, column: str) -> Optional[str]:
     """The last line of the message of a failed run; "": it has none. None: any will do."""
-    is_unseen = wrapper == ONCE and column == "tty+"
+    is_unseen = wrapper == ONCE and column in ("tty+", "fifo+")
     if wrapper != LOCK and row in ("fails", "enlarges its pipe"):
         return "" if is_unseen else "the cause"
     if wrapper != LOCK and row == "dies by a signal":
