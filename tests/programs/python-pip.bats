@@ -69,7 +69,7 @@ import_fails() { # TEXT
 	import_fails 'libraftkit.so.0'
 	echo 'int rk_version;' | cc -shared -o libraftkit.so.0 -x c -
 	import_fails 'undefined symbol'
-	# The library of 0.7.0 has all functions that the module calls, but lacks RK_JOB_NO_RETRY.
+	# The library of 0.7.0.
 	echo 'int rk_follower_open_skipping;' | cc -shared -o libraftkit.so.0 -x c -
 	import_fails 'rk_work_details'
 }

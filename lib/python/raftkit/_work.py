@@ -215,7 +215,7 @@ class Worker:
         self._mutex = mutex()
         self._handle, self._is_closed = c_void_p(), False
         self._lock: Lock | None = None
-        self.has_drained = False
+        self.has_drained = self.claims_singly = False
 
     def _log(self) -> None:
         while self._notices:
@@ -224,22 +224,16 @@ class Worker:
     def call(self, function: Any, *args: Any) -> None:
         self._pool.call_long(function, self._handle, *args, cancel_if=lambda: self._is_closed)
 
-    def open(self, is_stopped: Test) -> None:
-        """Join the group, unless the worker has done so, or is closed or stopped."""
-        with self._mutex():
-            if self._handle or self._is_closed or is_stopped():
-                return
-            self._pool.workers.add(self)
-            try:
-                self._pool.call_long(lib.rk_worker_open, self._group, byref(self.options),
-                                     byref(self._handle), cancel_if=is_stopped)
-            except Error:
-                if not is_stopped():
-                    raise
-
     def _next(self, is_stopped: Test) -> Job | None:
         found = POINTER(_c.Job)()
         try:
+            if not self._handle:
+                self._pool.workers.add(self)
+                self._pool.call_long(lib.rk_worker_open, self._group, byref(self.options),
+                                     byref(self._handle), cancel_if=is_stopped)
+                if self.claims_singly:
+                    lib.rk_worker_claim_singly(self._handle)
+                return None
             # The worker has noted these errors, and tries again.
             with suppress(Unreachable, NoLeader, OutcomeUnknown, Rejected):
                 self._pool.call_long(lib.rk_worker_next, self._handle, c_uint64(WAIT_MS),
@@ -259,10 +253,9 @@ class Worker:
 
     def jobs(self, is_stopped: Test) -> Generator[Job, None, None]:
         try:
-            self.open(is_stopped)
             while True:
                 with self._mutex():
-                    if not self._handle or self._is_closed or is_stopped() or self._is_drained():
+                    if self._is_closed or is_stopped() or self._is_drained():
                         return
                     job = self._next(is_stopped)
                 if job is None:

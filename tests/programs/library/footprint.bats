@@ -18,6 +18,6 @@ stated() {
 	"$LIBRARY_TESTS/footprint" >measured
 	{
 		stated
-		stated | sed -n 's/ worker$/ cramped worker/p'
+		stated | sed -n 's/ worker$/ worker that claims singly/p'
 	} | diff - measured
 }

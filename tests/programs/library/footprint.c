@@ -8,7 +8,6 @@
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "raftkit_config.h"
@@ -171,12 +170,14 @@ run_slow_job(void)
 
 /* The last job is slow, so the worker returns the rest of its claim. */
 static void
-run_quick_jobs(const char *group, const char *object)
+run_quick_jobs(const char *group, bool claims_singly, const char *object)
 {
 	const struct footprint before = measure();
 	struct rk_worker *const worker = open_worker(group, "quick");
 	int i;
 
+	if (claims_singly)
+		rk_worker_claim_singly(worker);
 	for (i = 0; i < 20; i++) {
 		next_job(worker);
 		CHECK(rk_worker_done(client, worker, &err) == RK_OK);
@@ -185,21 +186,6 @@ run_quick_jobs(const char *group, const char *object)
 	report(before, object);
 	CHECK(rk_worker_close(client, worker, &err) == RK_OK);
 	check_returned(before);
-}
-
-/* Leave so few descriptors that a worker cannot spare any. */
-static void
-use_up_descriptors(void)
-{
-	struct rlimit limit;
-	int fd;
-
-	CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
-	limit.rlim_cur = 100;
-	CHECK(setrlimit(RLIMIT_NOFILE, &limit) == 0);
-	do
-		fd = dup(STDOUT_FILENO);
-	while (fd >= 0 && fd < 80);
 }
 
 static void *
@@ -221,9 +207,8 @@ main(void)
 	hold_lock();
 	follow();
 	run_slow_job();
-	run_quick_jobs("quick", "worker with quick jobs");
-	use_up_descriptors();
-	run_quick_jobs("cramped", "cramped worker");
+	run_quick_jobs("quick", false, "worker with quick jobs");
+	run_quick_jobs("single", true, "worker that claims singly");
 	rk_client_close(client);
 	return 0;
 }
