@@ -1,20 +1,20 @@
-/* logs.h - the logs of a process, and which of them ships which file.
- *
- * A file may be renamed from one log's name to another's. The log that has
- * begun to ship it goes on, and all others leave it alone. */
+/* logs.h - the logs of a process, and the files that their states have. */
 
 #ifndef SHIP_LOGS_H
 #define SHIP_LOGS_H
 
+#include "ship/known.h"
 #include "ship/log.h"
 
 struct logs {
 	struct shipping *shipping;
 	struct log **items; /* New logs come after those that have a state. */
 	size_t count, cap;
-	bool has_new; /* A log without a state was added. */
+	bool has_new;        /* A log without a state was added. */
+	size_t unread_count; /* Of the logs that lack `has_files`. */
 	/* For tsearch(3): the logs by their paths, and their files by inode. */
 	void *by_path, *files;
+	struct known known;
 };
 
 void logs_init(struct logs *all, struct shipping *s);
@@ -24,24 +24,26 @@ void logs_close(struct logs *all);
 struct log *logs_add(struct logs *all, const char *path, const char *key);
 struct log *logs_find(const struct logs *all, const char *path);
 
+/* Put the logs from `first` on in order: those that have a state first, as
+ * their passes show which files are theirs. */
+void logs_sort(struct logs *all, size_t first);
+
 /* Returns how many logs were removed. */
 size_t logs_remove_if(struct logs *all, bool (*is_over)(const struct log *l));
 
-/* Whether version 0.7.0 has taken this rotated file for a log of its own. It
- * then stays one, or its lines would be shipped again. */
-bool logs_was_own_log(const struct logs *all, const char *path);
-
-/* Open the log and do a pass, unless its file belongs to another log. */
-RK_CHECKED enum rk_code logs_ship(struct logs *all, struct log *l,
-				  struct rk_error *err);
-
-/* As logs_ship(), but with log_enroll() in place of the pass. False: that has
- * failed. If the cause lasts, the log's next pass reports it. */
-bool logs_enroll(struct logs *all, struct log *l);
-
-/* Set `l->files` from the state, if that is open. The two functions above do
- * this when they are done. */
+/* Set `l->files` from the state, if that is open. */
 void logs_note_files(struct logs *all, struct log *l);
+
+/* The next two functions read the states that they need, so their results do
+ * not depend on which logs have had a pass. NULL: there is no such position. */
+
+/* The position of `l` for `f`: one that ships `f`, or one that `is_skipped`. */
+const struct log_file *logs_file_of(struct logs *all, struct log *l,
+				    const struct file *f, bool is_skipped);
+
+/* A position, of any log, that ships the file with this stamp and path. */
+const struct log_file *logs_owner(struct logs *all, const struct stamp *stamp,
+				  const char *path);
 
 /* Whether the other logs would fail, too, after one has failed with `rc`. */
 bool logs_all_fail(const struct logs *all, enum rk_code rc);

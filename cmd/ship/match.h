@@ -10,13 +10,18 @@
 #define SHIP_MATCH_H
 
 #include "ship/fileset.h"
+#include "ship/role.h"
 
-/* The other logs of the process. */
+/* The other logs of --many. Zeros: there are none. */
 struct match_others {
-	/* Whether another log than `own` ships `f`, which is new to `own`.
-	 * NULL: there are no other logs. */
-	bool (*claim)(const void *logs, const char *own, const struct file *f);
-	const void *logs;
+	/* Get the role of `f`, which has a rotated name and is new to `log`,
+	 * but not the role's strings. Returns whether `f` belongs to `log`. */
+	bool (*ask)(void *user, const char *log, const struct file *f,
+		    struct role *role);
+	/* Search for the homes of all logs, unless that was done after a change
+	 * at this time. Returns whether it has searched. */
+	bool (*search_since)(void *user, int64_t changed_ns);
+	void *user;
 };
 
 /* List the files of `log` in `l`, which the caller closes in any case. Give

@@ -17,10 +17,6 @@ struct path pattern_absolute(const struct cmd *c, const char *file);
 /* The pattern for a FILE; its last component is not `**`. */
 struct path pattern_of_file(const struct cmd *c, const char *arg);
 
-/* The pattern for a value of --exclude. A relative one matches at any depth,
- * unless it begins with `./` or `../`. */
-struct path pattern_of_exclusion(const struct cmd *c, const char *arg);
-
 /* Whether `arg` has alternatives as in {a,b}, which only a shell expands. */
 bool pattern_has_braces(const char *arg);
 #define PATTERN_NO_BRACES                                                      \
@@ -31,6 +27,11 @@ struct exclusions {
 	char **patterns;
 	size_t count, cap;
 };
+
+/* Add a value of --exclude. A relative one matches at any depth, unless it
+ * begins with `./` or `../`. */
+void pattern_exclude(struct exclusions *all, const struct cmd *c,
+		     const char *arg);
 
 /* Whether a pattern matches `path`, or a directory above it. */
 bool pattern_excludes(const struct exclusions *all, const char *path);

@@ -1,8 +1,10 @@
 /* search.h - find the logs of --many, and drop those that have ended.
  *
- * Each FILE and each match of a pattern is a log, unless it is a rotated file
- * of another log. A log without its FILE is found by the roster, or, if it is
- * new, by the names of its rotated files. */
+ * A search finds each FILE, each match of a pattern, and each orphan: a file
+ * that is named like a rotated file of a log that would match, but has no FILE.
+ * It asks what each is (role.h). Then it adds the logs, and tells each log of
+ * its files in unusual places. The roster has the logs without any such file.
+ */
 
 #ifndef SHIP_SEARCH_H
 #define SHIP_SEARCH_H
@@ -25,11 +27,15 @@ struct search {
 	size_t source_count;
 	bool may_find_more; /* There is a pattern that can match. */
 	uint64_t found;     /* A hash of the paths of the last search. */
+	/* When that began, and the one before it; 0: there was none. */
+	int64_t began_ns, earlier_ns;
+	/* Its files whose role can change although all names stay. */
+	struct doubt *doubts;
+	size_t doubt_count, doubt_cap;
 	/* The highest code of the failures that searches have reported. */
 	enum rk_code failure;
-	/* The paths of those failures; each is reported once. */
-	char **reported;
-	size_t reported_count, reported_cap;
+	/* For tsearch(3): the paths about which something was said. */
+	void *reported;
 };
 
 /* Add the logs of `args`, which end with NULL, to `all`. */
@@ -39,6 +45,17 @@ void search_close(struct search *s);
 /* Add the logs that have appeared. This removes none, so it can be called
  * during a pass. */
 void search_again(struct search *s);
+
+/* The same, but judge all files anew even if nothing seems to have changed. */
+void search_anew(struct search *s);
+
+/* Call search_again() unless the last search has begun after a change at this
+ * time. Returns whether it was called. */
+bool search_if_before(struct search *s, int64_t changed_ns);
+
+/* Print a note about `path`, unless something was said about it. */
+void search_note_once(struct search *s, const char *path, const char *format,
+		      ...) __attribute__((format(printf, 3, 4)));
 
 /* Remove the logs that have ended, or have turned out to be none. */
 void search_prune(struct search *s);

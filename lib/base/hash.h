@@ -10,4 +10,7 @@
  * store these hashes, so the function must never change. */
 uint64_t hash_bytes(const void *data, size_t len);
 
+/* Set each `hashes[n]` to hash_bytes(data, n), up to and including `len`. */
+void hash_beginnings(const void *data, size_t len, uint64_t *hashes);
+
 #endif /* BASE_HASH_H */

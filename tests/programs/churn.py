@@ -5,6 +5,7 @@ It works in the current directory, and kills and restarts the cluster of raft-cl
 
 import contextlib
 import datetime
+import lzma
 import os
 import random
 import shutil
@@ -36,6 +37,15 @@ def file_clock_ns() -> int:
     return Path("clock").stat().st_mtime_ns
 
 
+def age(path: Path, days: int) -> None:
+    os.utime(path, (time.time() - days * 86400,) * 2)
+
+
+def next_moment(path: Path) -> None:
+    """Files are ordered by their times, which advance in steps."""
+    wait_until_none("same time", lambda: file_clock_ns() <= path.stat().st_mtime_ns)
+
+
 class Log:
     """A container has its own directory. A dated file was last written two days ago."""
 
@@ -50,7 +60,7 @@ class Log:
         self.path.parent.mkdir(parents=True, exist_ok=True)
         if kind == "dated":
             self.write(Path("new"))
-            os.utime("new", (time.time() - 2 * 86400,) * 2)
+            age(Path("new"), 2)
             os.rename("new", self.path)
         else:
             self.write(self.path)
@@ -62,8 +72,7 @@ class Log:
                 print(self.lines[-1], file=file)
 
     def rotate(self) -> None:
-        # Rotated files are ordered by their times, which advance in steps.
-        wait_until_none("same time", lambda: file_clock_ns() <= self.path.stat().st_mtime_ns)
+        next_moment(self.path)
         files = self.rotated + [self.path]
         self.rotated = [
             file.rename(f"{self.path}.{len(files) - i}{'.gz' if file.suffix == '.gz' else ''}")
@@ -80,10 +89,111 @@ class Log:
             self.path.parent.rmdir()
 
 
+class Scene(Log):
+    """A log in a directory of its own, whose files' names mislead. It is never removed."""
+
+    def __init__(self, number: int) -> None:
+        self.kind, self.number, self.lines, self.turns = "scene", number, [], 0
+        self.path = self.file = ROOT / type(self).__name__ / f"scene{number}.log"
+        self.path.parent.mkdir(parents=True)
+        self.begin()
+        self.write(self.file)
+
+    def change(self) -> None:
+        for _ in range(random.choice([1, 2, 3])):
+            self.write(self.file)
+            next_moment(self.file)
+            self.turns += 1
+            self.rotate()
+            self.write(self.file)
+
+    def move(self, to: Path, is_packed: bool) -> None:
+        to.parent.mkdir(exist_ok=True)
+        self.file.rename(to)
+        self.file.touch()
+        if is_packed:
+            run("gzip", str(to))
+
+    def begin(self) -> None:
+        pass
+
+    def rotate(self) -> None:
+        pass
+
+    def after_shipping(self) -> None:
+        """All lines have arrived."""
+
+
+class OldDir(Scene):
+    def rotate(self) -> None:
+        self.move(self.path.parent / "archive" / f"{self.path.name}-{self.turns}", self.turns % 2 == 0)
+
+
+class Numbered(Scene):
+    """As with log4j2's app-%i.log.gz."""
+
+    def rotate(self) -> None:
+        self.move(self.path.with_suffix(".new"), True)
+        self.path.with_suffix(".new.gz").rename(
+            self.path.with_name(f"{self.path.stem}-{self.turns}.log.gz"))
+
+
+class Daily(Scene):
+    """A file for each day, beside the one that the program has written long ago."""
+
+    def begin(self) -> None:
+        self.path.touch()
+        age(self.path, 90)
+        self.rotate()
+
+    def rotate(self) -> None:
+        day = datetime.date(2027, 1, 1) + datetime.timedelta(self.turns)
+        self.file = self.path.with_name(f"{self.path.stem}-{day}.log")
+
+
+class TwoLinks(Scene):
+    """As with Kubernetes on Docker: two links match, and the file is elsewhere."""
+
+    def begin(self) -> None:
+        self.file = Path.cwd() / "docker.log"
+        self.path.with_name("z.log").symlink_to(self.file)
+        self.path.symlink_to("z.log")
+
+    def rotate(self) -> None:
+        self.move(Path(f"{self.file}-{self.turns}"), False)
+
+
+class Apt(Scene):
+    def rotate(self) -> None:
+        self.path.with_name("eipp.log.xz").unlink(missing_ok=True)
+        self.path.with_name("eipp.log.xz").write_bytes(lzma.compress(b"Request: 1\n"))
+
+
+class Weekday(Scene):
+    """As with PostgreSQL's postgresql-%a.log: an old file is truncated."""
+
+    def write(self, path: Path) -> None:
+        super().write(Path("new"))
+        text = Path("new").read_text()
+        Path("new").unlink()
+        path.write_text(text)
+        age(path, 6)
+
+    def change(self) -> None:
+        pass
+
+    def after_shipping(self) -> None:
+        self.write(self.file)
+
+
 class Host:
-    def __init__(self) -> None:
+    def __init__(self, mode: str) -> None:
         self.logs: list[Log] = []  # Including those that were removed.
         self.syslog = self.add("plain")  # It is never rotated or removed.
+        # A follower could see a weekday's file before it is made to look old.
+        kinds = [OldDir, Numbered, Daily, TwoLinks, Apt] + [Weekday] * (mode == "cron")
+        self.scenes = [kind(number) for number, kind in enumerate(kinds, len(self.logs))]
+        self.logs += self.scenes
         (ROOT / "a/private/deep").mkdir(parents=True)
         shutil.copy(self.syslog.path, ROOT / "a/private/deep/excluded.log")
 
@@ -103,6 +213,8 @@ class Host:
                 log.write(log.path)
                 if random.random() < 0.5:
                     log.rotate()
+        for scene in self.scenes:
+            scene.change()
 
     def unshipped(self) -> dict[str, int]:
         """Count the lines that each key lacks. Fail at a wrong, repeated or skipped line."""
@@ -196,13 +308,15 @@ def cron(host: Host) -> None:
         run("raft-cluster", "restart", "all")
         host.change()
         ship_all(host)
+        for scene in host.scenes:
+            scene.after_shipping()
         for log in host.some("container", "dated"):
             log.remove()
 
 
 def main(mode: str, seed: str) -> None:
     random.seed(seed)
-    host = Host()
+    host = Host(mode)
     try:
         {"follow": follow, "cron": cron}[mode](host)
         ship_all(host)

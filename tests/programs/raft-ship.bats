@@ -465,6 +465,18 @@ load ship
 	has_shipped '2 3'
 }
 
+@test "raft-ship: --cluster-id records the new cluster even without a new line" {
+	echo 1 >app.log
+	ship
+	cluster_stop
+	export RAFT_CLUSTER_DIR=$PWD/other
+	cluster_start 1
+	ship --cluster-id="$(field_of 1 cluster)"
+	echo 2 >>app.log
+	ship
+	has_shipped 2
+}
+
 @test "raft-ship: a wrong command line exits 2" {
 	local words
 	for words in '' app.log --state=s '--state=s a b' '--state=s .' '--state=s -x a' 'a --state'; do

@@ -3,13 +3,6 @@
 
 load ship
 
-# The times of files advance in steps. Wait until they are later than all so far.
-next_moment() {
-	local now
-	now=$(date +%s.%N)
-	wait_for sh -c "touch clock && find clock -newermt @$now | grep ."
-}
-
 all_lines() {
 	raft-dump --raw | sort | xargs
 }

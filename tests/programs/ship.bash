@@ -66,3 +66,10 @@ log_has() { # PATH TEXT
 entry_count() {
 	raft-dump --format='%i\n' | wc -l
 }
+
+# The times of files advance in steps. Wait until they are later than all so far.
+next_moment() {
+	local now
+	now=$(date +%s.%N)
+	wait_for sh -c "touch clock && find clock -newermt @$now | grep ."
+}

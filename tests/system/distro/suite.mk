@@ -16,6 +16,7 @@ check-distro: distro-$(or $(WHO),packages)
 distro-packages:
 	@$(ON_DISTRO) sh -c 'sh tests/tools/deps.sh build test full deb && \
 		KEEP_NETWORK=1 TEST_SECONDS=1800 $(RUN_TESTS) tests/system/distro/packages.bats && \
+		KEEP_NETWORK=1 $(RUN_TESTS) tests/system/distro/logs.bats && \
 		make check-libraries B=$D/build/plain'
 
 distro-root distro-user distro-container distro-confined: distro-from-$(FROM)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 
-# raft-ship --many goes on with the states that 0.7.0 has just written, and the reverse.
+# raft-ship --many goes on with the states that 0.7.0 or 0.8.0 has just written, and the reverse.
 
 load both
 load ../../programs/ship
@@ -23,4 +23,50 @@ load ../../programs/ship
 	log_has api.log '2 4 5'
 	log_has moved.log '2 4'
 	[ "$(entry_count)" = 7 ]
+}
+
+@test "ship-many: daily files that 0.8.0 has given to a plain name stay there" {
+	find_both 316a2708
+	PATH=$OLD:$PATH many '*.log'
+	next_moment
+	echo 1 >app-2027-01-04.log
+	PATH=$OLD:$PATH many '*.log'
+	echo plain >app.log
+	echo 2 >>app-2027-01-04.log
+	PATH=$OLD:$PATH many '*.log'
+	log_has app.log '1 2 plain'
+	echo 3 >>app-2027-01-04.log
+	many '*.log'
+	echo 4 >>app-2027-01-04.log
+	gzip app-2027-01-04.log
+	many '*.log'
+	echo 5 >>app.log
+	PATH=$OLD:$PATH many '*.log'
+	log_has app.log '1 2 plain 3 4 5'
+	log_has app-2027-01-04.log 1
+}
+
+@test "ship-many: a daily file that 0.8.0 has skipped goes on, and its olddir is not repeated" {
+	local n
+	find_both 316a2708
+	mkdir -p log/old
+	touch -d '90 days ago' log/app.log
+	echo 1 >log/app-2027-01-04.log
+	: >log/web.log
+	PATH=$OLD:$PATH many 'log/**/*.log'
+	for n in {1..6}; do
+		next_moment
+		echo "$n" >>log/web.log
+		PATH=$OLD:$PATH tolerate 3 many 'log/**/*.log'
+		gzip <log/web.log >"log/old/web.log-2027010$n.gz"
+		rm log/web.log
+	done
+	next_moment
+	echo 7 >log/web.log
+	echo 2 >>log/app-2027-01-04.log
+	run -0 many 'log/**/*.log'
+	[ -z "$output" ]
+	log_has log/app.log '1 2'
+	log_has log/web.log '1 2 3 4 5 6 7'
+	[ "$(entry_count)" = 9 ]
 }

@@ -4,7 +4,8 @@ set -eu
 
 git ls-files 'tests/unit/*test_*.c' | while read -r test; do
 	module=${test%/*}
-	module=lib/${module#tests/unit/}
+	module=${module#tests/unit/}
+	[ -d "lib/$module" ] && module=lib/$module || module=cmd/$module
 	stem=${test##*/test_}
 	stem=${stem%.c}
 	until [ -e "$module/$stem.c" ] || [ -e "$module/$stem.h" ]; do
