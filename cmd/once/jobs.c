@@ -6,11 +6,17 @@
 #include <time.h>
 
 #include "once/jobs.h"
+#include "raftkit_work.h"
 #include "records/age.h"
+#include "records/judge.h"
 #include "shared/job.h"
 #include "shared/table.h"
 
 #define WHEN_BYTES 32
+
+/* How long --check waits for the findings of a member, which after its start
+ * must first count all queues. */
+#define FINDINGS_MS 2000
 
 enum verdict { VERDICT_OK, VERDICT_WARNING, VERDICT_CRITICAL, VERDICT_UNKNOWN };
 
@@ -23,6 +29,7 @@ struct job {
 struct jobs {
 	struct job *rows;
 	size_t count, cap;
+	struct rk_client *client; /* That has read them; or NULL. */
 };
 
 /* ---- reading ---- */
@@ -65,22 +72,20 @@ compare(const void *a, const void *b)
 }
 
 /* Read records and locks with one request, so that a run which ends meanwhile
- * does not look lost. Free `j->rows` in any case. */
+ * does not look lost. Call unload() in any case. */
 static enum rk_code
 load(const struct cmd *c, struct jobs *j, struct rk_error *err)
 {
 	const struct rk_read what = {.types = 1U << RK_ENTRY_DATA |
 					      1U << RK_ENTRY_GONE};
 	const struct rk_key_read keys = {.key = KEY_JOBS "*", .latest = true};
-	struct rk_client *client;
 	size_t i, kept = 0;
 	enum rk_code rc;
 
 	*j = (struct jobs){.rows = NULL};
-	if (cmd_open_client(&c->client, &c->tls, &client, err))
+	if (cmd_open_client(&c->client, &c->tls, &j->client, err))
 		return err->code;
-	rc = rk_client_read_keys(client, &what, &keys, on_entry, j, err);
-	rk_client_close(client);
+	rc = rk_client_read_keys(j->client, &what, &keys, on_entry, j, err);
 	if (rc || j->count == 0)
 		return rc;
 	qsort(j->rows, j->count, sizeof *j->rows, compare);
@@ -93,6 +98,13 @@ load(const struct cmd *c, struct jobs *j, struct rk_error *err)
 	}
 	j->count = kept;
 	return RK_OK;
+}
+
+static void
+unload(struct jobs *j)
+{
+	rk_client_close(j->client);
+	free(j->rows);
 }
 
 /* Exits if `name` cannot be that of a job. */
@@ -123,21 +135,6 @@ state_of(const struct job *job)
 	return job->record.state == RUN_BEGAN && job->is_locked
 		       ? "running"
 		       : names[job->record.state];
-}
-
-static bool
-is_future(const struct run_record *r)
-{
-	uint64_t now_ms = cmd_unix_ms();
-
-	return age_is_future(run_record_began_ms(r), now_ms) ||
-	       age_is_future(r->changed_ms, now_ms);
-}
-
-static bool
-is_overdue(const struct run_record *r)
-{
-	return r->late_ms != 0 && (cmd_unix_ms() >= r->late_ms || is_future(r));
 }
 
 /* Write the local date and time, as 2026-11-23 03:00. */
@@ -275,6 +272,8 @@ static void
 add_row(struct table *t, const struct job *job)
 {
 	const struct run_record *r = &job->record;
+	const struct job_facts facts = judge_job_facts(r, job->is_locked);
+	const bool is_overdue = judge_is_overdue(&facts, cmd_unix_ms());
 	bool is_known = r->state != RUN_NONE;
 
 	table_text(t, "name", "JOB", -1, job->name);
@@ -289,10 +288,10 @@ add_row(struct table *t, const struct job *job)
 	add_period(t, r->every_ms);
 	add_time(t, "succeeded", "SUCCEEDED", r->ok_ms);
 	add_time(t, "due", "DUE", r->due_ms);
-	table_bool(t, "overdue", is_overdue(r));
+	table_bool(t, "overdue", is_overdue);
 	table_text(t, "message", NULL, 0,
 		   r->message[0] != '\0' ? r->message : NULL);
-	table_text(t, NULL, "", 0, is_overdue(r) ? "overdue" : "");
+	table_text(t, NULL, "", 0, is_overdue ? "overdue" : "");
 	table_end_row(t);
 }
 
@@ -311,7 +310,7 @@ jobs_list(const struct cmd *c)
 	for (size_t i = 0; !rc && i < j.count; i++)
 		add_row(&t, &j.rows[i]);
 	table_flush(&t);
-	free(j.rows);
+	unload(&j);
 	if (!rc && j.count == 0 && !c->json)
 		cmd_note(c, "no job has run");
 	return rc ? cmd_fail(c, &err) : RK_OK;
@@ -347,33 +346,107 @@ print_verdict(enum verdict v, const char *name, const char *text)
 	return (int)v;
 }
 
+/* What is wrong with a job. */
+struct judgement {
+	const struct job *job;
+	uint64_t now_ms; /* By the member's clock, if it has answered. */
+	bool is_from_member, has_problem;
+	enum finding_kind kind;
+};
+
+static void
+on_problem(void *user, const struct rk_work_problem *p)
+{
+	struct judgement *const j = user;
+
+	if (!j->has_problem)
+		j->kind = judge_kind(p->kind);
+	j->has_problem = true;
+}
+
+static bool
+on_row(void *user, const struct rk_work_row *row)
+{
+	struct judgement *const j = user;
+
+	if (row->kind == RK_WORK_SUMMARY)
+		j->now_ms = row->time_ms;
+	if (row->kind != RK_WORK_JOB || strcmp(row->name, j->job->name) != 0)
+		return row->kind <= RK_WORK_JOB;
+	/* A run may have begun or ended since the record was read. */
+	if (row->changed_ms == j->job->record.changed_ms &&
+	    strcmp(row->state, state_of(j->job)) == 0)
+		j->is_from_member = rk_work_problems(row, on_problem, j);
+	return false;
+}
+
+/* Get the member's findings. If it is too old, leaves the job out, or refuses a
+ * client with some keys, apply its rules here. */
+static struct judgement
+judge(struct rk_client *client, const struct job *job)
+{
+	const struct job_facts facts =
+		judge_job_facts(&job->record, job->is_locked);
+	struct judgement j = {.job = job, .now_ms = cmd_unix_ms()};
+	struct rk_error ignored;
+	struct findings own;
+
+	rk_client_set_timeout(client, FINDINGS_MS);
+	(void)!rk_client_work(client, RK_LINEARIZABLE, on_row, &j, &ignored);
+	if (j.is_from_member)
+		return j;
+	own = judge_job(&facts, j.now_ms);
+	j.has_problem = own.count > 0;
+	j.kind = own.items[0].kind;
+	return j;
+}
+
+static const char *
+prefix_of(const struct judgement *j, bool is_late, uint64_t within_ms)
+{
+	const struct job_facts facts =
+		judge_job_facts(&j->job->record, j->job->is_locked);
+
+	if (is_late)
+		return judge_is_from_future(&facts, j->now_ms)
+			       ? "from the future: "
+			       : "overdue: ";
+	if (j->has_problem && j->kind == FINDING_FAILED &&
+	    judge_is_running(&facts))
+		return "the previous run failed: ";
+	return j->has_problem && j->kind == FINDING_HUNG && within_ms == 0
+		       ? "takes too long: "
+		       : "";
+}
+
+/* `within_ms` replaces the rules that depend on the job's period. */
 static int
-check_job(const struct job *job, uint64_t within_ms)
+check_job(struct rk_client *client, const struct job *job, uint64_t within_ms)
 {
 	const struct run_record *r = &job->record;
-	bool is_well = r->state == RUN_DONE ||
-		       (r->state == RUN_BEGAN && job->is_locked);
-	bool is_late = within_ms != 0
-			       ? age_ms(r->ok_ms, cmd_unix_ms()) > within_ms ||
-					 r->ok_ms == 0
-			       : is_overdue(r);
+	const struct job_facts facts = judge_job_facts(r, job->is_locked);
 	char run[JOBS_TEXT_BYTES], ok[WHEN_BYTES];
 	char text[2 * JOBS_TEXT_BYTES + RUN_MESSAGE_BYTES];
-	enum verdict v = VERDICT_CRITICAL;
+	enum verdict v = VERDICT_OK;
+	struct judgement j;
+	bool is_late;
 
 	if (r->state == RUN_NONE)
 		return print_verdict(VERDICT_UNKNOWN, job->name,
 				     "its record was erased, or is not valid");
-	if (!is_late && is_well)
-		v = VERDICT_OK;
-	else if (!is_late && within_ms != 0)
+	j = judge(client, job);
+	is_late = within_ms != 0
+			  ? age_ms(r->ok_ms, j.now_ms) > within_ms ||
+				    r->ok_ms == 0
+			  : j.has_problem && judge_is_overdue(&facts, j.now_ms);
+	if (is_late || (j.has_problem && within_ms == 0))
+		v = VERDICT_CRITICAL;
+	else if (j.has_problem && j.kind == FINDING_FAILED)
 		v = VERDICT_WARNING;
 	jobs_describe(r, job->is_locked, run);
 	snprintf(text, sizeof text, "%s%s; last success: %s%s%s",
-		 !is_late       ? ""
-		 : is_future(r) ? "from the future: "
-				: "overdue: ",
-		 run, r->ok_ms != 0 ? when(ok, r->ok_ms) : "none recorded",
+		 prefix_of(&j, is_late, within_ms), run,
+		 r->ok_ms != 0 ? when(ok, r->ok_ms) : "none recorded",
 		 r->message[0] != '\0' ? "; message: " : "", r->message);
 	return print_verdict(v, job->name, text);
 }
@@ -397,8 +470,8 @@ jobs_check(const struct cmd *c, const char *name, uint64_t within_ms)
 		status = print_verdict(VERDICT_CRITICAL, name,
 				       "no run is recorded");
 	else
-		status = check_job(&j.rows[i], within_ms);
-	free(j.rows);
+		status = check_job(j.client, &j.rows[i], within_ms);
+	unload(&j);
 	return status;
 }
 

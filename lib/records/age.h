@@ -19,4 +19,8 @@ bool age_is_future(uint64_t then_ms, uint64_t now_ms);
 /* The time since `then_ms`. A time from the future counts as time 0. */
 uint64_t age_ms(uint64_t then_ms, uint64_t now_ms);
 
+/* Write a duration for people, as in 4m12s or 26h00m. Returns `text`. */
+#define AGE_TEXT_BYTES 32
+const char *age_format(uint64_t ms, char text[AGE_TEXT_BYTES]);
+
 #endif /* RECORDS_AGE_H */

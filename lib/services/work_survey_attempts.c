@@ -10,9 +10,6 @@
 #include "records/age.h"
 #include "services/work_survey_parts.h"
 
-/* A job keeps failing after so many failed tries. */
-#define STUCK_TRIES 3
-
 /* The number after the last `mark` in `text`; 0: there is none. */
 static rk_index
 index_after(const char *text, char mark)
@@ -51,9 +48,12 @@ attempt_summarize(struct work_record *r)
 		.lease = index_after(record.worker, '='),
 		.retry = record.retry,
 		.began_ms = is_running ? r->time_ms - record.ran_ms : 0,
+		.wait_ms = record.wait_ms,
 		.failed = record.failed,
-		.waits = record.wait_ms != 0,
-		.is_held = record.is_held};
+		.is_held = record.is_held,
+		.has_setback = record.has_setback,
+		.is_unstarted = record.end == JOB_NONE && record.has_setback &&
+				record.message[0] != '\0'};
 }
 
 static int
@@ -73,7 +73,8 @@ is_current(const struct queue *q, const struct work_record *r)
 	const struct attempt_summary *const s = &r->attempt;
 
 	if (r->retry_key != 0)
-		return s->retry == r->retry_key || (s->retry == 0 && s->waits);
+		return s->retry == r->retry_key ||
+		       (s->retry == 0 && s->wait_ms != 0);
 	return q->range_count > 0 &&
 	       bsearch(&s->job, q->ranges, q->range_count, sizeof *q->ranges,
 		       compare_with_range) != NULL;
@@ -87,7 +88,7 @@ find_worker(const struct folder *workers, const struct work_record *r)
 	size_t i;
 
 	if (r->attempt.lease == 0 ||
-	    (r->attempt.began_ms == 0 && !r->attempt.waits))
+	    (r->attempt.began_ms == 0 && r->attempt.wait_ms == 0))
 		return NULL;
 	record = attempt_record(r);
 	*strrchr(record.worker, '=') = '\0';
@@ -105,7 +106,8 @@ find_worker(const struct folder *workers, const struct work_record *r)
 static bool
 is_kept_by_worker(const struct work_record *r)
 {
-	return r->retry_key == 0 || r->attempt.waits || r->attempt.is_held;
+	return r->retry_key == 0 || r->attempt.wait_ms != 0 ||
+	       r->attempt.is_held;
 }
 
 bool
@@ -126,6 +128,6 @@ attempt_next(struct attempt_walk *w, struct attempt *a)
 		return true;
 	a->is_long = r->attempt.began_ms != 0 &&
 		     age_ms(r->attempt.began_ms, w->now_ms) >= JOB_LONG_MS;
-	a->is_stuck = r->attempt.failed >= STUCK_TRIES && is_kept_by_worker(r);
+	a->is_stuck = r->attempt.failed >= JUDGE_TRIES && is_kept_by_worker(r);
 	return true;
 }

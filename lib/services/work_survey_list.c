@@ -349,7 +349,7 @@ check_job(struct listing *l, struct survey *s, const struct keys *keys)
 	if (l->job < s->jobs.count) {
 		struct work_record *job = &s->jobs.records[l->job++];
 
-		job->is_running = is_running(keys, job);
+		job->run.is_locked = is_running(keys, job);
 		l->cost += NAME_COST;
 		return;
 	}

@@ -46,7 +46,7 @@ void job_keys_init(struct job_keys *k, const char *group, rk_index job);
 
 /* How the last run ended. */
 enum job_end {
-	JOB_NONE,
+	JOB_NONE, /* With a message: its command could not be started. */
 	JOB_RUNNING,
 	JOB_STATUS,
 	JOB_SIGNAL,
@@ -69,6 +69,9 @@ struct job_record {
 	uint64_t wait_ms;
 	char team[JOB_TEAM_BYTES];
 	bool is_spared; /* A failing host has not used up its last try. */
+	/* A worker that notes its successes has seen a run of the job fail, end
+	 * early, or not start. Older workers drop this when they write. */
+	bool has_setback;
 	/* Of a running job: the run began this long before `written_ms`; and
 	 * its worker has held the job since the previous try. */
 	uint64_t ran_ms;

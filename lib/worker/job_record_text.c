@@ -11,7 +11,7 @@
  *
  * The first line of a job that waits ends with ` wait=2000 team=ID`, which
  * released workers ignore. That of a running job may have ` ran=5000` or
- * ` held` there. The last word may be ` spared`. */
+ * ` held` there. The last words may be ` setback` and ` spared`. */
 
 #include "worker/job_record.h"
 
@@ -22,9 +22,10 @@
 
 #include "base/mem.h"
 
-#define SPARED " spared"
-#define RAN    " ran="
-#define HELD   " held"
+#define SPARED  " spared"
+#define SETBACK " setback"
+#define RAN     " ran="
+#define HELD    " held"
 
 static const char *const ends[] = {
 	[JOB_NONE] = "none",     [JOB_RUNNING] = "running",
@@ -70,6 +71,7 @@ job_record_parse(struct job_record *r, const struct rk_key_value *value)
 		   &r->retry, &r->time_ms, &r->wait_ms, r->team) < 7)
 		return;
 	r->is_spared = strstr(text, SPARED) != NULL;
+	r->has_setback = strstr(text, SETBACK) != NULL;
 	r->is_held = strstr(text, HELD) != NULL;
 	ran = strstr(text, RAN);
 	if (ran != NULL)
@@ -102,10 +104,11 @@ job_record_format(const struct job_record *r, char text[JOB_RECORD_BYTES])
 		snprintf(more, sizeof more, HELD);
 	snprintf(text, JOB_RECORD_BYTES,
 		 "%s %d failed=%u lost=%u stopped=%u retry=%" PRIu64
-		 " time=%" PRIu64 "%s%s\n%s\n%s\n%s\n%s",
+		 " time=%" PRIu64 "%s%s%s\n%s\n%s\n%s\n%s",
 		 ends[r->end], r->number, r->failed, r->lost, r->stopped,
-		 r->retry, r->time_ms, more, r->is_spared ? SPARED : "",
-		 r->worker, r->host, r->key, r->message);
+		 r->retry, r->time_ms, more, r->has_setback ? SETBACK : "",
+		 r->is_spared ? SPARED : "", r->worker, r->host, r->key,
+		 r->message);
 	return (struct rk_data){text, strlen(text)};
 }
 

@@ -172,6 +172,29 @@ check_idle(struct worker *w, rk_index old, struct rk_error *err)
 	return error_hint(err, "pause the group, or stop them");
 }
 
+/* The limit of --warn-after counts only if it is newer than the selection. So
+ * write it again, if it has counted for the entry `old` of that. */
+static enum rk_code
+keep_limit(const struct worker *w, rk_index old, struct rk_error *err)
+{
+	char key[KEY_CALLS_BYTES], only_if[24], limit[24];
+	struct rk_key_value there;
+	enum rk_code rc;
+
+	snprintf(key, sizeof key, KEY_ATTEMPTS "%s" KEY_WARN_AFTER,
+		 w->group.name);
+	if (key_calls_get(w->client, key, &there, err))
+		return err->code;
+	if (there.index < old || there.data == NULL)
+		return RK_OK;
+	snprintf(only_if, sizeof only_if, "%" PRIu64, there.index);
+	snprintf(limit, sizeof limit, "%.*s", (int)there.len,
+		 (const char *)there.data);
+	rc = key_calls_put(w->client, key, only_if,
+			   (struct rk_data){limit, strlen(limit)}, NULL, err);
+	return rc == RK_ABSENT ? RK_OK : rc;
+}
+
 /* Make one attempt. RK_ABSENT: another worker was faster. */
 static enum rk_code
 record_keys(struct worker *w, bool *is_first, struct rk_error *err)
@@ -201,13 +224,12 @@ record_keys(struct worker *w, bool *is_first, struct rk_error *err)
 		rc = key_calls_put(w->client, g->selection_key, only_if,
 				   (struct rk_data){wanted, strlen(wanted)},
 				   &g->selection, err);
-	if (!rc && !*is_first)
-		worker_notice(
-			w, false,
-			"the group %s now works on %s, from entry %" PRIu64
-			" on",
-			g->name, wanted, position_first(&g->position));
-	return rc;
+	if (rc || *is_first)
+		return rc;
+	worker_notice(w, false,
+		      "the group %s now works on %s, from entry %" PRIu64 " on",
+		      g->name, wanted, position_first(&g->position));
+	return keep_limit(w, there.index, err);
 }
 
 enum rk_code

@@ -47,8 +47,9 @@ failed() { # JQ-FILTER
 	raft-each -g g --failed -J | jq -r "$1" | paste -sd,
 }
 
+# Without the key in which workers note their successes.
 keys_of_jobs() {
-	raft-dump --latest -k '@each-job/*' && raft-dump --latest -k '@each-retry/*'
+	raft-dump --latest -k '@each-job/*' --format='%k\n' | sed '\,/succeeded$,d' && raft-dump --latest -k '@each-retry/*'
 }
 
 # shellcheck disable=SC2034 # For the tests.

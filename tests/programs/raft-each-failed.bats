@@ -31,7 +31,7 @@ failed() { # JQ-FILTER
 }
 
 keys_of_jobs() {
-	raft-dump --latest -k '@each-job/*' &&
+	raft-dump --latest -k '@each-job/*' --format='%k\n' | sed '\,/succeeded$,d' &&
 		raft-dump --latest -k '@each-retry/*' &&
 		raft-dump --latest -k 'g/failed/*'
 }

@@ -16,7 +16,7 @@ load queue
 	wait_for queue '.left == 0'
 	[ "$(wc -l <out)" -eq 5 ]
 	# The jobs that were returned have not counted as interrupted.
-	prints_nothing raft-dump -k '@each-job/*'
+	[ "$(raft-dump -k '@each-job/*' --format='%k\n' | sort -u)" = @each-job/g/succeeded ]
 }
 
 @test "queue: a single worker keeps the order although it returns jobs" {

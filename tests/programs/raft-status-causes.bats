@@ -29,8 +29,9 @@ metric() { # NAME
 	queue '.running == [] and .claims == []'
 	prints_nothing keys_of_jobs
 	# Only a run of 5 s is recorded.
-	raft-dump -J -k '@each-job/*' | holds -s 'all(.data | capture("ran=(?<ms>[0-9]+)").ms |
-		tonumber >= 5000) and length == (map(.key) | unique | length)'
+	raft-dump -J -k '@each-job/*' | holds -s 'map(select(.key != "@each-job/g/succeeded")) |
+		all(.data | capture("ran=(?<ms>[0-9]+)").ms | tonumber >= 5000) and
+		length == (map(.key) | unique | length)'
 }
 
 # Start a worker whose records of jobs do not arrive until its job ends with STATUS.
@@ -91,10 +92,10 @@ deliver_withheld() {
 	queue '.retrying | map([.tries, .message, .stuck]) == [[3, "db|down", true]]'
 	run -1 --separate-stderr raft-status --work
 	[[ $output == *'1 left, 1 FAILING'* ]]
-	[[ $stderr == *"has failed 3 times, and holds up its worker on $HOSTNAME, pid $worker: db|down" ]]
+	[[ $stderr == *"has failed 3 times, and holds up its worker on $HOSTNAME, pid $worker: db|down"$'\n  '*'raft-status --work -v' ]]
 	raft-status --work -J | holds '.ok == false'
 	run_census 1 raft-status --plugin --work
-	[[ $output == 'RAFT WARNING - queue g: job '*': db\x7cdown' ]]
+	[[ $output == 'RAFT WARNING - queue g: job '*': db\x7cdown; '*'raft-status --work -v' ]]
 	[ "$(metric stuck_jobs)" = 1 ]
 	touch go
 	wait "$worker"
@@ -120,7 +121,7 @@ deliver_withheld() {
 	each --drain --tries=3 -- sh -c 'printf "caf\351 \033[31m\n" >&2; exit 9'
 	queue '.retrying == [] and .last_failed.message == "caf\ufffd \u001b[31m"'
 	run -1 raft-status --work
-	[[ $output == *'1 failed job; the last, job '*', failed with status 9 on '*' \x1b[31m' ]]
+	[[ $output == *'1 failed job; the last, job '*', failed with status 9 on '*' \x1b[31m'$'\n  '*'--failed -g g'* ]]
 	raft-each -g g --retry
 	queue '.retrying == [] and .last_failed == null'
 	start_worker --tries=9 -- sh -c "$FOURTH_WAITS"
@@ -138,11 +139,13 @@ deliver_withheld() {
 	[[ $output == *'without a worker' ]]
 	ln -sfn 1 days
 	run_census 1 raft-status --work --plugin
-	[[ $output == 'RAFT WARNING - queue g: 1 job has waited 24h'*' without a worker' ]]
+	[[ $output == 'RAFT WARNING - queue g: 1 job has waited 24h'*' without a worker; '* ]]
 	run -0 raft-status --work
-	[[ $output == *'without a worker' ]]
+	[[ $output == *$'without a worker\n'* ]]
 	raft-each -g g --pause
+	ln -sfn 120m days
 	run_census 0 raft-status --work --plugin
+	ln -sfn 1 days
 	raft-each -g g --resume
 	start_worker -- sh -c "$WAIT"
 	wait_for queue '.running | length == 1'

@@ -1,4 +1,5 @@
-/* skewed.c - to be preloaded: the wall clock is wrong by whole days.
+/* skewed.c - to be preloaded: the wall clock is wrong by whole days; or by
+ * minutes, if an m follows the number.
  *
  *   SKEWED_DAYS=-400 LD_PRELOAD=.../skewed.so COMMAND...
  *
@@ -14,13 +15,15 @@
 typedef int reader(clockid_t id, struct timespec *t);
 
 static long
-read_days(const char *days)
+read_seconds(const char *days)
 {
-	char target[16] = "";
+	char target[16] = "", *unit;
+	long count;
 
 	if (days[0] == '/' && readlink(days, target, sizeof target - 1) > 0)
 		days = target;
-	return strtol(days, NULL, 10);
+	count = strtol(days, &unit, 10);
+	return count * (*unit == 'm' ? 60 : 86400);
 }
 
 __attribute__((visibility("default"))) int
@@ -31,7 +34,7 @@ clock_gettime(clockid_t id, struct timespec *t)
 	int rc = real(id, t);
 
 	if (rc == 0 && id == CLOCK_REALTIME && days != NULL)
-		t->tv_sec += read_days(days) * 86400;
+		t->tv_sec += read_seconds(days);
 	return rc;
 }
 

@@ -20,11 +20,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: a, name: sync}
             exp_annotations:
-              summary: Job sync of cluster a has failed or is overdue.
+              summary: Job sync of cluster a has failed, is overdue, or hangs.
               description: >-
                 Run raft-status --work: it shows the host, the time and the exit status.
                 The job's output is in cron's mail or the journal of that host. Correct
-                the cause, then run the job with raft-once --force.
+                the cause, then run the job with raft-once --force. Delete a job that is
+                no longer needed with raft-once --remove.
 
   - name: a job has not run
     interval: 1m
@@ -52,5 +53,29 @@ tests:
       - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 31536000x7}
       - {series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}', values: 1x7}
       - {series: 'raftkit_job_failed{instance="h2",cluster="a",name="sync"}', values: 0x7}
+    alert_rule_test:
+      - *fires
+
+  - name: a job of every three minutes always fails, and each third report finds it running
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x70}
+      - series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}'
+        values: 1 1 0 1 1 0 1 1 0
+      - series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="failed"}'
+        values: 1x8
+      - series: 'raftkit_job_problem{instance="h1",cluster="a",name="backup",kind="failed"}'
+        values: 0x8
+    alert_rule_test:
+      - *fires
+
+  - name: a run hangs, and then becomes overdue
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x70}
+      - series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="hung"}'
+        values: 1x3 0x4
+      - series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="overdue"}'
+        values: 0x3 1x4
     alert_rule_test:
       - *fires

@@ -22,3 +22,16 @@ tests:
               description: >-
                 Run raft-status --work: it shows the job, its host and its last message.
                 The worker goes on by itself once you have corrected the cause.
+
+  - name: the cluster's finding raises this alert alone
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x70}
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="mail",kind="stuck"}'
+        values: 1x9
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="thumbs",kind="stuck"}'
+        values: 0x9
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="RaftkitQueueJobKeepsFailing",name="mail"}', value: 1}]

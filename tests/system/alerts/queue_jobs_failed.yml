@@ -22,3 +22,16 @@ tests:
               description: >-
                 raft-each --failed lists them, with their messages. Correct the cause and
                 run raft-each --retry, or delete them with raft-each --drop.
+
+  - name: the cluster's finding raises this alert alone
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x70}
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="mail",kind="failed"}'
+        values: 1x9
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="thumbs",kind="failed"}'
+        values: 0x9
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="RaftkitQueueJobsFailed",name="mail"}', value: 1}]

@@ -20,3 +20,16 @@ tests:
               description: >-
                 Run raft-status --work. Append the jobs again if you can. Then start a
                 worker with raft-each --skip, or delete the group with raft-each --remove.
+
+  - name: the cluster's finding raises this alert alone
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x70}
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="mail",kind="lost"}'
+        values: 1x9
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="thumbs",kind="lost"}'
+        values: 0x9
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="RaftkitQueueLostJobs",name="mail"}', value: 1}]

@@ -88,13 +88,13 @@ late=2020-01-02T04:00:00.000Z"
 	kill "$holder"
 	wait "$holder" || true
 	holder=
-	wait_for shows '#problems' '5 problems with jobs and queues.'
+	wait_for shows '#problems' '4 problems with jobs and queues.'
 	wait_for is_true '!document.querySelector("#locks")'
 	matches '#to-do' 'Job sync-ldap failed at [-0-9 :]+ on .*, with status 7'
 	shows '#to-do' 'its host web3 was lost'
 	shows '#to-do' 'Job report is overdue: it was due at 2020-01-02 03:00.'
 	shows '#to-do' 'raft-each --failed -g mailers'
-	shows '#to-do' 'Queue mailers has 1 entry left, and no worker.'
+	shows '#queues' 'mailers 1 1 none' # It has not waited long.
 	put @once/report "done web2 status=0 try=1 since=2999-01-01T03:00:00.000Z late=2999-01-02T04:00:00.000Z"
 	wait_for shows '#to-do' 'Job report has a record from the future'
 	is_true 'here && scrollY > 0 && getSelection().toString().startsWith("export RAFT_")'
@@ -162,7 +162,9 @@ argument_of() { # N
 	wait_for shows '#newest-keys' "</script>$tag\\u001b[31m"
 	wait_for shows '#newest-entries' '2 bytes, not text'
 	[ "$(argument_of 0)" = "@once/$name" ]
-	[ "$(argument_of 1)" = "${name//\//}" ]
+	[ "$(argument_of 1)" = "$name" ]
+	[ "$(argument_of 2)" = "${name//\//}" ]
+	[ "$(argument_of 3)" = "${name//\//}" ]
 	[ ! -e ran ]
 	is_true '!document.querySelector("img, button, form, input")'
 	fits

@@ -36,7 +36,7 @@ start_on() { # HOST COMMAND [ARG...]
 		"{\"width\":$width,\"height\":800,\"deviceScaleFactor\":1,\"mobile\":false}"
 	browser Emulation.setScrollbarsHidden '{"hidden":true}'
 	browse "$(url_of "$(leader_id)")/"
-	wait_for shows h1 healthy
+	wait_for shows h1 'needs attention'
 	wait_for shows '#jobs' host2
 	wait_for shows '#to-do' 'Connection refused'
 	wait_for shows '#queues' host3

@@ -1,10 +1,12 @@
 # suite.mk - the page at GET / in a real browser
 check-page:
-	@sh tests/tools/deps.sh build test full page
+	@sh tests/tools/deps.sh build test full page alerts
 	@$(MAKE) --no-print-directory check-page-now
 
+check-page-now: export PATH := $(PATH):$(abspath build/debian/prometheus/usr/bin)
 check-page-now: all $B/tests/skewed.so
-	@$(RUN_TESTS) tests/system/page/page.bats tests/system/page/trouble.bats
+	@$(RUN_TESTS) tests/system/page/page.bats tests/system/page/trouble.bats \
+		tests/system/page/site.bats
 
 # README's picture of that page. It needs root, or user namespaces.
 picture:

@@ -54,7 +54,8 @@ break_work() {
 
 	break_work
 	wait_for shows '#problems' '6 problems'
-	wait_for shows h1 'needs attention. The cluster is healthy'
+	wait_for shows h1 'needs attention: 2 jobs and 4 queues are in trouble.'
+	wait_for shows header 'The cluster is healthy: any one member may fail.'
 	fails is_green
 
 	raft-cluster kill 3
@@ -79,7 +80,7 @@ break_work() {
 
 	for text in 'Member 3 is down: connection refused' 'shippers are waiting' \
 		$'with status 2.\n'"$TAG"$'\ncleaning up' 'Job report is overdue' \
-		'Queue thumbs has 2 entries left, and no worker' \
+		'Queue thumbs: 2 jobs have waited 48h' \
 		"status 67 on $HOSTNAME."$'\nno such user' $'.\ndatabase is down' \
 		"Queue encode: job $hung has run for over an hour"; do
 		wait_for shows '#to-do' "$text"

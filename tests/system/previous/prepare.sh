@@ -14,8 +14,10 @@ released=$(sh tests/system/released/build.sh "$commit")
 rm -rf "$tree"
 mkdir -p "$there/lib" "$there/tests"
 git -c safe.directory='*' archive "$commit" | tar -x -C "$tree"
-races=tests/system/previous/races-$commit.diff
-[ ! -e "$races" ] || git -c safe.directory='*' apply --unsafe-paths --directory="$tree" "$races"
+for kind in races added; do
+	patch=tests/system/previous/$kind-$commit.diff
+	[ ! -e "$patch" ] || git -c safe.directory='*' apply --unsafe-paths --directory="$tree" "$patch"
+done
 rm -r "$tree/lib/python"
 cp -R lib/python "$tree/lib"
 for part in lib share/raftkit share/bash-completion share/fish share/zsh; do

@@ -38,3 +38,68 @@ load ../../programs/queue
 	"$OLD/raft-status" --work -J | holds -s '.[0] | .status == 3 and .overdue == false'
 	run_census 1 raft-status --work --plugin
 }
+
+problems_are() { # [KIND...]
+	queue ".problems | map(.kind) | join(\" \") == \"$*\""
+}
+
+@test "causes: older workers share a group, and cause no false alarm" {
+	local commit minutes=0
+	ln -s 0m ahead
+	skewed "$PWD/ahead" raft-cluster restart 1
+	add a
+	each --drain -- true
+	seq 900 | add
+	for commit in 1678e84f 316a2708; do
+		find_both "$commit"
+		minutes=$((minutes + 180))
+		ln -sfn "${minutes}m" ahead
+		problems_are stalled
+		: >out
+		"$OLD/raft-each" -g g -k jobs -- sh -c 'sleep 0.3; echo >>out' 3>&- &
+		wait_for has_lines 2
+		problems_are
+		# As between the runs of a worker that cron starts.
+		kill $!
+		ends_with 143 $!
+		problems_are
+	done
+	"$OLD/raft-each" -g g -k jobs --drain --batch=100 -- true
+}
+
+@test "causes: the keys that an older --remove leaves do not count for the next group" {
+	find_both 316a2708
+	add a
+	each --drain --warn-after=0 -- true
+	"$OLD/raft-each" -g g --remove
+	"$OLD/raft-each" -g g -k jobs --drain -- true
+	queue '.warn_after_ms == null'
+	raft-each -g g --warn-after=0
+	queue '.warn_after_ms == 0'
+}
+
+@test "causes: the rows of a member of 0.8.0 are judged as 0.8.0 did" {
+	local days
+	find_both 316a2708
+	ln -s 0 days
+	PATH=$OLD:$PATH skewed "$PWD/days" raft-cluster restart 1
+	seq 900 | add
+	raft-each -g idle -k jobs --from=now --drain --warn-after=9d -- true
+	raft-once --every=1d report -- true
+	add a
+	for days in 0 2; do
+		ln -sfn "$days" days
+		: >out
+		start_worker -- sh -c 'sleep 0.3; echo >>out'
+		wait_for has_lines 2
+		diff <("$OLD/raft-status" --work --plugin) <(raft-status --work --plugin)
+		diff <("$OLD/raft-status" --work 2>&1 >/dev/null) <(raft-status --work 2>&1 >/dev/null)
+		kill "$worker"
+		ends_with 143 "$worker"
+	done
+	run_census 1 raft-status --work --plugin
+	[[ $output == *'job report: OVERDUE'*'(and 1 more; see raft-status --work)' ]]
+	# So the alerts apply their older rules.
+	raft-status --metrics=.
+	fails grep '^raftkit_.*_problem' ./*.prom
+}

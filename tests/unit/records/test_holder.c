@@ -80,11 +80,31 @@ value_is_read_no_further_than_its_end(void **state)
 	assert_true(is(h.host, ""));
 }
 
+static void
+worker_says_when_it_last_succeeded(void **state)
+{
+	char value[HOLDER_BYTES];
+	struct holder h;
+
+	(void)state;
+	holder_format_worker(value, "web1", 12, true, "ab", 1500);
+	holder_parse(&h, text(value));
+	assert_true(h.is_failing && h.notes_successes && h.team.len == 2);
+	assert_int_equal(h.success_ms_ago, 1500);
+	holder_format_worker(value, "web1", 12, false, "ab", HOLDER_NO_SUCCESS);
+	holder_parse(&h, text(value));
+	assert_true(h.notes_successes && h.success_ms_ago == HOLDER_NO_SUCCESS);
+	holder_parse(&h, text("web1 12 ok team=ab"));
+	assert_true(!h.notes_successes &&
+		    h.success_ms_ago == HOLDER_NO_SUCCESS);
+}
+
 int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(process_has_a_host_and_a_pid),
+		cmocka_unit_test(worker_says_when_it_last_succeeded),
 		cmocka_unit_test(boot_is_of_one_host_only),
 		cmocka_unit_test(info_is_all_that_follows_the_host),
 		cmocka_unit_test(value_is_read_no_further_than_its_end),

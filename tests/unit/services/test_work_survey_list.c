@@ -230,11 +230,11 @@ run_that_ends_between_steps_is_not_lost(void **state)
 		apply(f, RK_ENTRY_DATA, KEY_JOBS, count - ended);
 		apply(f, RK_ENTRY_DELETE, KEY_RUNNING, count - ended++);
 	}
-	assert_false(jobs->records[0].is_running);
+	assert_false(jobs->records[0].run.is_locked);
 	for (i = count - ended + 1; i < count; i++) {
 		if (jobs->records[i].entry.index > count)
 			continue;
-		assert_true(jobs->records[i].is_running);
+		assert_true(jobs->records[i].run.is_locked);
 		began++;
 	}
 	assert_true(began > 0);

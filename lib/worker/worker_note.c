@@ -1,0 +1,26 @@
+/* worker_note.c - tell the members that the group's jobs succeed.
+ *
+ * A job that succeeds leaves no key, and a position also moves if jobs fail. */
+
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "worker/worker.h"
+
+void
+worker_note_success(struct worker *w)
+{
+	struct worker_successes *const s = &w->successes;
+	char key[KEY_CALLS_BYTES];
+	struct rk_error ignored;
+
+	if (s->last_ms == 0 ||
+	    (s->noted_ms != 0 && s->last_ms < s->noted_ms + SUCCEEDED_MS))
+		return;
+	snprintf(key, sizeof key, KEY_ATTEMPTS "%s" KEY_SUCCEEDED,
+		 w->group.name);
+	/* The work must go on without the note, as when no key can be added. */
+	(void)!key_calls_put(w->client, key, worker_fence(w),
+			     (struct rk_data){"-", 1}, NULL, &ignored);
+	s->noted_ms = clock_boot_ms();
+}

@@ -1,0 +1,275 @@
+#!/usr/bin/env bats
+# The problems of jobs and queues, --warn-after, and what workers write for the checks.
+# tests/system/page/site.bats has whole scenes.
+
+# shellcheck disable=SC2016,SC2154 # The commands' own shells expand them; queue.bash sets `worker'.
+
+load helpers
+load queue
+
+DOWN='echo >>out; echo "database is down" >&2; exit 2'
+
+# Let the member's clock be so many minutes ahead.
+ahead() { # MINUTES
+	ln -sfn "$1m" ahead
+	[ -e is_skewed ] || skewed "$PWD/ahead" raft-cluster restart 1
+	touch is_skewed
+}
+
+problems_are() { # [KIND...]
+	queue ".problems | map(.kind) | join(\" \") == \"$*\""
+}
+
+count_entries() { # KEY
+	raft-dump -k "$1" -J | wc -l
+}
+
+@test "problems: --warn-after is set alone or with a command, and taken back" {
+	ahead 0
+	run -3 raft-each -g g --warn-after=2h
+	[[ $output == *'there is no group g'* ]]
+	each --drain -j3 --warn-after=3h -- true
+	each --drain --warn-after=180m -- true
+	each --drain -- true
+	queue '.warn_after_ms == 10800000'
+	[ "$(count_entries @each-job/g/warn-after)" -eq 1 ]
+	add a
+	ahead 170
+	problems_are
+	ahead 180
+	problems_are backlog
+	run -0 raft-status --work
+	[[ $output == *$'no worker\n  if that is normal: raft-each --warn-after=6h -g g; '* ]]
+	raft-status --work -J | holds '.ok and .problems[0].limit_ms == 10800000'
+	eval "$(raft-status --work -J | jq -r '.problems[0].advice[0].command')"
+	problems_are
+	raft-each -g g --warn-after=0
+	ahead 100000
+	problems_are
+	raft-each -g g --warn-after=default
+	raft-each -g g --warn-after=default
+	queue '.warn_after_ms == null'
+	problems_are stalled
+}
+
+@test "problems: --warn-after refuses what it cannot mean" {
+	local options
+	each --drain -- true
+	for options in '--warn-after=1h' '-g g --warn-after=soon' '-g g --warn-after=1h --pause' \
+		'-g g --warn-after=1h --failed' '-g g -j2 --warn-after=1h' '--latest --warn-after=1h true'; do
+		# shellcheck disable=SC2086 # Several words.
+		run -125 raft-each $options
+	done
+	queue '.warn_after_ms == null and .paused == false'
+}
+
+@test "problems: --warn-after outlasts --new-key, stops no job, and goes with its group" {
+	add a
+	each --drain --warn-after=1ms -- sh -c 'sleep 0.2; echo >>out'
+	has_lines 1
+	raft-each -g g -k other --new-key --drain -- true
+	queue '.warn_after_ms == 1'
+	raft-each -g g --remove
+	prints_nothing raft-dump --latest -k '@each*'
+}
+
+@test "problems: the advice for a retired job or queue ends the warning, whatever its name" {
+	local name="-it's a|b"
+	ahead 0
+	raft-once --every=1h -- "$name" true
+	raft-each -g "$name" -k jobs --drain -- true
+	add a
+	ahead 120
+	run -1 raft-status --work
+	[[ $output == *'raft-once --remove -- '* && $output == *'raft-each --remove -g '* ]]
+	run_census 1 raft-status --work --plugin
+	[[ $output != *'|'* ]]
+	eval "$(raft-status --work -J | jq -r '.problems[0].advice[-1].command')"
+	run_census 0 raft-status --work --plugin
+}
+
+@test "problems: a worker notes its successes once a minute, and an idle one nothing" {
+	start_worker -- sh -c 'echo >>out; grep -q good'
+	wait_for queue '.workers != []'
+	[ "$(count_entries '@each-job/*')" -eq 0 ]
+	# Also if it recovers from failures.
+	add good bad bad good bad bad good
+	seq -f 'good %g' 300 | add
+	wait_for queue '.left == 0'
+	kill "$worker"
+	ends_with 143 "$worker"
+	[ "$(count_entries @each-job/g/succeeded)" -eq 1 ]
+}
+
+@test "problems: a worker that ends with its first job notes that success" {
+	add a b
+	start_worker --grace=1m -- sh -c "echo >>out; $WAIT"
+	wait_for has_lines 1
+	kill "$worker"
+	touch go
+	ends_with 143 "$worker"
+	[ "$(count_entries @each-job/g/succeeded)" -eq 1 ]
+}
+
+@test "problems: bad jobs are no outage if a good one has succeeded since the last note" {
+	add good
+	start_worker --tries=1000 --backoff=50ms,100ms -- sh -c 'echo >>out; grep -q good'
+	wait_for queue '.left == 0'
+	add bad bad bad
+	wait_for problems_are outage
+	add good
+	wait_for queue '.left == 3'
+	: >out
+	wait_for has_lines 9
+	wait_for queue '.workers[0].failing'
+	problems_are
+	[ "$(count_entries @each-job/g/succeeded)" -eq 1 ]
+}
+
+@test "problems: an outage is found although most slots have never had a job" {
+	add a b c
+	start_worker -j16 --tries=1000 --backoff=1h --warn-after=1d -- sh -c "$DOWN"
+	wait_for queue '.workers | length == 16'
+	for tries in 1 2 3; do
+		wait_for queue ".retrying | map([.tries, .pid]) == [range(3) | [$tries, null]]"
+		[ "$tries" = 3 ] || raft-each -g g --waiting --retry
+	done
+	add d
+	wait_for problems_are outage
+	raft-each -g g --warn-after=0
+	problems_are
+}
+
+@test "problems: one dead receiver does not warn between its tries, nor during one" {
+	ahead 0
+	add a
+	start_worker --tries=1000 --backoff=5h,5h -- sh -c '[ ! -s out ] || '"{ touch began; $WAIT; }; $DOWN"
+	wait_for queue '.retrying[0].pid == null and .retrying[0].tries == 1'
+	ahead 120
+	problems_are
+	raft-each -g g --waiting --retry
+	wait_for test -e began
+	problems_are
+	touch go
+	wait_for queue '.retrying[0].pid == null and .retrying[0].tries == 2'
+	kill "$worker"
+	ends_with 143 "$worker"
+	ahead 600
+	problems_are stalled
+	queue '.problems[0] | (.text | test("without a worker; job .* 2 times")) and .message == "database is down"'
+}
+
+@test "problems: a command that cannot be started is named from its first run until one starts" {
+	ahead 0
+	add a b
+	run -127 each -- ./missing
+	queue '.unstarted.message == "./missing: No such file or directory"'
+	run -0 raft-status --work -v
+	[[ $output == *"could not be started on $HOSTNAME: ./missing: "* ]]
+	ahead 30
+	run -127 each -- ./missing
+	raft-status --metrics=.
+	grep -Ex 'raftkit_queue_stalled_seconds\{.*\} 18[0-9][0-9]' ./*.prom
+	grep -Ex 'raftkit_queue_oldest_job_age_seconds\{.*\} 18[0-9][0-9]' ./*.prom
+	[ "$(each --drain -- cat)" = ab ]
+	prints_nothing keys_of_jobs
+	raft-status --metrics=.
+	grep -x 'raftkit_queue_oldest_job_age_seconds{.*} 0' ./*.prom
+}
+
+@test "problems: a worker that is killed at each start is no progress" {
+	local minutes
+	ahead 0
+	add a
+	for minutes in 30 60; do
+		: >out
+		ahead "$minutes"
+		start_worker -- sh -c "echo >>out; $WAIT"
+		wait_for has_lines 1
+		kill "$worker"
+		ends_with 143 "$worker"
+	done
+	ahead 95
+	problems_are stalled
+	queue '.problems[0].text | test("job .* was interrupted")'
+}
+
+@test "problems: a pause does not count as time without a success" {
+	ahead 0
+	add a
+	each --drain -- true
+	raft-each -g g --pause
+	add b c d
+	ahead 300
+	raft-each -g g --resume
+	start_worker -- sh -c "echo >>out; $WAIT"
+	wait_for has_lines 1
+	problems_are
+}
+
+@test "problems: the limit and the last success outlast their entries, and a restart" {
+	ahead 0
+	add a
+	each --drain --warn-after=5h -- true
+	raft-dump -J --latest -k '@each-job/g/*' | jq -c '[.key, .time]' >before
+	has_lines 2 before
+	raft-append -k other --print=none x
+	each --drain -- true
+	raft-forget --yes --force --before "$(raft-append -k other y)"
+	skewed "$PWD/ahead" raft-cluster restart 1
+	wait_for queue '.warn_after_ms == 18000000'
+	raft-dump -J --latest -k '@each-job/g/*' | jq -c '[.key, .time]' | diff before -
+}
+
+@test "problems: a client with some keys notes successes, sets the limit, and checks its job" {
+	raft-cluster kill all
+	RAFT_CLUSTER_DIR+=2
+	SAFE=1 cluster_start 1
+	raft-cert client -q --keys='jobs,g,g/*,sync' "$RAFT_TLS" own
+	add a
+	RAFT_TLS=$RAFT_TLS/own each --drain --warn-after=2h -- true
+	raft-status --work -J | holds '.warn_after_ms == 7200000'
+	[ "$(count_entries @each-job/g/succeeded)" -eq 1 ]
+
+	export RAFT_TLS=$RAFT_TLS/own
+	run -1 raft-once --every=1d sync -- false
+	raft-once --force sync -- sh -c "echo >>out; $WAIT" 3>&- &
+	wait_for has_lines 1
+	run -2 raft-once --check sync
+	[[ $output == 'RAFT CRITICAL - sync: the previous run failed: '* ]]
+	touch go
+	wait $!
+	raft-once --check sync
+}
+
+@test "problems: a job stays failed while it runs again, and the old metric and status stay" {
+	raft-once --every=1d sync -- true
+	run -1 raft-once --force sync -- false
+	raft-once --force sync -- sh -c "echo >>out; $WAIT" 3>&- &
+	wait_for has_lines 1
+	run -0 raft-status --work --metrics=.
+	[[ $output == *'job sync: its previous run failed, '* ]]
+	grep -x 'raftkit_job_failed{.*} 0' ./*.prom
+	grep -x 'raftkit_job_problem{.*,name="sync",kind="failed"} 1' ./*.prom
+	run -2 raft-once --check sync
+	run -1 raft-once --check=1d sync
+	touch go
+	wait $!
+	raft-once --check sync
+	raft-status --metrics=.
+	fails grep '^raftkit_job_problem.* 1' ./*.prom
+}
+
+@test "problems: --check names a run that hangs, and --check=DUR replaces that rule" {
+	ahead 0
+	raft-once --every=1d backup -- true
+	ahead 1440
+	raft-once --every=1d backup -- sh -c "echo >>out; $WAIT" 3>&- &
+	wait_for has_lines 1
+	ahead $((1440 + 239))
+	raft-once --check backup
+	ahead $((1440 + 241))
+	run -2 raft-once --check backup
+	[[ $output == 'RAFT CRITICAL - backup: takes too long: '* ]]
+	raft-once --check=2d backup
+}
