@@ -90,7 +90,7 @@ count_entries() { # KEY
 
 @test "problems: a worker notes its successes once a minute, and an idle one nothing" {
 	start_worker -- sh -c 'echo >>out; grep -q good'
-	wait_for queue '.workers != []'
+	wait_for queue '.workers | length == 1'
 	[ "$(count_entries '@each-job/*')" -eq 0 ]
 	# Also if it recovers from failures.
 	add good bad bad good bad bad good

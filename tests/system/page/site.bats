@@ -131,7 +131,7 @@ is_healthy() {
 		[ "$tries" = 2 ] || later 90
 	done
 	start_worker --tries=1000 --backoff=1h -- "${DOWN[@]}"
-	wait_for queue '.workers != []'
+	wait_for queue '.workers | length == 1'
 	is_sick RaftkitQueueStalled 'queue g: 3 jobs have waited 1h3?m *: database is down; *' \
 		'database is down'
 }
@@ -139,7 +139,7 @@ is_healthy() {
 @test "site: one of two workers hangs" {
 	add a
 	start_worker -- "${HANGS[@]}"
-	wait_for queue '.running != []'
+	wait_for queue '.running | length == 1'
 	later 120
 	add b c
 	start_worker -- "${SLOW[@]}"
