@@ -122,17 +122,17 @@ first_run() { # [PATTERN]
 
 @test "roles: a file that is compressed into another directory keeps its log and its rest" {
 	mkdir log/archive
-	seq 5 >log/day1.log
+	seq 25 >log/day1.log
 	echo short >log/day2.log
 	first_run
-	echo 6 >>log/day1.log
+	echo 26 >>log/day1.log
 	gzip log/day?.log
 	mv log/day1.log.gz log/archive/2027-01-01.log.gz
 	mv log/day2.log.gz log/archive
 	quietly
 	quietly
-	log_has log/day1.log '1 2 3 4 5 6'
-	[ "$(entry_count)" = 7 ]
+	log_has log/day1.log "$(seq -s ' ' 26)"
+	[ "$(entry_count)" = 27 ]
 }
 
 @test "roles: a renamed directory and a hard link repeat nothing" {
@@ -172,19 +172,19 @@ first_run() { # [PATTERN]
 }
 
 @test "roles: a compressed copy is not shipped, neither at once nor when it has settled" {
-	seq 5 >log/b.log
+	seq 25 >log/b.log
 	first_run
 	gzip <log/b.log >log/b-bak.log.gz
 	gzip <log/b.log >log/other.log.gz
 	next_moment
-	echo 6 >>log/b.log
+	echo 26 >>log/b.log
 	quietly
 	ln -s 1 days
 	run -0 skewed "$PWD/days" raft-ship --many -k host --state=state "$PATTERN"
 	[[ $output == *"/other.log.gz is taken for a copy of $PWD/log/b.log, as it has the same lines" ]]
 	[ "${#lines[@]}" -eq 1 ]
 	quietly
-	[ "$(entry_count)" = 6 ]
+	[ "$(entry_count)" = 26 ]
 }
 
 @test "roles: the logs of jobs that write the same lines are all shipped" {
@@ -315,4 +315,69 @@ first_run() { # [PATTERN]
 	run -0 many --exclude=debug.log "$PATTERN"
 	[ -z "$output" ]
 	[ "$(entry_count)" = 0 ]
+}
+
+@test "roles: jobs that begin alike and compress their logs keep their lines and their keys" {
+	local job
+	first_run
+	seq 24 >log/job-1.log
+	quietly
+	for job in 1 2 10; do
+		next_moment
+		[ "$job" = 1 ] || seq 24 >"log/job-$job.log"
+		echo "end$job" >>"log/job-$job.log"
+		gzip "log/job-$job.log"
+	done
+	quietly
+	for job in db mail; do
+		next_moment
+		echo 2027-01-04 | gzip >"log/$job.log.gz"
+		quietly
+	done
+	for job in 1 2 10; do
+		log_has "log/job-$job.log" "$(seq -s ' ' 24) end$job"
+	done
+	log_has log/mail.log 2027-01-04
+}
+
+@test "roles: a log that was renamed loses no line to copytruncate" {
+	local line
+	echo 1 >log/a.log
+	first_run
+	mv log/a.log log/b.log
+	quietly
+	for line in 2 4; do
+		next_moment
+		echo "$line" >>log/b.log
+		[ "$line" = 2 ] || mv log/b.log.1 log/b.log.2
+		cp log/b.log log/b.log.1
+		next_moment
+		echo $((line + 1)) >log/b.log
+		quietly
+	done
+	log_has log/a.log '1 2 3 4 5'
+}
+
+@test "roles: an old archive that is unpacked beside itself is not shipped again" {
+	local day
+	echo 0 >log/app.log
+	first_run
+	for day in 1 2 3 4 5 6; do
+		mv log/app.log "log/app-2027-01-0$day.log"
+		gzip "log/app-2027-01-0$day.log"
+		echo "$day" >log/app.log
+		quietly
+	done
+	zcat log/app-2027-01-01.log.gz >log/app-2027-01-01.log
+	run -3 many "$PATTERN"
+	[ "$(entry_count)" = 7 ]
+}
+
+@test "roles: growth does not bring in a file that --exclude names" {
+	echo a >log/app.log
+	echo secret >log/app-2027-01-04.log
+	many --exclude='app-20*.log' "$PATTERN"
+	echo more >>log/app-2027-01-04.log
+	many --exclude='app-20*.log' "$PATTERN"
+	[ "$(raft-dump --raw)" = a ]
 }

@@ -70,3 +70,19 @@ load ../../programs/ship
 	log_has log/web.log '1 2 3 4 5 6 7'
 	[ "$(entry_count)" = 9 ]
 }
+
+@test "ship-many: the false alarm of 0.8.0 for an xz archive ends with the upgrade" {
+	local n
+	find_both 316a2708
+	PATH=$OLD:$PATH many '*.log'
+	next_moment
+	seq 100 | xz >eipp.log.xz
+	PATH=$OLD:$PATH run -3 many '*.log'
+	for n in 2 3; do
+		next_moment
+		rm eipp.log.xz
+		seq "$n" 100 | xz >eipp.log.xz
+		run -0 many -q '*.log'
+		[ -z "$output" ]
+	done
+}
