@@ -52,6 +52,8 @@ attempt_summarize(struct work_record *r)
 		.failed = record.failed,
 		.is_held = record.is_held,
 		.has_setback = record.has_setback,
+		.has_message = record.message[0] != '\0',
+		.was_interrupted = record.lost + record.stopped > 0,
 		.is_unstarted = record.end == JOB_NONE && record.has_setback &&
 				record.message[0] != '\0'};
 }

@@ -140,6 +140,21 @@ count_entries() { # KEY
 	problems_are
 }
 
+@test "problems: an outage is found although a job has succeeded after the first failure" {
+	add bad good
+	seq 40 | add
+	start_worker --tries=1000 --backoff=50ms,100ms --warn-after=1d -- sh -c "grep -q good || { $DOWN; }"
+	wait_for problems_are outage
+	# With so many jobs, the record of a running one has no message.
+	for _ in {1..20}; do
+		queue '.problems[0].message == "database is down"'
+	done
+	raft-each -g g --pause
+	problems_are
+	raft-each -g g --resume
+	problems_are outage
+}
+
 @test "problems: one dead receiver does not warn between its tries, nor during one" {
 	ahead 0
 	add a

@@ -97,7 +97,7 @@ is_healthy() {
 	add a b c
 	later 120
 	is_sick RaftkitQueueStalled \
-		'queue g: 3 jobs have waited 2h0?m without a worker; *--warn-after=4h -g g; *--remove -g g' \
+		'queue g: 3 jobs have waited 2h0?m without a worker; *--warn-after=26h -g g; *--remove -g g' \
 		'without a worker'
 }
 
@@ -144,7 +144,7 @@ is_healthy() {
 	add b c
 	start_worker -- "${SLOW[@]}"
 	wait_for has_lines 2
-	is_sick RaftkitQueueJobHangs 'queue g: job * runs on *2h0?m?; *--warn-after=4h -g g' \
+	is_sick RaftkitQueueJobHangs 'queue g: job * runs on *2h0?m?; *--warn-after=26h -g g' \
 		'has run for over an hour'
 }
 

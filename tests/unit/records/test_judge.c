@@ -23,7 +23,7 @@
 /* The same, but all have failed, and none is due. */
 #define RETRIED(count, tries, ms)                                              \
 	.left = (count), .retried = (count), .most_tries = (tries),            \
-	.oldest_ms = AGO(ms), .has_setback = true, .moved_ms = NOW
+	.oldest_ms = AGO(ms), .setback_ms = NOW, .moved_ms = NOW
 
 #define WORKING .has_workers = true
 #define FAILING .has_workers = true, .are_all_failing = true
@@ -81,10 +81,10 @@ static const struct {
 	 {JOBS(1, MINUTE), .noted_ms = AGO(7 * DAY), WORKING}},
 	{"a crash loop",
 	 "stalled",
-	 {JOBS(3, HOUR), .has_setback = true, .moved_ms = NOW}},
+	 {JOBS(3, HOUR), .setback_ms = NOW, .moved_ms = NOW}},
 	{"a crash loop on one of two hosts",
 	 "",
-	 {JOBS(90, 2 * HOUR), .has_setback = true, .noted_ms = AGO(MINUTE),
+	 {JOBS(90, 2 * HOUR), .setback_ms = NOW, .noted_ms = AGO(MINUTE),
 	  WORKING}},
 	{"claims, but no success",
 	 "stalled",
@@ -95,6 +95,22 @@ static const struct {
 	{"one whose try is an hour late",
 	 "stalled",
 	 {RETRIED(1, 9, 5 * HOUR), .ready_ms = AGO(HOUR)}},
+	{"a dead receiver, and two fresh jobs",
+	 "",
+	 {.left = 3,
+	  .retried = 1,
+	  .oldest_ms = AGO(5 * HOUR),
+	  .ready_ms = NOW,
+	  .setback_ms = NOW,
+	  WORKING}},
+	{"the hour after a pause",
+	 "",
+	 {JOBS(3, 5 * HOUR), .resumed_ms = AGO(59 * MINUTE), .setback_ms = NOW,
+	  WORKING}},
+	{"an older worker from cron, after a failure on a new one",
+	 "",
+	 {JOBS(90, 3 * HOUR), .setback_ms = AGO(2 * HOUR),
+	  .moved_ms = AGO(MINUTE)}},
 	{"three jobs between their tries",
 	 "stalled",
 	 {RETRIED(3, 2, HOUR), WORKING}},
@@ -102,7 +118,7 @@ static const struct {
 	{"an older worker",
 	 "",
 	 {JOBS(90, 3 * HOUR), .noted_ms = AGO(3 * HOUR), .moved_ms = NOW,
-	  .has_setback = true, .has_older_worker = true, WORKING}},
+	  .setback_ms = NOW, .has_older_worker = true, WORKING}},
 	{"an older worker that does nothing",
 	 "stalled",
 	 {JOBS(90, 3 * HOUR), .moved_ms = AGO(HOUR), .has_older_worker = true,
@@ -149,6 +165,13 @@ static const struct {
 	{"a success among them",
 	 "",
 	 {RETRIED(3, 3, MINUTE), FAILING, .noted_ms = AGO(MINUTE - 1)}},
+	{"three more failures after that success",
+	 "outage",
+	 {RETRIED(9, 3, MINUTE), FAILING, .noted_ms = AGO(1),
+	  .newly_retried = 3}},
+	{"an outage outlasts a pause",
+	 "outage",
+	 {RETRIED(3, 3, MINUTE), FAILING, .resumed_ms = NOW}},
 	{"a sound worker", "", {RETRIED(3, 3, MINUTE), WORKING}},
 	{"two tries", "", {RETRIED(3, 2, MINUTE), FAILING}},
 	{"an older worker may have had a success",
