@@ -2,7 +2,9 @@
  *
  * A job that succeeds leaves no key, and a position also moves if jobs fail. */
 
+#include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "worker/worker.h"
@@ -11,7 +13,7 @@ void
 worker_note_success(struct worker *w)
 {
 	struct worker_successes *const s = &w->successes;
-	char key[KEY_CALLS_BYTES];
+	char key[KEY_CALLS_BYTES], ago[24];
 	struct rk_error ignored;
 
 	if (s->last_ms == 0 ||
@@ -19,8 +21,10 @@ worker_note_success(struct worker *w)
 		return;
 	snprintf(key, sizeof key, KEY_ATTEMPTS "%s" KEY_SUCCEEDED,
 		 w->group.name);
+	snprintf(ago, sizeof ago, "%" PRIu64, clock_boot_ms() - s->began_ms);
 	/* The work must go on without the note, as when no key can be added. */
 	(void)!key_calls_put(w->client, key, worker_fence(w),
-			     (struct rk_data){"-", 1}, NULL, &ignored);
+			     (struct rk_data){ago, strlen(ago)}, NULL,
+			     &ignored);
 	s->noted_ms = clock_boot_ms();
 }

@@ -155,6 +155,18 @@ count_entries() { # KEY
 	problems_are outage
 }
 
+@test "problems: a job that was under way when the outage began does not hide it" {
+	add good
+	start_worker -j2 --tries=1000 --backoff=50ms,100ms -- \
+		sh -c "grep -q good || { $DOWN; }; touch began; $WAIT"
+	wait_for test -e began
+	add a b c
+	wait_for has_lines 9
+	touch go
+	wait_for queue '.left == 3'
+	wait_for problems_are outage
+}
+
 @test "problems: one dead receiver does not warn between its tries, nor during one" {
 	ahead 0
 	add a
