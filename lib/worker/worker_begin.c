@@ -8,8 +8,8 @@
 #include "records/selection_text.h"
 #include "worker/worker.h"
 
-/* How many entries to search with one request: the lease must be renewed. */
-#define SEARCH_ENTRIES 100000
+/* How many kept entries to ask for at a time. Few of them are no jobs. */
+#define SEARCH_ENTRIES 64
 
 /* ---- jobs that were forgotten before the group existed ---- */
 
@@ -23,51 +23,31 @@ struct search {
 };
 
 static bool
-on_original(void *user, const struct rk_entry *entry)
+on_kept(void *user, const struct rk_entry *entry)
 {
 	struct search *s = user;
 	char key[RK_KEY_BYTES + 1];
 
 	if (!rk_entry_key(entry, key))
 		key[0] = '\0';
-	if (entry->type == RK_ENTRY_DATA && entry->index < s->kept &&
-	    (s->oldest == 0 || entry->index < s->oldest) &&
-	    job_is_selected(s->worker->options.key, key) &&
-	    worker_is_job(s->worker, key))
+	if (s->oldest == 0 && worker_is_job(s->worker, key))
 		s->oldest = entry->index;
-	return true;
-}
-
-static bool
-on_copy(void *user, const struct rk_entry *copy)
-{
-	(void)rk_entry_original(copy, on_original, user);
 	return true;
 }
 
 static enum rk_code
 search_copies(struct worker *w, struct search *s, struct rk_error *err)
 {
-	const struct rk_key_read keys = {.key = RK_KEPT_KEY};
-	struct rk_read what = {.from = (int64_t)s->kept, .repeats = true};
-	struct rk_key_value newest;
+	const struct rk_key_read keys = {.key = w->options.key};
+	struct rk_read what = {.to = s->kept - 1};
 	enum rk_code rc;
+	rk_index next;
 
-	/* A client that is limited to some keys cannot ask for this one. */
-	if (rk_client_key_get(w->client, RK_KEPT_KEY, RK_LINEARIZABLE, 0, 0,
-			      &newest, err) == RK_ABSENT &&
-	    newest.index == 0)
-		return RK_OK;
 	do {
-		what.to = (rk_index)what.from + SEARCH_ENTRIES;
-		if (what.to >= w->lease.entry)
-			what.to = 0;
-		rc = worker_check_lease(w, err);
-		if (!rc)
-			rc = rk_client_read_keys(w->client, &what, &keys,
-						 on_copy, s, err);
-		what.from = (int64_t)what.to + 1;
-	} while (!rc && what.to != 0);
+		rc = rk_client_fetch(w->client, &what, &keys, SEARCH_ENTRIES, 0,
+				     on_kept, s, &next, err);
+		what.from = (int64_t)next;
+	} while (!rc && s->oldest == 0 && next != 0 && next < s->kept);
 	/* The worker joins again. */
 	return rc != RK_ABSENT
 		       ? rc

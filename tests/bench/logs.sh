@@ -101,6 +101,49 @@ logs() { # TIMES: how often the input is appended
 	logs_ask first 50 raft-dump -k "$quiet_log" --raw
 }
 
+# All kept entries of KEY in pages of 1,000, as a client of HTTP reads them.
+kept_pages() { # KEY CUT
+	from=1
+	while curl -fsS -o "$work/page" "$(url_of 1)/v1/log?key=$1&limit=1000&kept=$2&from=$from&to=$(($2 - 1))" &&
+		[ -s "$work/page" ]; do
+		cat "$work/page"
+		from=$(($(tail -n 1 "$work/page" | jq .index) + 1))
+		[ "$from" -lt "$2" ] || break
+	done
+}
+
+# The same logs after a step of retention, which has copied COUNT entries of
+# another key. The shares are those of the copies' bytes.
+logs_kept() { # TIMES COUNT
+	case $row in
+	old-*) PATH=$OLD:$PATH ;;
+	esac
+	logs_input
+	log_lines "$2" | raft-append -k orders -t 60s --print=none
+	middle=$(($(applied "$(url_of 1)") / 2))
+	cut=$(raft-append -k logs/cut here)
+	seq 50 | raft-append -k "$quiet_log" --print=none
+	logs_fill "$1"
+	until raft-forget -t 60s --before="$cut" >"$work/said" 2>&1; do
+		grep -q 'still copying' "$work/said"
+	done
+	history=$(raft-dump -q --all -J -k @kept | wc -c)
+	print_value "$row-copies" MiB $((history >> 20))
+
+	raft-cluster kill 1
+	raft-cluster restart 1
+	until_reads_end
+	logs_ask quiet 50 raft-dump -q -k "$quiet_log" --raw
+	logs_ask group 50 raft-each -q -k "$quiet_log" -g new --drain --batch=50 -- cat
+	logs_ask sparse $((50 * $1)) raft-dump -q -k "$sparse_log" --raw
+	logs_ask single 1 raft-dump -i "$middle" -J
+	logs_ask last 10 raft-dump -q -k orders -n 10 -J
+	# 0.8.0 would read all copies for each page.
+	[ "$row" != "${row#old-}" ] || logs_ask pages "$2" kept_pages orders "$cut"
+	history=$(raft-dump --all -J | wc -c)
+	print_memory memory
+}
+
 # The rate of writing these logs, and the member's processor time.
 logs_write() { # TIMES
 	logs_input

@@ -187,3 +187,20 @@ state_of() { # GROUP
 	raft-each -g g --failed -J | holds ".index == $job"
 	[ "$(cat out)" = run ]
 }
+
+@test "groups: the trace warns beforehand that a --keep without a rule may forget jobs" {
+	cluster_start 1 --keep=1GiB
+	raft-each -k jobs -g mailer --drain -- true
+	wait_for grep 'has no rule, so it may forget unfinished jobs, as of the group mailer' \
+		"$RAFT_CLUSTER_DIR/1.trace"
+}
+
+@test "groups: --remove says that failed jobs stay, and how to delete them" {
+	cluster_start 1
+	raft-append --print=none -k jobs a b
+	raft-each -q -k jobs -g w --drain -- false
+	run -0 raft-each -g w --remove
+	[[ $output == *'leaves 2 failed jobs'* ]]
+	eval "${output##*: }"
+	prints_nothing raft-dump --latest -k 'w/failed/*'
+}

@@ -112,3 +112,14 @@ forget_and_say() { # TEXT [OPTION...]
 	run -0 forget_and_say y --erase 71 72
 	[[ $output == *"erased the data of 2 entries, 4 bytes"* ]]
 }
+
+@test "raft-forget: a refusal names the index with which a repeat forgets no more" {
+	local planned
+	cd "$BATS_TEST_TMPDIR"
+	cluster_start 1
+	seq -f "k/%g=$(printf %0300d 0)" 60000 | raft-append -K= --print=none -t 60s
+	seq -f %01000g 3000 | raft-append --print=none -k logs
+	planned=$(raft-forget -n -J --keep=2MiB | jq .first)
+	curl -sS -H 'Raft-Wait-Ms: 1' -d '{"keep_bytes":2097152}' "$RAFT_ENDPOINTS/v1/forget" >said
+	holds ".hint | contains(\"--before=$planned \") and contains(\"before_index\")" said
+}

@@ -9,6 +9,7 @@
 
 #include "base/prng.h"
 #include "entry/author_pattern.h"
+#include "entry/older_copy.h"
 #include "history/backlog.h"
 #include "history/search.h"
 #include "sample.h"
@@ -27,11 +28,15 @@ struct fixture {
 	struct known {
 		char key[KEY_BYTES]; /* "": none. */
 		char by[KEY_BYTES];  /* Likewise. */
+		/* Of the copy of a forgotten entry: its original. */
+		rk_index was;
+		char original_key[KEY_BYTES];
 		bool is_set_aside;
 		bool is_job; /* It has data, and is no repeat or copy. */
 	} known[ENTRIES + 1];
 	rk_index last;
 	uint64_t seq;
+	bool has_copies; /* Some of the new lines are such copies. */
 	regex_t set_aside;
 };
 
@@ -82,6 +87,34 @@ pick(struct fixture *f, uint64_t count)
 	return prng_range(&f->prng, 0, count);
 }
 
+/* Make `k` the copy of an entry with its key. Most originals are in order. */
+static void
+add_copy(struct fixture *f, struct known *k, struct bytes *lines)
+{
+	struct rk_entry entry = {
+		.term = 1, .type = RK_ENTRY_DATA, .data = "x", .len = 1};
+	struct bytes text = {0}, data = {0};
+	struct line original;
+
+	k->was = entry.index = pick(f, 200) == 0 ? 1 + pick(f, f->last - 1)
+						 : (f->last + 1) / 2;
+	memcpy(k->original_key, k->key, KEY_BYTES);
+	snprintf(k->key, sizeof k->key, RK_KEPT_KEY);
+	line_encode_keyed(
+		&text, &entry,
+		&(struct line_keyed){.key = slice_of(k->original_key)});
+	assert_true(line_scan(text.data, text.len, false, &original));
+	older_copy_encode(&original, &data);
+	entry.index = entry.time_ms = f->last;
+	entry.data = data.data;
+	entry.len = data.len;
+	line_encode_keyed(
+		lines, &entry,
+		&(struct line_keyed){.key = slice_of(k->key), .was = k->was});
+	bytes_close(&text);
+	bytes_close(&data);
+}
+
 /* Append a random line. Keys end with a number below `numbers`. */
 static void
 add_line(struct fixture *f, uint64_t numbers, struct bytes *lines)
@@ -105,6 +138,10 @@ add_line(struct fixture *f, uint64_t numbers, struct bytes *lines)
 
 	snprintf(k->key, sizeof k->key, start < 2 ? "%s" : "%s%" PRIu64,
 		 starts[start], pick(f, numbers));
+	if (f->has_copies && f->last > 1 && pick(f, 4) == 0) {
+		add_copy(f, k, lines);
+		return;
+	}
 	keyed.key.len = strlen(k->key);
 	k->is_set_aside = regexec(&f->set_aside, k->key, 0, NULL, 0) == 0;
 	k->is_job = kind > 2 || f->last == 1;
@@ -155,6 +192,7 @@ erase(struct fixture *f, rk_index index)
 	if (erased_describe((struct slice){line.data, line.len}, offset, &e)) {
 		assert_int_equal(history_erase(f->history, &e, &err), RK_OK);
 		f->known[index].is_job = false;
+		f->known[index].was = 0;
 	}
 	bytes_close(&line);
 }
@@ -335,6 +373,38 @@ search(struct fixture *f, const char *key, const char *by, size_t *bytes)
 	return read;
 }
 
+/* Likewise for the copies of the `wanted` entries. */
+static uint64_t
+search_copies(struct fixture *f, const char *key, struct originals wanted)
+{
+	struct search s = {.originals = &wanted, .to = f->last + 1};
+	rk_index at = history_first(f->history), next;
+	struct key_pattern pattern;
+	struct rk_error err;
+	uint64_t read = 0;
+
+	if (key != NULL) {
+		assert_int_equal(key_pattern_read(&pattern, key, &err), RK_OK);
+		s.keys = &pattern;
+	}
+	while (at < s.to) {
+		next = search_skip(&s, f->history, at);
+		read += next == at;
+		for (at += next == at; at < next; at++) {
+			const struct known *const k = &f->known[at];
+			const size_t len = strlen(k->original_key);
+
+			if (k->was >= wanted.low && k->was <= wanted.high &&
+			    (key == NULL ||
+			     (len > 0 &&
+			      key_pattern_has(&pattern, k->original_key, len))))
+				fail_msg("the copy %" PRIu64 " was skipped",
+					 at);
+		}
+	}
+	return read;
+}
+
 /* Cut a name to a prefix, or to the user, or leave it. NULL if it is empty. */
 static const char *
 pick_pattern(struct fixture *f, const char *name, char text[KEY_BYTES + 1])
@@ -362,6 +432,7 @@ search_skips_no_entry_of_any_type(void **state)
 	size_t round, bytes;
 
 	/* Names are rare, and have few neighbours or many. */
+	f->has_copies = true;
 	while (f->last < ENTRIES - 100) {
 		append(f, 97, f->last < ENTRIES / 2 ? 3 : 1000000);
 		append(f, 1, 1000000);
@@ -378,7 +449,21 @@ search_skips_no_entry_of_any_type(void **state)
 		search(f, round % 3 != 0 ? pick_pattern(f, k->key, key) : NULL,
 		       round % 3 != 1 ? pick_pattern(f, k->by, by) : NULL,
 		       &bytes);
+		while (k->was == 0 && k < f->known + f->last)
+			k++;
+		if (k->was != 0)
+			search_copies(
+				f,
+				round % 2 != 0
+					? pick_pattern(f, k->original_key, key)
+					: NULL,
+				(struct originals){
+					k->was,
+					k->was + round % 3 * pick(f, 500)});
 	}
+	assert_in_range(
+		search_copies(f, "nothing", (struct originals){1, ENTRIES}), 0,
+		63);
 }
 
 static void

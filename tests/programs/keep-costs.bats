@@ -1,0 +1,144 @@
+#!/usr/bin/env bats
+# What a read among kept entries costs, and what its answer gives away.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+KEEP='--keep=logs/*=30d,20GiB'
+
+cut_here() {
+	cut=$(raft-append -k logs/cut here)
+	repeat_after 7 raft-forget --yes -q -t 0 --before="$cut"
+}
+
+# The member's reactor reads at most PERCENT of the copies for COMMAND, which prints LINES.
+costs() { # PERCENT LINES COMMAND [ARG...]
+	local pid before cost
+	pid=$(<"$RAFT_CLUSTER_DIR/1.pid")
+	before=$(awk '/^rchar/ { print $2 }' "/proc/$pid/task/$pid/io")
+	"${@:3}" >got
+	cost=$(($(awk '/^rchar/ { print $2 }' "/proc/$pid/task/$pid/io") - before))
+	echo "$cost of $copies bytes for ${*:3}"
+	[ "$(wc -l <got)" -eq "$2" ] && [ $((100 * cost)) -le $(($1 * copies)) ]
+}
+
+pages() { # KEY
+	local from=1
+	while [ "$from" -lt "$cut" ] && curl -fsS -o page \
+		"$RAFT_ENDPOINTS/v1/log?key=$1&limit=1000&kept=$cut&from=$from&to=$((cut - 1))" && [ -s page ]; do
+		cat page
+		from=$(($(tail -n 1 page | jq .index) + 1))
+	done
+}
+
+@test "kept costs: a read takes only the copies that it needs" {
+	local copies
+	[ -r /proc/self/io ] || skip 'the kernel counts no reads'
+	cluster_start 1 "$KEEP"
+	seq -f %0200.0f 50000 | raft-append --print=none -t 60s -k orders
+	cut_here
+	seq 50 | raft-append --print=none -k logs/quiet
+	copies=$(raft-dump -q --all -J -k @kept | wc -c)
+	costs 1 50 raft-dump -q -k logs/quiet --raw
+	costs 2 50 raft-dump -q -k 'l*/quiet' --raw --since=1h
+	costs 1 50 raft-each -q -k logs/quiet -g new --drain --batch=50 -- cat
+	costs 1 1 raft-dump -i 25000 -J
+	costs 1 10 raft-dump -q -k orders -n 10 --raw
+	seq -f %0200.0f 49991 50000 | cmp - got
+	costs 150 50000 pages orders
+	jq -r .data got | cmp - <(seq -f %0200.0f 50000)
+}
+
+@test "kept costs: pages and the last entries are right when steps have mixed the copies" {
+	local step
+	cluster_start 1 "$KEEP"
+	for step in 0 1 2 3; do
+		seq $((step * 1500 + 1)) $((step * 1500 + 1500)) | raft-append --print=none -k orders
+		# This cut falls among the copies of the last step.
+		raft-forget -q --before=$(($(field_of 1 commit) - 2000 + 1000 * (step == 0)))
+	done
+	cut_here
+	pages orders | jq -r .data | cmp - <(seq 6000)
+	raft-dump -q -k orders -n 2500 --raw | cmp - <(seq 3501 6000)
+	[ "$(raft-dump -k orders -i "$(raft-dump -q -k orders -n 9 -J | jq -s '.[0].index'):" --stats -J |
+		jq .entries)" = 9 ]
+}
+
+@test "kept costs: an erased kept entry is not called forgotten, and its marker cannot go" {
+	local secret options
+	cluster_start 1 "$KEEP"
+	secret=$(raft-append -k orders secret)
+	raft-append --print=none -k orders newer
+	cut_here
+	raft-forget --yes -q --erase "$secret"
+	wait_for eval "! raft-dump -i $secret"
+	run -3 raft-dump -i "$secret"
+	[[ $output == *"the data of entry $secret were erased" ]]
+	curl -sS "$RAFT_ENDPOINTS/v1/log/$secret" | holds '.type | endswith("erased")'
+	raft-snapshot save -q -o b.snap
+	run -3 raft-dump -i "$secret" b.snap
+	[[ $output == *"the data of entry $secret were erased" ]]
+
+	run -22 curl -fsS -X DELETE "$RAFT_ENDPOINTS/v1/keys/@kept?reserved=1"
+	for options in 'keys/@kept?reserved=1&ttl=1s' 'keys?reserved=1&ttl=1s'; do
+		run -22 curl -fsS -H 'Content-Type: application/x-ndjson' \
+			-d '{"key":"@kept","data":"x"}' "$RAFT_ENDPOINTS/v1/$options"
+	done
+	[ "$(raft-dump -q -k orders --raw)" = newer ]
+}
+
+# Print what alice gets for many reads, in a cluster where bob has these keys and data.
+answers_beside() { # KEY KEY DATA
+	local own pattern range index
+	SAFE=1 cluster_start 1 "$KEEP"
+	raft-cert client -q --scope=read --keys='shop/alice/*' "$RAFT_TLS" alice >/dev/null
+	raft-append --print=none -k "$1" "$3" "$3"
+	own=$(raft-append -k shop/alice/orders 1)
+	raft-append --print=none -k "$2" "$3"
+	raft-append --print=none -k shop/alice/orders 2
+	cut_here
+	raft-append --print=none -k "$1" "$3"
+	ask() {
+		echo "${*}:"
+		raft-dump --tls="$RAFT_TLS/alice" --format='%i %k %d\n' "$@" 2>&1 || echo "status $?"
+	}
+	for pattern in 'shop/*/orders' 'shop/*/refunds' 'shop/*/re*' 'shop/alice/*' 'shop/*' '*' \
+		shop/bob/refunds @kept; do
+		for range in '' "-i 1:" "-i $own:" "-i $((own + 1)):" "-i $((own + 1))" '-n 1' --latest --all \
+			"-i $own: --kept=$cut" '--since=1h'; do
+			# shellcheck disable=SC2086 # Several words.
+			ask -k "$pattern" $range | sed 's/ @kept .*/ @kept/' # A copy has a time.
+		done
+	done
+	for index in $(seq $((own - 2)) $((cut + 8))); do
+		curl -sS -o /dev/null -w "$index: %{http_code}\n" --cacert "$RAFT_TLS/ca.pem" \
+			--cert "$RAFT_TLS/alice/cert.pem" --key "$RAFT_TLS/alice/key.pem" \
+			"https://${RAFT_ENDPOINTS#*://}/v1/log/$index"
+	done
+	raft-cluster kill all
+}
+
+@test "kept costs: a client's answers do not depend on the keys that it may not read" {
+	(RAFT_CLUSTER_DIR+=1 && answers_beside shop/bob/refunds shop/bob/orders 100) >first
+	(RAFT_CLUSTER_DIR+=2 && answers_beside shop/eve/returns zoo/zebra 'other data') >second
+	grep -q 'shop/alice/orders 2' first
+	grep -q ': 200' first
+	diff <(sed 's/127.0.0.1:[0-9]*//' first) <(sed 's/127.0.0.1:[0-9]*//' second)
+}
+
+@test "kept costs: raft-forget warns of older entries whose copies lie after its cut" {
+	local old newer
+	cluster_start 1 "$KEEP"
+	old=$(raft-append -k orders old)
+	newer=$(raft-append -k orders new)
+	cut_here
+	run -0 raft-forget --yes --before="$newer"
+	[[ $output != *'can still be read'* ]]
+	sed -i 's/20GiB/& --keep=orders=forever,20GiB/' "$RAFT_CLUSTER_DIR/options"
+	raft-cluster restart 1
+	run -0 raft-forget --yes --before="$newer"
+	[[ $output == *"older entries can still be read, from $old on"*--erase* ]]
+}
