@@ -46,5 +46,5 @@ start_on() { # HOST COMMAND [ARG...]
 		"{\"clip\":{\"x\":0,\"y\":0,\"width\":$width,\"height\":$height,\"scale\":1}}" |
 		jq -r .data | base64 -d >picture.png
 	[ -s picture.png ]
-	cp picture.png "$PICTURE"
+	pngquant --nofs --strip --force --output "$PICTURE" 128 picture.png
 }

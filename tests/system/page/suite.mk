@@ -10,7 +10,7 @@ check-page-now: all $B/tests/skewed.so
 
 # README's picture of that page. It needs root, or user namespaces.
 picture:
-	@sh tests/tools/deps.sh build test page
+	@sh tests/tools/deps.sh build test page picture
 	@$(MAKE) --no-print-directory picture-now
 
 picture-now: all
