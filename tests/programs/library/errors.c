@@ -142,6 +142,7 @@ use_log(struct rk_client *c)
 				    e));
 	KEPT(rk_client_fetch(c, &all, NULL, 9, 0, read_on, NULL, &n, e));
 	KEPT(rk_client_key_delete(c, &keyed, NULL, e));
+	KEPT(rk_client_find_left(c, &all, &n, e));
 	KEPT(rk_client_first(c, &all, &n, e));
 	KEPT(rk_client_last(c, RK_LINEARIZABLE, &n, e));
 	KEPT(rk_client_last_seq(c, "new", &n, e));
