@@ -52,6 +52,19 @@ pages() { # KEY
 	jq -r .data got | cmp - <(seq -f %0200.0f 50000)
 }
 
+@test "kept costs: the last entries of a key that was long quiet are found without the others" {
+	local copies
+	[ -r /proc/self/io ] || skip 'the kernel counts no reads'
+	cluster_start 1 "$KEEP"
+	seq -f %0200.0f 50000 | raft-append --print=none -t 60s -k orders
+	seq 150000 | raft-append --print=none -t 60s -k logs/web
+	cut_here
+	copies=$(raft-dump -q --all -J -k @kept | wc -c)
+	costs 2 10 raft-dump -q -k orders -n 10 --raw
+	seq -f %0200.0f 49991 50000 | cmp - got
+	costs 2 0 raft-dump -q -k absent -n 10 --raw
+}
+
 @test "kept costs: pages and the last entries are right when steps have mixed the copies" {
 	local step
 	cluster_start 1 "$KEEP"

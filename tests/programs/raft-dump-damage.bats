@@ -102,3 +102,16 @@ reads_with() { # STATUS DATA SOURCE [OPTIONS...]
 	done
 	wait "$writer"
 }
+
+@test "damage in a dump: a history file is compared with the log beside it" {
+	cluster_start 1
+	raft-append -k k/15000 'pay 100'
+	index=$(raft-dump --latest -k k/15000 --format=%i)
+	raft-append -k k/later later
+	wait_for grep -q later "$dir/machine/history.ndjson"
+	raft-cluster kill all
+	reads_with 0 'pay 100' "$dir/machine/history.ndjson"
+	damage "$dir/machine/history.ndjson"
+	reads_with 9 'pay 900' "$dir/machine/history.ndjson"
+	[[ $stderr = *"index $index differs from the log"* ]]
+}
