@@ -11,7 +11,8 @@
  * memory, and exclusion does not depend on them.
  *
  * If the key stays free, twice as many are told every 0.5 s. The leader holds a
- * write for up to 0.5 s if a lower ticket has lost the last race. */
+ * write for up to 0.5 s if a lower ticket has lost the last race. So a poll is
+ * told at once if its ticket is lower than all that were told. */
 
 #ifndef API_WAIT_ORDER_H
 #define API_WAIT_ORDER_H

@@ -102,6 +102,20 @@ key_that_stays_free_calls_more_and_more(void **state)
 	assert_int_equal(look(f, true), 7654);
 }
 
+/* The leader keeps the key for that ticket, so each would wait for the other.
+ */
+static void
+lower_ticket_that_comes_late_is_called_at_once(void **state)
+{
+	struct fixture *f = *state;
+
+	ticket_leave(&f->places[WAITERS - 1]);
+	assert_int_equal(look(f, true), 2);
+	ticket_enter(&f->node, &f->places[WAITERS - 1], "k");
+	assert_int_equal(look(f, true), 1);
+	assert_int_equal(look(f, true), 0);
+}
+
 static void
 lowest_loser_wins_the_next_race(void **state)
 {
@@ -140,6 +154,7 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(each_release_calls_the_lowest_that_is_there),
 		TEST(key_that_stays_free_calls_more_and_more),
+		TEST(lower_ticket_that_comes_late_is_called_at_once),
 		TEST(lowest_loser_wins_the_next_race),
 		TEST(loser_that_does_not_come_is_forgotten),
 	};
