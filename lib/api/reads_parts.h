@@ -4,6 +4,7 @@
 #define API_READS_PARTS_H
 
 #include "api/append_request.h"
+#include "api/idle_workers.h"
 #include "api/level.h"
 #include "api/wait_order.h"
 #include "api/waiter.h"
@@ -35,9 +36,10 @@ struct read {
 	rk_index index;       /* Answer when entries up to here are applied. */
 	uint64_t repair_ms;   /* The entries are damaged: try again then. */
 	struct ticket_holder
-		holder;         /* With a ticket, it waits for a deletion. */
-	struct key_tags wanted; /* If-Match; without it, any entry. */
-	struct key_tags known;  /* If-None-Match; without it, no entry. */
+		holder;           /* With a ticket, it waits for a deletion. */
+	struct idle_group *group; /* Of a worker that is not called yet. */
+	struct key_tags wanted;   /* If-Match; without it, any entry. */
+	struct key_tags known;    /* If-None-Match; without it, no entry. */
 };
 
 struct reads {

@@ -16,6 +16,10 @@
  * one range or job for as long has no slot to offer. */
 #define BUSY_FAILURES 6
 
+/* While no other team is there to read it, a worker writes a mark at most so
+ * often. Jobs that fail and succeed in turn would each cost two leases. */
+#define ALONE_MARK_MS 1000
+
 bool
 brake_is_failing(const struct brake *b)
 {
@@ -25,7 +29,9 @@ brake_is_failing(const struct brake *b)
 void
 brake_note_success(struct brake *b)
 {
-	b->is_untold |= brake_is_failing(b) || b->mark != 0;
+	/* A mark that was never written need not be taken back. */
+	b->is_untold = (b->is_untold && !brake_is_failing(b)) || b->is_marked ||
+		       b->mark != 0;
 	b->has_succeeded = true;
 	b->failures = 0;
 	b->mark = 0;
@@ -43,12 +49,22 @@ brake_note_failure(struct brake *b, bool is_repeat, uint64_t now_ms)
 	b->is_untold |= brake_is_failing(b) && (!was_failing || b->has_sound);
 }
 
+bool
+brake_must_tell(const struct brake *b, uint64_t now_ms)
+{
+	return b->is_untold && (b->has_others || !brake_is_failing(b) ||
+				now_ms >= b->next_mark_ms);
+}
+
 void
-brake_note_lease(struct brake *b, rk_index lease)
+brake_note_lease(struct brake *b, rk_index lease, uint64_t now_ms)
 {
 	b->is_untold = false;
 	b->lease = lease;
-	b->mark = brake_is_failing(b) ? lease : 0;
+	b->is_marked = brake_is_failing(b);
+	b->mark = b->is_marked ? lease : 0;
+	if (b->is_marked)
+		b->next_mark_ms = now_ms + ALONE_MARK_MS;
 }
 
 /* NULL: the team has no worker. */

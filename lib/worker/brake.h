@@ -26,6 +26,9 @@ struct brake {
 	bool has_succeeded;
 	bool is_untold; /* The worker must write its lease again. */
 	rk_index lease;
+	bool is_marked; /* That lease says that the worker is failing. */
+	uint64_t
+		next_mark_ms; /* Without other teams, none is written before. */
 	/* From the last list of workers. */
 	bool has_others, has_sound; /* Teams. */
 	rk_index mark;              /* Of this team; 0: it is sound. */
@@ -44,8 +47,11 @@ void brake_note_failure(struct brake *b, bool is_repeat, uint64_t now_ms);
 /* What the worker's next lease is to say. */
 bool brake_is_failing(const struct brake *b);
 
+/* Whether the worker must write that lease before its next job. */
+bool brake_must_tell(const struct brake *b, uint64_t now_ms);
+
 /* The worker has written that lease. */
-void brake_note_lease(struct brake *b, rk_index lease);
+void brake_note_lease(struct brake *b, rk_index lease, uint64_t now_ms);
 
 void brake_note_workers(struct brake *b, const struct group_workers *workers,
 			const char *team, uint64_t now_ms);

@@ -44,12 +44,24 @@ on_entry(void *user, const struct rk_entry *entry)
 	return true;
 }
 
+/* Ask the member to call only one of the group's idle workers for a job
+ * (api/idle_workers.h). */
+static void
+put_group(const struct worker *w, struct bytes *query)
+{
+	bytes_append_text(query, "&group=");
+	keys_put_text(query, w->group.name);
+	bytes_printf(query, "&selection=%" PRIu64 "&retries=%" PRIu64 "%c",
+		     w->group.selection, w->retries.keys.next, '\0');
+}
+
 /* Fetch up to `most` entries of [*next, to], and move `*next` to the first one
  * that was not examined. */
 static enum rk_code
 fetch(struct worker *w, enum rk_level level, rk_index *next, rk_index to,
       uint64_t most, uint64_t wait_ms, struct rk_error *err)
 {
+	struct bytes query = {.data = NULL};
 	/* Members send the deletions of a key anyway. */
 	struct rk_read what = {.from = (int64_t)*next,
 			       .to = to,
@@ -60,13 +72,18 @@ fetch(struct worker *w, enum rk_level level, rk_index *next, rk_index to,
 	enum rk_code rc;
 
 	w->claim.has_fetched = false;
+	/* A worker that ends with the last job must see those of the others. */
+	if (wait_ms != 0 && !w->options.drain)
+		put_group(w, &query);
 	rc = client_fetch_stored(w->client, &what, &keys, most, wait_ms,
-				 on_entry, w, next, err);
+				 (const char *)query.data, on_entry, w, next,
+				 err);
+	bytes_close(&query);
 	if (rc != RK_ABSENT || !w->options.skip)
 		return rc;
 	w->claim.has_skipped = true;
 	what.from = 0; /* The first one that is kept. */
-	return client_fetch_stored(w->client, &what, &keys, most, wait_ms,
+	return client_fetch_stored(w->client, &what, &keys, most, wait_ms, NULL,
 				   on_entry, w, next, err);
 }
 

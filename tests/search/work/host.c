@@ -104,6 +104,17 @@ put(const char *name, uint64_t value)
 	setenv(name, text, 1);
 }
 
+/* The host of the last release's member also has the workers of that release.
+ */
+static const char *
+programs_of(const struct init *i, const struct work *w)
+{
+	return w->kind == WORK_EACH && i->site->with.has[WITH_316A2708] &&
+			       i->id == i->site->odd
+		       ? "build/released-316a2708/build/plain/bin"
+		       : i->site->programs;
+}
+
 /* In the child: a shell need not know more than words. */
 _Noreturn static void
 become(const struct init *i, const struct program *p)
@@ -122,7 +133,7 @@ become(const struct init *i, const struct program *p)
 	dup2(p->said, STDERR_FILENO);
 	snprintf(text, sizeof text,
 		 "set -f; exec %s/%s%s%s%s -- %s/work-job %" PRIu64 "%s",
-		 i->site->programs, work_program(w),
+		 programs_of(i, w), work_program(w),
 		 work_is_forced(w, p->launch) ? " --force" : "", w->options,
 		 suffix, i->site->helpers, w->number, w->command);
 	execl("/bin/sh", "sh", "-c", text, (char *)NULL);

@@ -23,7 +23,7 @@ beside_sound(void)
 {
 	struct brake b = {.failures = 0};
 
-	brake_note_lease(&b, 1);
+	brake_note_lease(&b, 1, 0);
 	brake_note_success(&b);
 	SEE(&b, NOW_MS, {1, "a", false, 0}, {2, "b", false, 0});
 	return b;
@@ -72,7 +72,7 @@ pause_doubles_up_to_its_limit_and_ends_with_a_success(void **state)
 		SEE(&b, NOW_MS, {b.lease, "a", i > 0, 0}, {2, "b", false, 0});
 		brake_note_failure(&b, false, NOW_MS);
 		assert_true(b.is_untold && brake_yields(&b));
-		brake_note_lease(&b, 10 + i);
+		brake_note_lease(&b, 10 + i, 0);
 		assert_int_equal(brake_until_ms(&b), NOW_MS + pauses_ms[i]);
 	}
 	brake_note_success(&b);
@@ -112,7 +112,7 @@ worker_without_a_sound_team_is_not_slowed(void **state)
 
 	(void)state;
 	brake_note_failure(&b, false, NOW_MS);
-	brake_note_lease(&b, 9);
+	brake_note_lease(&b, 9, 0);
 	/* A teammate, an old version, and a team whose newest lease fails. */
 	SEE(&b, NOW_MS, {1, "a", false, 0}, {2, "", false, 0},
 	    {3, "b", false, 0}, {4, "b", true, 0}, {9, "a", true, 0});
@@ -183,6 +183,28 @@ success_of_a_teammate_takes_the_mark_back(void **state)
 	assert_false(brake_is_failing(&b));
 }
 
+static void
+lone_team_writes_one_mark_a_second_and_takes_it_back_at_once(void **state)
+{
+	struct brake b = {.failures = 0};
+
+	(void)state;
+	brake_note_failure(&b, true, NOW_MS);
+	assert_true(brake_must_tell(&b, NOW_MS));
+	brake_note_lease(&b, 1, NOW_MS);
+	brake_note_success(&b);
+	assert_true(brake_must_tell(&b, NOW_MS));
+	brake_note_lease(&b, 2, NOW_MS);
+	brake_note_failure(&b, true, NOW_MS);
+	assert_false(brake_must_tell(&b, NOW_MS + 999));
+	brake_note_success(&b);
+	assert_false(brake_must_tell(&b, NOW_MS + 1000));
+	brake_note_failure(&b, true, NOW_MS);
+	assert_true(brake_must_tell(&b, NOW_MS + 1000));
+	SEE(&b, NOW_MS, {2, "a", false, 0}, {3, "b", false, 0});
+	assert_true(brake_must_tell(&b, NOW_MS));
+}
+
 int
 main(void)
 {
@@ -202,6 +224,8 @@ main(void)
 		cmocka_unit_test(
 			teammate_waits_after_a_failure_while_the_mark_changes),
 		cmocka_unit_test(success_of_a_teammate_takes_the_mark_back),
+		cmocka_unit_test(
+			lone_team_writes_one_mark_a_second_and_takes_it_back_at_once),
 	};
 
 	return unit_run("brake", tests, LEN(tests));
