@@ -90,6 +90,9 @@ struct outbound_request {
 	/* For a client: if the host has several addresses, begin with this one.
 	 * Calls with different values use different connections. */
 	unsigned first_address;
+	/* For a client: the call fails rather than open a connection while the
+	 * process is short of descriptors. */
+	bool is_optional;
 	/* The body is `head`, which is copied, and then `payload`, which may be
 	 * NULL. GET has no body. */
 	struct slice head;

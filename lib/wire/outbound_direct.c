@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -514,6 +515,37 @@ begin_tls(struct outbound_link *l, struct outbound_call *c)
 	return false;
 }
 
+/* Close the links to `url` (NULL: all) that were idle at `at_ms` and since. */
+static void
+close_idle(struct outbound *out, const char *url, uint64_t at_ms)
+{
+	struct outbound_link *l, *next;
+	size_t i;
+
+	for (i = 0; i < out->lane_count; i++) {
+		for (l = out->lanes[i]->links; l != NULL; l = next) {
+			next = l->next;
+			if (l->call == NULL &&
+			    direct(l)->idle_since_ms <= at_ms &&
+			    (url == NULL ||
+			     strcmp((const char *)l->transfer.url.data, url) ==
+				     0))
+				link_free(l);
+		}
+	}
+}
+
+/* Whether the process has used three quarters of its descriptors, as a new one
+ * is the lowest that is free. The rest belong to the program. */
+static bool
+is_scarce(int new_fd)
+{
+	struct rlimit files;
+
+	return getrlimit(RLIMIT_NOFILE, &files) == 0 &&
+	       (rlim_t)new_fd >= files.rlim_cur / 4 * 3;
+}
+
 /* NULL: the call has ended, or goes on in the next run. */
 static struct outbound_link *
 link_new(struct outbound_call *c)
@@ -525,6 +557,14 @@ link_new(struct outbound_call *c)
 
 	limit_connecting(c);
 	fd = begin_attempt(c);
+	if (fd >= 0 && is_scarce(fd)) {
+		close_idle(out, NULL, UINT64_MAX);
+		if (c->is_optional) {
+			close(fd);
+			fd = -1;
+			errno = EMFILE;
+		}
+	}
 	if (fd < 0) {
 		attempt_failed(c);
 		return NULL;
@@ -575,26 +615,6 @@ find(struct outbound_call *c)
 		link_free(l);
 	}
 	return link_new(c);
-}
-
-/* Close the links to `url` (NULL: all) that were idle at `at_ms` and since. */
-static void
-close_idle(struct outbound *out, const char *url, uint64_t at_ms)
-{
-	struct outbound_link *l, *next;
-	size_t i;
-
-	for (i = 0; i < out->lane_count; i++) {
-		for (l = out->lanes[i]->links; l != NULL; l = next) {
-			next = l->next;
-			if (l->call == NULL &&
-			    direct(l)->idle_since_ms <= at_ms &&
-			    (url == NULL ||
-			     strcmp((const char *)l->transfer.url.data, url) ==
-				     0))
-				link_free(l);
-		}
-	}
 }
 
 static void
@@ -671,6 +691,7 @@ direct_start(struct outbound_call *c, const struct outbound_request *request)
 	union address ignored;
 
 	c->first_address = request->first_address;
+	c->is_optional = request->is_optional;
 	bytes_append(&c->transfer.url, url, strlen(url) + 1);
 	if (url_is_path(request->url) ? !address_of(url, &ignored)
 				      : !url_is_valid(request->url)) {
