@@ -74,3 +74,23 @@ call() { # FUNCTION
 	cluster_start 1
 	call quiet_follower
 }
+
+@test "python: data of a wrong type get an error that says what to pass" {
+	cluster_start 1
+	call wrong_data
+}
+
+@test "python: cancel() says whether the entry was still waiting" {
+	cluster_start 1
+	call cancel
+}
+
+@test "python: queues() has the state of each group" {
+	cluster_start 1
+	call queues
+}
+
+@test "python: queues() refuses to leave out a group" {
+	cluster_start 1
+	call too_many_queues
+}
