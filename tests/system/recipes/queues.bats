@@ -48,6 +48,10 @@ has_runs() { # COUNT
 	sort -n "$MNT/runs" | awk '{ at[NR] = $1 } NR > 2 && $1 - at[NR - 2] < 1 { exit 1 }'
 }
 
+has_results() { # COUNT
+	[ "$(on host1 "raft-dump -q --latest -k 'result/*' -J" | wc -l)" -eq "$1" ]
+}
+
 @test "queues: the caller gets the result of its own job, or fails" {
 	export RECIPE='A result for the caller'
 	local began=$SECONDS
@@ -55,8 +59,54 @@ has_runs() { # COUNT
 	start_worker host2 factor-worker
 	run -0 follow 1001
 	[ "$output" = '1001: 7 11 13' ]
-	# The result has ended the wait, and not the time limit.
+	run -0 on host1 "$(block 1001 | sed 's/^host1# //; s/1001/15/; s/-k numbers/& --in=1s/')"
+	[ "$output" = '15: 3 5' ]
+	# The results have ended the waits, and not the time limit.
 	[ $((SECONDS - began)) -lt 300 ]
+	# Only that of the caller who gave up is left.
+	has_results 1
+}
+
+@test "queues: an hour's results that nobody has fetched are deleted when they are old" {
+	export RECIPE='A result for the caller'
+	put_file /etc/cron.d/results host2 host3
+	put_file /usr/local/bin/sweep-results host2 host3
+	on host1 "seq -f 'result/%g=x' 50000 | raft-append -K= --print=none; raft-append -k results/own x"
+	prints_nothing cron_runs host2 /etc/cron.d/results
+	has_results 50000
+	on host3 'sed -i "s/now - 3600/now + 1/" /usr/local/bin/sweep-results
+		sed -i "s/ results / --force results /" /etc/cron.d/results'
+	prints_nothing cron_runs host3 /etc/cron.d/results
+	has_results 0
+	on host1 'raft-dump --latest -k results/own'
+}
+
+with_tasks() { # HOST COMMAND
+	on "$1" "cd /srv/tasks; export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$SOURCES/lib/python \
+		LD_LIBRARY_PATH=$RAFTKIT_BIN/../lib; $2"
+}
+
+@test "queues: functions run as jobs, also later, and within their time limit" {
+	export RECIPE='Functions as jobs'
+	put_file /srv/tasks/tasks.py host1 host2
+	on host2 "sed -i 's/^FUNCTIONS = {/&\"sleep\": time.sleep, /; s/backoff=10/backoff=0.01/' /srv/tasks/tasks.py"
+	with_tasks host2 '/usr/bin/python3 tasks.py >/var/log/tasks.service.log 2>&1 &'
+	[ "$(block uuid4 | with_tasks host1 /usr/bin/python3)" = 42 ]
+	with_tasks host1 /usr/bin/python3 <<-'END'
+		import raftkit, tasks
+		tasks.submit("later", "area", "ab", 2, delay=1)
+		assert raftkit.cancel(tasks.submit("never", "area", 1, 1, delay=600))
+		tasks.submit("hangs", "sleep", 3600, limit=0.5)
+		assert tasks.result("later") == "abab"
+		try:
+		    tasks.result("hangs", wait=0.1)
+		    exit("it has a result")
+		except TimeoutError:
+		    pass
+	END
+	wait_for on host1 'raft-each -g tasks --failed | grep TimeoutError'
+	with_tasks host1 '/usr/bin/python3 -c "import raftkit; exit(raftkit.queues()[\"tasks\"].failed != 1)"'
+	has_results 0
 }
 
 @test "queues: end-job ends one job with its children, and the job beside it goes on" {
