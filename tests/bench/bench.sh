@@ -36,7 +36,7 @@ if [ "${OLD:-}" ]; then
 		exit 2
 	}
 	# Only the members are old; all clients are those of this tree, but
-	# for the commands of loop.sh, pipe.sh and short.sh.
+	# for the commands of loop.sh, pipe.sh, short.sh and work.sh.
 	mkdir "$work/old"
 	ln -s "$(realpath "$OLD/raft-node")" "$work/old/raft-node"
 fi
@@ -63,7 +63,7 @@ measure_old() ( # As measure.
 	name=$1
 	shift
 	case $name in
-	etcd* | libraft* | nats* | redis*) return ;;
+	etcd* | libraft* | nats* | pg* | redis*) return ;;
 	cpu) return ;; # It takes turns with the old programs by itself.
 	esac
 	[ "${OLD:-}" ] || return 0

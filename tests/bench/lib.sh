@@ -52,6 +52,17 @@ end_own() {
 	rm -rf "$work"/own*
 }
 
+# Wait until the server that was started last has written TEXT to FILE.
+await_line() { # FILE TEXT
+	until grep -qs "$2" "$1"; do
+		kill -0 "${pids##* }" || {
+			tail -n 3 "$1" >&2
+			exit 1
+		}
+		sleep 0.1
+	done
+}
+
 cpu_seconds() { # PID...
 	for pid; do sed 's/.*) //' "/proc/$pid/stat"; done |
 		awk -v ticks="$(getconf CLK_TCK)" '{ n += $12 + $13 }

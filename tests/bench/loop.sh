@@ -50,9 +50,6 @@ loop_redis() { # COUNT
 	pids=$!
 	trap end_own EXIT
 	trap 'exit 130' INT TERM
-	until grep -qs 'Ready to accept' "$work/own.log"; do
-		kill -0 "$pids"
-		sleep 0.1
-	done
+	await_line "$work/own.log" 'Ready to accept'
 	loop "$1" redis-cli -e -p "$port" rpush log x
 }

@@ -4,7 +4,7 @@
 #   make bench ROWS='1 64' ROUNDS=3   some of them; rows.txt names them all
 #   make bench LENGTH=10s             how long a load takes
 #   make bench OLD=DIR                also with DIR/raft-node, in turns
-#   make bench-peers                  with what etcd, libraft and NATS do, in turns
+#   make bench-peers                  with what etcd and other peers do, in turns
 #   make bench-frugal                 what rare entries cost a disk; as root
 #
 # By hand: move.sh, a long history moved to a new member under load.
@@ -56,10 +56,12 @@ PEER_ROWS = 1 etcd-1 etcd-64 64 etcdhttp-64 keys64 libraft-64 \
 	catchup etcd-catchup snapshot beside besidelog \
 	etcdhttp-read64 read64 stale64 etcdhttp-stale64 \
 	etcdhttp-fread64 fread64 fstale64 etcdhttp-fstale64 \
-	follow8 follow8at1000 any64 64of5 64of7 64of16 tls64 $(PIPE_ROWS) \
+	follow8 follow8at1000 any64 64of5 64of7 64of16 tls64 $(PIPE_ROWS) $(WORK_ROWS) \
 	idle10000 idle5000tls grow10M $(if $(filter 0,$(shell id -u)),$(LINK_ROWS))
 PIPE_ROWS = pipe-nokey pipe-key nats-pipe-key pipe-keys \
 	nats-pipe-dump pipe-dump pipe-each pipe-json pipe-ship pipe-delay
+WORK_ROWS = $(foreach row,drain4 10ms retry10 retry-all paced16,pg-$(row) $(row) redis-$(row)) \
+	drain4-threads paced200 idle-queues lock8-sh etcd-lock8-sh
 MIXED_ROWS = ship-each far-ship-each far-ship-50 mtlscrowd mtlscrowd-key
 LINK_ROWS = $(foreach row,random2M lines2M random10M lines10M quiet3 quiet7,$(row) etcd-$(row)) \
 	$(foreach row,log1M log10M log100M snapshot1M snapshot10M snapshot100M,\
@@ -67,6 +69,7 @@ LINK_ROWS = $(foreach row,random2M lines2M random10M lines10M quiet3 quiet7,$(ro
 bench-peers: ROWS = $(PEER_ROWS)
 bench-peers:
 	@sh tests/tools/deps.sh build test full peers
+	@sh tests/system/postgresql/unpack.sh $(PG_TREE)
 	@$(MAKE) --no-print-directory links $B/tests/bench-etcd $B/tests/bench-nats \
 		$B/tests/bench-libraft $B/tests/bench-delay $B/tests/bench-idle
 	@sh tests/bench/bench.sh

@@ -20,7 +20,8 @@ def beside($peer; $samples; f):
 (["row", "unit", "median", "worst", "floor", "x floor", "p50 ms", "x floor",
 	"p99 ms", "x floor", "CPU s/1000", "x floor", "of the leader",
 	"syncs/1000", "x floor", "bytes/entry", "peak RSS MB", "errors",
-	"x etcd", "CPU x etcd", "x etcd's HTTP", "x libraft", "x NATS", "x old",
+	"x etcd", "CPU x etcd", "x etcd's HTTP", "x libraft", "x NATS",
+	"x PostgreSQL", "x Redis", "x old",
 	"CPU x old", "n"]
 	| "| " + join(" | ") + " |", (map("---") | "|" + join("|") + "|")),
 (. as $samples | reduce .[] as $s ([]; if any(.[]; .[0].row == $s.row)
@@ -28,7 +29,7 @@ def beside($peer; $samples; f):
 	else . + [[$s]] end)
 | .[] | . as $all | [
 	.[0].row, .[0].unit, of(.value),
-	(map(.value) | if $all[0].unit | IN("entries/s", "% of link")
+	(map(.value) | if $all[0].unit | IN("entries/s", "jobs/s", "locks/s", "% of link")
 		then min else max end | figures),
 	of(.floor), of(.ratio),
 	of(.p50_ms), of(.p50_ratio), of(.p99_ms), of(.p99_ratio),
@@ -41,6 +42,8 @@ def beside($peer; $samples; f):
 	beside("etcdhttp"; $samples; .value),
 	beside("libraft"; $samples; .value),
 	beside("nats"; $samples; .value),
+	beside("pg"; $samples; .value),
+	beside("redis"; $samples; .value),
 	beside("old"; $samples; .value),
 	beside("old"; $samples; .cpu_s_per_1000),
 	(length | tostring)]
