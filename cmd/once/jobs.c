@@ -14,8 +14,8 @@
 
 #define WHEN_BYTES 32
 
-/* How long --check waits for the findings of a member, which after its start
- * must first count all queues. */
+/* How long to wait for the findings or the time of a member, which after its
+ * start must first count all queues. */
 #define FINDINGS_MS 2000
 
 enum verdict { VERDICT_OK, VERDICT_WARNING, VERDICT_CRITICAL, VERDICT_UNKNOWN };
@@ -269,11 +269,11 @@ add_period(struct table *t, uint64_t every_ms)
 }
 
 static void
-add_row(struct table *t, const struct job *job)
+add_row(struct table *t, const struct job *job, uint64_t now_ms)
 {
 	const struct run_record *r = &job->record;
 	const struct job_facts facts = judge_job_facts(r, job->is_locked);
-	const bool is_overdue = judge_is_overdue(&facts, cmd_unix_ms());
+	const bool is_overdue = judge_is_overdue(&facts, now_ms);
 	bool is_known = r->state != RUN_NONE;
 
 	table_text(t, "name", "JOB", -1, job->name);
@@ -295,6 +295,28 @@ add_row(struct table *t, const struct job *job)
 	table_end_row(t);
 }
 
+static bool
+on_summary(void *user, const struct rk_work_row *row)
+{
+	uint64_t *const now_ms = user;
+
+	*now_ms = row->time_ms;
+	return false;
+}
+
+/* The time by a member's clock, which also dates the records. It is this host's
+ * time if the member is too old, or refuses a client with some keys. */
+static uint64_t
+cluster_now_ms(struct rk_client *client)
+{
+	uint64_t now_ms = cmd_unix_ms();
+	struct rk_error ignored;
+
+	rk_client_set_timeout(client, FINDINGS_MS);
+	(void)!rk_client_work(client, RK_STALE, on_summary, &now_ms, &ignored);
+	return now_ms;
+}
+
 int
 jobs_list(const struct cmd *c)
 {
@@ -305,10 +327,14 @@ jobs_list(const struct cmd *c)
 			  .optional = optional};
 	struct rk_error err;
 	struct jobs j;
-	enum rk_code rc = load(c, &j, &err);
+	const enum rk_code rc = load(c, &j, &err);
 
-	for (size_t i = 0; !rc && i < j.count; i++)
-		add_row(&t, &j.rows[i]);
+	if (!rc && j.count > 0) {
+		const uint64_t now_ms = cluster_now_ms(j.client);
+
+		for (size_t i = 0; i < j.count; i++)
+			add_row(&t, &j.rows[i], now_ms);
+	}
 	table_flush(&t);
 	unload(&j);
 	if (!rc && j.count == 0 && !c->json)
