@@ -276,8 +276,8 @@ campaign_trouble(const struct node *n)
 	if (core_term(n->core) < LIMIT_NUMBER)
 		return NULL;
 	return "the term has reached its limit: no leader can be elected any "
-	       "more; copy the entries to a new cluster: raft-dump -J DIR | "
-	       "raft-append -J";
+	       "more; copy the entries to a new cluster, as "
+	       "raftkit-troubleshooting(7) shows";
 }
 
 void

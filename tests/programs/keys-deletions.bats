@@ -74,11 +74,11 @@ count_requests() {
 	raft-dump -J -y delete | holds -s 'map(.by) == ["app", "app"]'
 }
 
-# Run the commands of raft-snapshot(1) that copy the entries of backup.snap.
+# Run the commands of raftkit-troubleshooting(7) that copy the entries of backup.snap.
 copy_backup() {
 	# shellcheck disable=SC2016 # The backquotes are Markdown's.
-	sed -n '/^ *raft-dump -J -y data,delete backup.snap/,/^ *```/{ /```/!p }' \
-		"$BATS_TEST_DIRNAME/../../man/raft-snapshot.1.md" | bash -o pipefail
+	sed -n '/^raft-dump -J -y data,delete SOURCE/,/^```/{ s/SOURCE/backup.snap/; /```/!p }' \
+		"$BATS_TEST_DIRNAME/../../man/raftkit-troubleshooting.7.md" | bash -o pipefail
 }
 
 @test "extract: the manual's commands copy nothing from a damaged backup" {
