@@ -8,6 +8,7 @@
 #include "records/problem_field.h"
 #include "shared/cmd.h"
 #include "shared/progress.h"
+#include "status/fields.h"
 #include "status/plugin.h"
 #include "status/table.h"
 #include "status/watch.h"
@@ -184,6 +185,7 @@ enum {
 	OPTION_GROUPS,
 	OPTION_WORK,
 	OPTION_METRICS,
+	OPTION_FIELDS,
 };
 
 #define STATES "leader|healthy|members=N|applied=N|voter=ID"
@@ -208,13 +210,15 @@ static const struct cmd_option options[] = {
 	{'t', "wait-timeout", "DUR",
 	 "limit for --wait (10s), or for a member (1s)"},
 	{0, "json", NULL, "print a JSON object per row"},
+	{OPTION_FIELDS, "fields", "NAME,...",
+	 "print these fields of -J, separated by tabs"},
 	{0, NULL, NULL, NULL},
 };
 
 static const struct cmd_spec spec = {
 	.name = "raft-status",
 	.usual = "work watch wait-for plugin leader is-leader metrics json "
-		 "endpoints wait-timeout",
+		 "fields endpoints wait-timeout",
 	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
 	.args = "",
@@ -225,6 +229,7 @@ static const struct cmd_spec spec = {
 	.examples = "  raft-status --work\n"
 		    "  raft-status --wait-for=healthy -t 60s\n"
 		    "  raft-status -J | jq .\n"
+		    "  raft-status --fields=id,address,status.version\n"
 		    "  raft-status --leader\n",
 };
 
@@ -237,6 +242,7 @@ struct status {
 	int mode;            /* One of the options, or 0. */
 	unsigned modes;      /* All that were given; see bit_of(). */
 	const char *metrics; /* The directory; NULL: none. */
+	const char *fields;  /* The value of --fields; NULL: none. */
 	struct rates rates;
 };
 
@@ -315,10 +321,39 @@ note_rates(const struct cmd *c, const struct rk_cluster_status *s)
 	}
 }
 
+/* Whether the output is for people, and not that of -J or --fields. */
+static bool
+prints_table(const struct status *st)
+{
+	return !st->cmd.json && st->fields == NULL;
+}
+
+static void
+print_table(struct status *st, const struct rk_cluster_status *s)
+{
+	const size_t width = cmd_terminal_width();
+
+	if (isatty(STDOUT_FILENO))
+		note_open_member(&st->cmd, s);
+	if (width > 0 && width < WIDE_COLUMNS && !st->cmd.verbose)
+		status_print_brief(&st->cmd, s);
+	else
+		status_print_members(&st->cmd, s, width > 0);
+	status_print_verdict(s);
+	/* Scripts take the last line for the verdict. */
+	if (isatty(STDOUT_FILENO))
+		status_print_tolerance(s);
+	if (isatty(STDOUT_FILENO) || st->cmd.verbose)
+		note_signer(&st->cmd, s);
+	if (st->cmd.verbose)
+		note_rates(&st->cmd, s);
+	if (st->watch_ms > 0)
+		watch_print_rates(&st->rates, s);
+}
+
 static int
 show_members(struct status *st)
 {
-	size_t width = cmd_terminal_width();
 	struct rk_cluster_status *s;
 	struct rk_error err;
 	int status;
@@ -326,24 +361,10 @@ show_members(struct status *st)
 	if (cmd_status(&st->cmd, st->client, &s, &err))
 		return cmd_fail(&st->cmd, &err);
 	clear_screen(st);
-	if (!st->cmd.json && isatty(STDOUT_FILENO))
-		note_open_member(&st->cmd, s);
-	if (width > 0 && width < WIDE_COLUMNS && !st->cmd.json &&
-	    !st->cmd.verbose)
-		status_print_brief(&st->cmd, s);
+	if (prints_table(st))
+		print_table(st, s);
 	else
-		status_print_members(&st->cmd, s, width > 0);
-	if (!st->cmd.json)
-		status_print_verdict(s);
-	/* Scripts take the last line for the verdict. */
-	if (!st->cmd.json && isatty(STDOUT_FILENO))
-		status_print_tolerance(s);
-	if (!st->cmd.json && (isatty(STDOUT_FILENO) || st->cmd.verbose))
-		note_signer(&st->cmd, s);
-	if (!st->cmd.json && st->cmd.verbose)
-		note_rates(&st->cmd, s);
-	if (st->watch_ms > 0 && !st->cmd.json)
-		watch_print_rates(&st->rates, s);
+		status_print_objects(&st->cmd, s, st->fields);
 	status = exits[s->verdict];
 	rk_cluster_status_free(s);
 	return status;
@@ -358,9 +379,9 @@ show(struct status *st)
 	if (st->mode != OPTION_METRICS)
 		clear_screen(st);
 	if (st->mode == OPTION_GROUPS)
-		return work_show_groups(&st->cmd, st->client);
+		return work_show_groups(&st->cmd, st->client, st->fields);
 	return work_show(&st->cmd, st->client, st->mode == OPTION_WORK,
-			 st->metrics);
+			 st->fields, st->metrics);
 }
 
 static int
@@ -411,13 +432,18 @@ name_of(int option)
 
 /* --wait-for overrides all modes but --leader. Otherwise the last one counts.
  */
+static int
+used_mode(const struct status *st)
+{
+	return st->wait.state != WAIT_NONE && st->mode != OPTION_LEADER
+		       ? OPTION_WAIT
+		       : st->mode;
+}
+
 static void
 note_ignored(const struct status *st)
 {
-	const int used =
-		st->wait.state != WAIT_NONE && st->mode != OPTION_LEADER
-			? OPTION_WAIT
-			: st->mode;
+	const int used = used_mode(st);
 	int mode;
 
 	for (mode = OPTION_LEADER; mode <= OPTION_WORK; mode++) {
@@ -430,6 +456,24 @@ note_ignored(const struct status *st)
 	if (st->watch_ms > 0 && !watches(st))
 		cmd_note(&st->cmd, "--watch is ignored with --%s",
 			 name_of(used));
+}
+
+static void
+check_fields(const struct status *st)
+{
+	const int mode = used_mode(st);
+
+	if (st->cmd.json)
+		cmd_usage(&st->cmd, "--fields does not go with --json");
+	if (mode == 0)
+		fields_check(&st->cmd, FIELDS_MEMBERS, st->fields);
+	else if (mode == OPTION_WORK)
+		fields_check(&st->cmd, FIELDS_WORK, st->fields);
+	else if (mode == OPTION_GROUPS)
+		fields_check(&st->cmd, FIELDS_GROUPS, st->fields);
+	else
+		cmd_usage(&st->cmd, "--fields does not go with --%s",
+			  name_of(mode));
 }
 
 static void
@@ -454,6 +498,8 @@ parse(struct status *st, int argc, char **argv)
 					&st->cmd, "--watch", optarg);
 		} else if (option == OPTION_METRICS) {
 			st->metrics = optarg;
+		} else if (option == OPTION_FIELDS) {
+			st->fields = optarg;
 		} else {
 			st->mode = option;
 			st->modes |= bit_of(option);
@@ -477,6 +523,8 @@ parse(struct status *st, int argc, char **argv)
 	if (st->mode == OPTION_WORK && st->metrics == NULL &&
 	    (st->modes & bit_of(OPTION_CHECK)))
 		st->mode = OPTION_CHECK;
+	if (st->fields != NULL)
+		check_fields(st);
 	note_ignored(st);
 }
 
@@ -488,7 +536,7 @@ main(int argc, char **argv)
 
 	parse(&st, argc, argv);
 	cmd_configure(&st.cmd);
-	if (watches(&st) && st.mode == 0 && !st.cmd.json &&
+	if (watches(&st) && st.mode == 0 && prints_table(&st) &&
 	    cmd_can_erase(STDOUT_FILENO))
 		return watch_run(&st.cmd, st.watch_ms);
 	st.client = cmd_client(&st.cmd);

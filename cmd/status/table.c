@@ -5,6 +5,7 @@
 
 #include "records/problem_field.h"
 #include "shared/table.h"
+#include "status/fields.h"
 #include "status/table.h"
 
 #define CELL_BYTES 64
@@ -117,21 +118,14 @@ add_member(struct table *t, const struct cmd *c,
 	   const struct rk_member_status *m, bool is_terminal)
 {
 	const char *error = m->error[0] != '\0' ? m->error : NULL;
-	char text[CELL_BYTES] = "never", url[CMD_URL_BYTES];
+	char text[CELL_BYTES] = "never";
 	bool up = m->reachable, has_data = up && !m->witness;
 
 	if (!up || error != NULL)
 		table_highlight(t);
-	table_number(t, "id", "ID", -1, known(m->id != 0 || c->json, m->id));
+	table_number(t, NULL, "ID", -1, known(m->id != 0, m->id));
 	table_text(t, NULL, "ROLE", -1, role_of(m));
 	table_text(t, NULL, "ADDR", -1, host_and_port(m));
-	table_text(t, "address", NULL, 0, cmd_url(c, m->address, url));
-	table_bool(t, "voter", m->voter);
-	if (m->witness)
-		table_bool(t, "witness", true);
-	table_bool(t, "reachable", up);
-	if (m->indirect)
-		table_bool(t, "indirect", true);
 	table_number(t, NULL, "TERM", 1, known(up, m->term));
 	table_number(t, NULL, "LAST", 1, known(up, m->last));
 	table_number(t, NULL, "COMMIT", 1, known(up, m->commit));
@@ -146,9 +140,8 @@ add_member(struct table *t, const struct cmd *c,
 	table_text(t, NULL, "CONTACT", 1, m->has_stream ? text : NULL);
 	if (c->verbose)
 		add_verbose(t, m, is_terminal);
-	table_text(t, "error", "ERROR", -1,
-		   error != NULL || c->json ? error : remark_on(m, text));
-	table_json(t, "status", m->json);
+	table_text(t, NULL, "ERROR", -1,
+		   error != NULL ? error : remark_on(m, text));
 	table_end_row(t);
 }
 
@@ -156,12 +149,47 @@ void
 status_print_members(const struct cmd *c, const struct rk_cluster_status *s,
 		     bool is_terminal)
 {
-	struct table t = {.is_json = c->json, .has_colour = c->has_colour};
+	struct table t = {.has_colour = c->has_colour};
 	size_t i;
 
 	for (i = 0; i < s->count; i++)
 		add_member(&t, c, &s->members[i], is_terminal);
 	table_flush(&t);
+}
+
+static void
+write_object(FILE *to, const struct cmd *c, const struct rk_member_status *m)
+{
+	char url[CMD_URL_BYTES];
+
+	fprintf(to, "{\"id\":%" PRIu64 ",\"address\":", m->id);
+	cmd_print_json_text(to, cmd_url(c, m->address, url));
+	fprintf(to, ",\"voter\":%s", m->voter ? "true" : "false");
+	if (m->witness)
+		fputs(",\"witness\":true", to);
+	fprintf(to, ",\"reachable\":%s", m->reachable ? "true" : "false");
+	if (m->indirect)
+		fputs(",\"indirect\":true", to);
+	fputs(",\"error\":", to);
+	if (m->error[0] != '\0')
+		cmd_print_json_text(to, m->error);
+	else
+		fputs("null", to);
+	fprintf(to, ",\"status\":%s}", m->json != NULL ? m->json : "null");
+}
+
+void
+status_print_objects(const struct cmd *c, const struct rk_cluster_status *s,
+		     const char *fields)
+{
+	struct fields_row row;
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		fields_begin_row(&row);
+		write_object(row.to, c, &s->members[i]);
+		fields_end_row(&row, fields);
+	}
 }
 
 void

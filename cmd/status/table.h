@@ -5,11 +5,17 @@
 
 #include "shared/cmd.h"
 
-/* Print a row or a JSON object for each member. With -v the rows include the
- * columns from INFLIGHT to LASTS. Except on a terminal, a size has no blank
- * before its unit, so that it is one field. */
+/* Print a row for each member. With -v the rows include the columns from
+ * INFLIGHT to LASTS. Except on a terminal, a size has no blank before its unit,
+ * so that it is one field. */
 void status_print_members(const struct cmd *c,
 			  const struct rk_cluster_status *s, bool is_terminal);
+
+/* Print a JSON object for each member; or only its `fields`, unless that is
+ * NULL. */
+void status_print_objects(const struct cmd *c,
+			  const struct rk_cluster_status *s,
+			  const char *fields);
 
 /* Print the few columns that fit on any terminal. */
 void status_print_brief(const struct cmd *c, const struct rk_cluster_status *s);
