@@ -208,7 +208,9 @@ saved_refuse_compressed(const char *name, struct slice start,
 	static const char *const formats[][2] = {{"\x1f\x8b", "gzip"},
 						 {"\xfd\x37zXZ", "xz"},
 						 {"BZh", "bzip2"},
-						 {"\x28\xb5\x2f\xfd", "zstd"}};
+						 {"\x28\xb5\x2f\xfd", "zstd"},
+						 /* As pzstd begins a file. */
+						 {"\x50\x2a\x4d\x18", "zstd"}};
 	size_t i, len;
 
 	for (i = 0; i < LEN(formats); i++) {

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <unistd.h>
 #include <zstd.h>
+#include <zstd_errors.h>
 
 #include "base/error.h"
 #include "base/lazy.h"
@@ -47,6 +48,7 @@ unpack_new(int fd, struct slice start, struct unpack **unpack,
 	   struct rk_error *err)
 {
 	struct unpack *u;
+	ZSTD_bounds window;
 	ZSTD_DCtx *z;
 
 	if (lazy_load(LAZY_ZSTD, err))
@@ -54,6 +56,9 @@ unpack_new(int fd, struct slice start, struct unpack **unpack,
 	z = ZSTD(createDCtx)();
 	if (z == NULL)
 		return error_set(err, RK_FAILED, "no memory to decompress it");
+	/* By default, libzstd refuses a window above 128 MiB. */
+	window = ZSTD(dParam_getBounds)(ZSTD_d_windowLogMax);
+	ZSTD(DCtx_setParameter)(z, ZSTD_d_windowLogMax, window.upperBound);
 	u = mem_alloc(1, sizeof *u);
 	*u = (struct unpack){.fd = fd, .z = z};
 	bytes_append(&u->input, start.data, start.len);
@@ -105,6 +110,8 @@ step(struct unpack *u, ZSTD_outBuffer *out, struct rk_error *err)
 		return RK_OK;
 	in = (ZSTD_inBuffer){u->input.data, u->input.len, u->used};
 	left = ZSTD(decompressStream)(u->z, out, &in);
+	if (ZSTD(getErrorCode)(left) == ZSTD_error_memory_allocation)
+		return error_set(err, RK_FAILED, "no memory to decompress it");
 	if (ZSTD(isError)(left))
 		return error_set(err, RK_CORRUPT, "cannot be decompressed: %s",
 				 ZSTD(getErrorName)(left));

@@ -1,7 +1,7 @@
 /* unpack.h - read a file that is compressed with zstd.
  *
  * The memory that this takes depends on the window of the file's frames, not on
- * its size. libzstd refuses a window above 128 MiB. */
+ * its size. That window is at most 2 GiB, as with zstd --long=31. */
 
 #ifndef OFFLINE_UNPACK_H
 #define OFFLINE_UNPACK_H
@@ -24,7 +24,8 @@ RK_CHECKED enum rk_code unpack_new(int fd, struct slice start,
 void unpack_free(struct unpack *u); /* Accepts NULL. */
 
 /* Get up to `len` bytes of the contents; `*got` is 0 only at their end.
- * RK_CORRUPT: the file is damaged, or ends within a frame. */
+ * RK_CORRUPT: the file is damaged, or ends within a frame. RK_FAILED: it cannot
+ * be read, or there is no memory for its window. */
 RK_CHECKED enum rk_code unpack_read(struct unpack *u, void *to, size_t len,
 				    size_t *got, struct rk_error *err);
 

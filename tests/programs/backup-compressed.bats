@@ -141,6 +141,37 @@ is_refused() { # FILE
 	run -9 raft-dump short.zst
 }
 
+@test "compressed: raft-dump needs no O_TMPFILE" {
+	needs_strace
+	mkdir tmp
+	# Only that flag makes it open the directory itself.
+	TMPDIR=$PWD/tmp run -0 --separate-stderr strace -qq -o /dev/null -P "$PWD/tmp" \
+		-e inject=/^open:error=EOPNOTSUPP raft-dump --raw -n 1 "$x.zst"
+	[ "$output" = last ]
+	rmdir tmp
+}
+
+@test "compressed: a long window is no damage, nor is a lack of memory for it" {
+	zstd -q -1 --long=28 <"$x" >long.zst
+	raft-snapshot inspect --verify long.zst
+	raft-snapshot inspect --continues="$older" long.zst
+	[ "$(raft-dump --raw -n 1 long.zst)" = last ]
+	# Sanitizers need more address space.
+	[[ $RAFTKIT_CC != *sanitize* ]] || return 0
+	run -1 sh -c 'ulimit -v 200000 && raft-snapshot inspect --verify long.zst'
+	[[ $output == *'no memory to decompress it' ]]
+}
+
+@test "compressed: raft-dump tells to decompress lines or a segment" {
+	raft-snapshot extract "$older" | zstd -q >lines.zst
+	raft-snapshot extract "$older" | pzstd -q >parts.zst
+	cat "$BATS_FILE_TMPDIR"/cluster/1/log/*.seg | zstd -q >segment.zst
+	for file in lines.zst parts.zst segment.zst; do
+		run -9 raft-dump "$file"
+		[[ $output == *"$file: compressed with zstd"*'decompress it first, with zstd -d'* ]]
+	done
+}
+
 @test "compressed: raft-dump and raft-backup exit 7 if the disk is too small" {
 	mkdir small
 	mount -t tmpfs -o size=64k small small || skip 'no file system can be mounted here'
