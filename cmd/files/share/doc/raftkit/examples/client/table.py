@@ -15,9 +15,9 @@ def main() -> None:
     stdout = open(1, "wb", buffering=0)
     with raftkit.table("config/*") as table:
         while True:
-            ready, _, _ = select.select([table, stdin], [], [])
+            ready, _, _ = select.select([table.fileno(), stdin.fileno()], [], [])
             table.update()
-            if stdin not in ready:
+            if stdin.fileno() not in ready:
                 continue
             line = stdin.readline()
             if not line:
