@@ -291,6 +291,13 @@ is_refused_at() { # ID OPTION...
 	raft-append --tls=ann x
 }
 
+@test "signers: revoking the next member's id says how to cancel an invitation without a name" {
+	as 1 welcome >invitation
+	run -3 raft-cert revoke tls1 'member 4'
+	[[ $output == *'cancels invitations for this name'*'without a name'*'restart the member that issued it'* ]]
+	raft-cert -q join --address=127.0.0.1:1 guest <invitation
+}
+
 @test "signers: a dry run prints no invitation" {
 	run -2 --separate-stderr raft-member -n welcome ann
 	[ -z "$output" ]
