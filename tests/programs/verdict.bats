@@ -158,7 +158,7 @@ status_has() { # ID TEXT
 	mkdir bin
 	printf '#!/bin/sh\ncat row\n' >bin/raft-status
 	chmod +x bin/raft-status
-	echo '{"id":1,"reachable":true,"error":"x","status":{"error_kind":"unreachable"}}' >row
+	printf '1\ttrue\tunreachable\tx\n' >row
 	PATH=$PWD/bin:$PATH is_healthy 1
 	sed -i s/unreachable/stalled/ row
 	PATH=$PWD/bin:$PATH fails is_healthy 1

@@ -6,18 +6,18 @@
 set -eu
 
 id=$(sed -n 's/^id = //p' /var/lib/raftkit/member.conf) || exit 1
-row=$(raft-status --json --timeout=3s | grep "^{\"id\":$id,") || {
+raft-status --fields=id,reachable,status.error_kind,error --timeout=3s | {
+	while IFS='	' read -r member reachable kind error; do
+		[ "$member" = "$id" ] || continue
+		if [ "$reachable" = true ] && [ "$error" = - ]; then
+			echo "member $id works"
+			exit 0
+		fi
+		printf 'member %s: %s\n' "$id" "$error"
+		# This error may be the other member's fault, and is reported only if there is no other.
+		[ "$kind" = unreachable ] || exit 1
+		exit 0
+	done
 	echo "member $id does not answer, or was removed"
 	exit 1
 }
-# The row without the details.
-brief=${row%%,\"status\":*}
-printf '%s}\n' "$brief"
-case $brief in
-*'"reachable":true,"error":null'*) exit 0 ;;
-esac
-# This error may be the other member's fault, and is reported only if there is no other.
-case $row in
-*'"error_kind":"unreachable"'*) ;;
-*) exit 1 ;;
-esac
