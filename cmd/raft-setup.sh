@@ -38,6 +38,7 @@ examples:
 etc=/etc/raftkit
 state=/var/lib/raftkit
 tls=$state/tls
+tab='	'
 mark='# Written by raft-setup(1). You may add settings.'
 
 note() { # MESSAGE

@@ -8,7 +8,7 @@ need_authority() {
 }
 
 signer_ids() {
-	ask raft-status -J | grep '"can_sign":true' | ids_of_lines
+	members_with status.can_sign true
 }
 
 # Make DIR/member-$id with the CA in DIR.
@@ -40,8 +40,7 @@ save_authority() {
 # A member that is down, cut off, or cannot write to $tls, may lack the newest lists there.
 # The key is worth saving all the same.
 warn_if_outdated() {
-	ask raft-status -J 2>/dev/null | grep "^{\"id\":$id," | grep '"can_sign":true' |
-		grep -qv -e '"error":"' -e '"leader":0,' ||
+	members status.can_sign,error,status.leader 2>/dev/null | grep -q "^$id${tab}true$tab-${tab}[1-9]" ||
 		note "member $id is down, cut off or has a problem, so this copy may lack the newest revocations"
 }
 
@@ -69,6 +68,13 @@ read_authority() {
 	unpack_authority
 	as_member cmp -s $saved/ca.pem "$tls/ca.pem" ||
 		fail 8 'this is the CA of another cluster; nothing was changed'
+}
+
+# Add the saved certificates that this host lacks. What cp -n does differs between systems.
+load_issued() {
+	as_member tar -c -f "$saved/issued.tar" -C "$saved/issued" .
+	as_member mkdir -p -m 700 "$tls/issued"
+	as_member tar -x -f "$saved/issued.tar" -C "$tls/issued" --touch --skip-old-files
 }
 
 # Whether the saved CA has each issued certificate, unchanged.
@@ -102,7 +108,7 @@ do_authority() { # save | load | drop
 	load)
 		need_member
 		read_authority
-		as_member cp -RTn $saved/issued "$tls/issued"
+		load_issued
 		if ! as_member cmp -s $saved/ca-key.pem "$tls/ca-key.pem"; then
 			! signer_ids | grep -qx "$id" ||
 				fail 7 'the saved key differs from the one that works here, which stays'

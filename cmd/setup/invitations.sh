@@ -62,7 +62,7 @@ invite_member() {
 
 invite_next_host() {
 	conclude
-	[ -z "$quiet" ] && [ "$(count_members '"kind":"voter"')" -lt 3 ] || return 0
+	[ -z "$quiet" ] && [ "$(count_voters)" -lt 3 ] || return 0
 	if [ -e "$tls/share-key" ] && [ ! -e "$tls/ca-key.pem" ]; then
 		note "a cluster needs three members to survive the loss of a host. For the next,
   run \`raft-setup invite' on a host that has the CA's key"

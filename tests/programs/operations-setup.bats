@@ -162,6 +162,34 @@ load ../system/operations/on_hosts
 	end
 }
 
+@test "setup: a witness waits for a second data member, and then counts when that is reset" {
+	on_hosts host1 host2 host3 <<-'end'
+		allow_setup host1 host2 host3
+		on host1 'raft-setup -q new && raft-setup invite >/mnt/invitation'
+		on host2 'raft-setup join --witness --address=host3 - </mnt/invitation; [ $? = 5 ]'
+		on host2 'raft-setup join --witness --address=host2 - </mnt/invitation 2>/mnt/told'
+		grep 'member 2 gets its vote when another member has joined' mnt/told
+		join host3
+		on host3 'raft-status --wait=voter=2 && raft-status --wait=healthy && raft-setup reset 2>/mnt/told'
+		grep 'the cluster will lack a vote' mnt/told
+	end
+}
+
+@test "setup: it warns once of a name that leads to loopback, and so would hide a clone" {
+	on_hosts host1 host2 <<-'end'
+		allow_setup host1 host2
+		on host1 'raft-setup -q new --address=host1 2>/mnt/told && raft-setup invite >/mnt/invitation'
+		[ ! -s mnt/told ]
+		on host2 'sed -i "s/.* host2$/127.0.1.1 host2/" /etc/hosts'
+		on host2 'raft-setup -q join --address=host2 - </mnt/invitation 2>/mnt/told'
+		grep 'host2 is 127.0.1.1 here, so a clone of this host would go unnoticed' mnt/told
+		on host2 'raft-setup -q join --address=host2 - </mnt/invitation 2>/mnt/told'
+		[ ! -s mnt/told ]
+		on host2 'raft-setup -q reset && raft-setup -q new --address=127.0.0.1 2>/mnt/told'
+		[ ! -s mnt/told ]
+	end
+}
+
 @test "setup: the advice for an address that was changed by hand works" {
 	on_hosts host1 <<-'end'
 		allow_setup host1
@@ -284,7 +312,7 @@ load ../system/operations/on_hosts
 		cat >mnt/raft-status <<-'script'
 			#!/bin/bash
 			set -o pipefail
-			raft-status.real "$@" | sed 's/"keep":\[\],//'
+			raft-status.real "$@" | sed 's/^\([a-z]*\t\)\[\]\t/\1-\t/'
 		script
 		on host1 'raft-setup invite >/mnt/invitation'
 		on host3 'mv /usr/local/bin/raft-status{,.real} && install /mnt/raft-status /usr/local/bin'
