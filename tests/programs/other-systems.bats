@@ -47,12 +47,16 @@ stops_by() { # SIGNAL pid|group STATUS
 }
 
 cluster_works() {
+	mkdir tmp
+	export TMPDIR=$PWD/tmp
 	run -7 --separate-stderr with_tools raft-cluster run -o "--keep='a b=1d'" -- \
 		sh -c 'raft-cluster kill follower && raft-append --print=none && raft-dump --raw; exit 7' <<<one
 	[ "$output" = one ]
 	[ -z "$stderr" ]
+	[[ $(with_tools raft-cluster run -n 1 -- printenv RAFT_CLUSTER_DIR) == "$TMPDIR"/* ]]
 	stops_by TERM pid 143
 	stops_by INT group 130
+	prints_nothing ls -A tmp
 	run -0 with_tools raft-cluster up -n 1 -- sed -u s/x/y/
 	eval "$output"
 	[ "$(raft-append --print=reply x)" = y ]
