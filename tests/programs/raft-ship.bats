@@ -98,6 +98,19 @@ load ship
 	ship_silently
 }
 
+# bats test_tags=full
+@test "raft-ship: the rest of a file is read after zstd --long" {
+	echo 1 >app.log
+	ship
+	echo 2 >>app.log
+	rotate
+	zstd -q --long=28 <app.log.1 >app.log.1.zst
+	rm app.log.1
+	echo 3 >app.log
+	ship
+	has_shipped '1 2 3'
+}
+
 @test "raft-ship: it says once that a file was truncated or moved away, and goes on" {
 	echo 1 | tee other.log >app.log
 	touch -d '1 second' app.log
