@@ -30,13 +30,13 @@ distro-from-dist: dist
 	@rm -rf $(DISTRO_SOURCES) && mkdir -p $(DISTRO_SOURCES)
 	@tar -x -C $(DISTRO_SOURCES) --strip-components=1 -f build/$(DIST).tar.gz
 
-# HTTP, certificates, names, and clusters whose members are killed.
+# HTTP, certificates, names, clusters whose members are killed, and Rust's coreutils.
 DEPENDENT_TESTS = $(HTTP_BIN) $(filter %_cert_dir %_client %_query,$(UNIT_BIN)) \
 	$(foreach part,inbound outbound,\
 		$(filter $B/tests/test_$(part)%,$(UNIT_BIN))) \
 	$(addprefix tests/programs/,client-trust.bats cluster-addresses.bats cluster-failover.bats \
 		cluster-names.bats cluster-transfer.bats http.bats listen.bats \
-		operations.bats operations-members.bats tls.bats)
+		operations.bats operations-members.bats other-systems.bats tls.bats)
 
 check-libraries:
 	@sh tests/tools/deps.sh build test full
