@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,6 +34,26 @@ setting_value(const struct rk_settings *settings, const char *name)
 			return s.value;
 	}
 	return NULL;
+}
+
+/* Whether standard error has room for a message. A member must start and exit
+ * even if nobody reads it, so only the first call that finds it full waits. */
+static bool
+can_print(void)
+{
+	static int wait_ms = 1000;
+	struct pollfd ready = {.fd = STDERR_FILENO, .events = POLLOUT};
+
+	if (poll(&ready, 1, wait_ms) != 0)
+		return true;
+	wait_ms = 0;
+	return false;
+}
+
+static int
+fail(const struct cmd *c, const struct rk_error *err)
+{
+	return can_print() ? cmd_fail(c, err) : (int)err->code;
 }
 
 /* ---- the service manager ---- */
@@ -331,7 +352,7 @@ replace(const struct cmd *c, const struct rk_member *member, const char *old,
 	rc = check_is_lost(client, id, err);
 	if (!rc)
 		rc = rk_client_member_remove(client, id, false, &change, err);
-	if (!rc)
+	if (!rc && can_print())
 		cmd_note(c,
 			 "member %" PRIu64 " is removed; %" PRIu64
 			 " takes its place",
@@ -522,7 +543,8 @@ add_options(struct config *c)
 static void
 print_warning(void *user, const char *text)
 {
-	cmd_warn(user, "%s", text);
+	if (can_print())
+		cmd_warn(user, "%s", text);
 }
 
 /* Warn that the value `lost` of an option is not used. */
@@ -530,7 +552,8 @@ static void
 warn_ignored(const struct config *c, const char *origin, const char *name,
 	     const char *lost, const char *won)
 {
-	if (lost != NULL && lost[0] != '\0' && strcmp(lost, won) != 0)
+	if (lost != NULL && lost[0] != '\0' && strcmp(lost, won) != 0 &&
+	    can_print())
 		cmd_warn(&c->cmd, "%s: `%s = %s' is ignored; `%s' applies",
 			 origin, name, lost, won);
 }
@@ -741,7 +764,7 @@ serve(struct config *c, struct rk_program program)
 		member.ready_fd = (int)cmd_number(&c->cmd, "--ready-fd",
 						  c->ready_fd, 3, 65535);
 	if (replace(&c->cmd, &member, c->replace, &err))
-		return cmd_fail(&c->cmd, &err);
+		return fail(&c->cmd, &err);
 	member.ready_fd = ready_begin(&ready, member.ready_fd);
 	show_startup(&c->cmd);
 	snprintf(program_dir, sizeof program_dir, "%s/program", member.dir);
@@ -755,7 +778,7 @@ serve(struct config *c, struct rk_program program)
 	rk_program_free(machine);
 	if (c->dev)
 		scratch_remove(temporary);
-	return rc ? cmd_fail(&c->cmd, &err) : RK_OK;
+	return rc ? fail(&c->cmd, &err) : RK_OK;
 }
 
 int

@@ -37,13 +37,8 @@ void
 program_trace(struct program_logger *l, enum trace_level level,
 	      const char *text)
 {
-	struct pollfd ready = {l->trace.fd, POLLOUT, 0};
-
 	pthread_mutex_lock(&l->lock);
-	/* The reader of standard error may be slow: drop the line rather than
-	 * block. */
-	if (l->to != &l->trace || poll(&ready, 1, 0) == 1)
-		trace_line(l->to, level, "%s", text);
+	trace_line(l->to, level, "%s", text);
 	pthread_mutex_unlock(&l->lock);
 }
 

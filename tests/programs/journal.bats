@@ -52,3 +52,31 @@ as_unit() { # COMMAND [ARG...]
 	run -3 as_unit sh -c 'exec raft-backup absent 2>&1'
 	[ "$output" = 'raft-backup: absent: no such directory' ]
 }
+
+# Make the pipe `unread', keep it open as descriptor 5, and fill it.
+stall() {
+	[ -p unread ] || mkfifo unread
+	exec 5<>unread
+	run -1 dd if=/dev/zero of=unread bs=4096 oflag=nonblock
+}
+
+@test "journal: a member starts and serves while nobody reads it, and counts what it drops" {
+	local url
+	stall
+	# The last option causes a warning before the start.
+	raft-node serve -D d --id=1 -l 0 --new-cluster --ready-fd=6 --witness-space=1G \
+		2>unread 6>ready 3>&- 5>&- &
+	wait_for grep -q ready ready
+	read -r _ url <ready
+	raft-append -e "$url" one
+	kill -HUP $!
+	kill -USR1 $!
+	raft-append -e "$url" two
+	cat <&5 >journal 3>&- &
+	wait_for grep -aE 'raft-node: standard error was full; messages dropped: [1-9]' journal
+}
+
+@test "journal: a member that fails exits while nobody reads it" {
+	stall
+	run -3 timeout 60 sh -c 'exec raft-node serve -D absent/d --id=1 -l 0 2>unread'
+}

@@ -136,7 +136,8 @@ host_init(struct world *w, struct host *h, rk_id id)
 		set_witness(h->settings, &w->plan);
 	else if (w->plan.has_machines)
 		h->machine = machine_new_simulated();
-	h->trace = (struct trace){.fd = 2, .level = TRACE_DEBUG, .name = "n"};
+	h->trace = (struct trace){
+		.fd = 2, .level = TRACE_DEBUG, .name = "n", .wait_ms = -1};
 	h->pass_us = UINT64_MAX;
 	h->sync_us = strike_usual_sync_us(h);
 	h->clock_us = world_draw(UINT64_C(1000000000), UINT64_C(9000000000));

@@ -4,10 +4,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/trace.h"
 
 struct fixture {
@@ -120,6 +122,53 @@ line_leaves_errno_alone(void **state)
 	assert_int_equal(errno, ENOSPC);
 }
 
+static void
+full_descriptor_delays_one_line_and_the_dropped_are_counted(void **state)
+{
+	struct fixture f;
+	uint64_t began_ms;
+	int i;
+
+	(void)state;
+	setup(&f);
+	f.trace.wait_ms = 100;
+	while (write(f.fd[1], "x", 1) == 1)
+		continue;
+	/* A write would now wait for ever. */
+	assert_int_equal(fcntl(f.fd[1], F_SETFL, O_DIRECT), 0);
+	began_ms = clock_now_ms();
+	for (i = 0; i < 1000; i++)
+		trace_line(&f.trace, TRACE_INFO, "lost");
+	assert_in_range(clock_now_ms() - began_ms, 99, 50000);
+	trace_report_dropped(&f.trace);
+	while (strcmp(read_text(&f), "x") == 0)
+		continue;
+	assert_string_equal(f.text, "");
+	trace_line(&f.trace, TRACE_INFO, "next");
+	assert_string_equal(
+		read_text(&f),
+		"raft-node: standard error was full; messages dropped: 1000\n");
+	assert_string_equal(read_text(&f), "raft-node: next\n");
+	trace_report_dropped(&f.trace);
+	assert_string_equal(read_text(&f), "");
+	teardown(&f);
+}
+
+static void
+long_line_is_cut_to_one_atomic_write(void **state)
+{
+	char text[2 * PIPE_BUF];
+	struct fixture f;
+
+	(void)state;
+	setup(&f);
+	trace_line(&f.trace, TRACE_INFO, "%*s", 3 * PIPE_BUF, "x");
+	assert_int_equal(read(f.fd[0], text, sizeof text), PIPE_BUF);
+	assert_int_equal(text[PIPE_BUF - 1], '\n');
+	assert_string_equal(read_text(&f), "");
+	teardown(&f);
+}
+
 int
 main(void)
 {
@@ -129,6 +178,9 @@ main(void)
 		cmocka_unit_test(line_above_the_level_is_dropped),
 		cmocka_unit_test(control_bytes_are_escaped),
 		cmocka_unit_test(line_leaves_errno_alone),
+		cmocka_unit_test(
+			full_descriptor_delays_one_line_and_the_dropped_are_counted),
+		cmocka_unit_test(long_line_is_cut_to_one_atomic_write),
 	};
 
 	return unit_run("trace", tests, LEN(tests));
