@@ -357,6 +357,12 @@ replace(const struct cmd *c, const struct rk_member *member, const char *old,
 			 "member %" PRIu64 " is removed; %" PRIu64
 			 " takes its place",
 			 id, member->id);
+	if (!rc && id != member->id && cmd_is_encrypted(&tls) && can_print())
+		cmd_note(c,
+			 "the certificate of member %" PRIu64 " keeps all its "
+			 "rights; run: raft-cert revoke DIR 'member %" PRIu64
+			 "'",
+			 id, id);
 	rk_client_close(client);
 	return rc == RK_ABSENT ? RK_OK : rc;
 }

@@ -375,3 +375,29 @@ serve() { # ID OPTION...
 	RAFT_TIMEOUT='' run -4 raft-cert send certs
 	run -2 raft-cert list --offline certs
 }
+
+@test "revoke: the removal of a member names the command that ends its rights" {
+	local one
+	SAFE=1 cluster_start 4 "$STEADY"
+	lead_by 1
+	one=$(url_of 1)
+	run -0 --separate-stderr raft-member remove --dry-run 4
+	[ -z "$stderr" ]
+	run -0 --separate-stderr raft-member remove 4
+	[ "$output" = 'quorum 3 of 4 -> 2 of 3' ]
+	[[ $stderr == *"member 4 keeps all its rights"*"run: raft-cert revoke DIR 'member 4'" ]]
+	answers 200 "$RAFT_TLS/member-4" 1
+	eval "$(sed 's/.*run: //; s/DIR/"$RAFT_TLS"/' <<<"$stderr")"
+	answers 403 "$RAFT_TLS/member-4" 1
+	run -0 --separate-stderr raft-member remove 4
+	[ -z "$stderr" ]
+	run -0 --separate-stderr raft-member set -e "$one" 1="$one" 2="$(url_of 2)"
+	[[ $stderr == *"left a member out"*"raft-cert revoke DIR 'member ID'" ]]
+	raft-cluster kill 3
+	raft-cert member -q "$RAFT_TLS" 5 127.0.0.1
+	raft-member add -q --learner -e "$one" 3 "$(url_of 3)"
+	raft-node serve -D d5 --id=5 -l 0 --tls="$RAFT_TLS/member-5" --join="$one" --replace=3 \
+		2>trace 3>&- &
+	echo $! >>pids
+	wait_for grep -F "run: raft-cert revoke DIR 'member 3'" trace
+}
