@@ -2,6 +2,8 @@
  *
  * A member exchanges its lists with each other member once: after its start,
  * after they have changed, and when that member is new. This needs no leader.
+ * Nobody sends lists to a member that was removed, and it may not know that it
+ * was. So a member without a leader repeats the exchange every few seconds.
  * A member with the authority's key merges two lists of which neither has all
  * facts.
  * A list that cannot be stored is used from memory, and stored when that works.
@@ -22,6 +24,10 @@ void access_lists_tick(struct node *n);
 
 /* Why the lists in use are not stored; NULL: they are. */
 const char *access_lists_error(const struct node *n);
+
+/* Whether the other members refuse this member's certificate, so that it cannot
+ * learn which clients were revoked. */
+bool access_lists_are_withheld(const struct node *n);
 
 /* POST /v1/access: offer `revoked` and `tokens` in base64. The member adopts
  * each list that the authority has signed and that extends its own. It returns

@@ -401,3 +401,38 @@ serve() { # ID OPTION...
 	echo $! >>pids
 	wait_for grep -F "run: raft-cert revoke DIR 'member 3'" trace
 }
+
+@test "revoke: a removed member learns of it, or serves no entries once it is revoked itself" {
+	local name stale='/v1/log?level=stale'
+	SAFE=1 cluster_start 3 "$STEADY"
+	for name in alice bob; do raft-cert client -q "$RAFT_TLS" "$name"; done
+	lead_by 1
+	raft-member remove 3
+	wait_for answers 200 "$RAFT_TLS/alice" 3 "$stale"
+	RAFT_ENDPOINTS=$(url_of 1),$(url_of 2)
+	raft-cert revoke "$RAFT_TLS" alice
+	wait_for answers 403 "$RAFT_TLS/alice" 3 "$stale"
+	answers 200 "$RAFT_TLS/bob" 3 "$stale"
+	raft-cert revoke "$RAFT_TLS" 'member 3'
+	wait_for answers 403 "$RAFT_TLS/bob" 3 "$stale"
+	holds '.type == "/v1/problems/removed"' <answer
+	answers 403 "$RAFT_TLS/bob" 3 /v1/snapshots -X POST
+	answers 200 "$RAFT_TLS/bob" 3 /v1/status
+}
+
+@test "revoke: a member that was removed and revoked while it was down serves no entries" {
+	local stale='/v1/log?level=stale'
+	SAFE=1 cluster_start 3
+	raft-cert client -q "$RAFT_TLS" bob
+	raft-cluster kill 3
+	repeat_after 6,7 raft-member remove 3
+	raft-cert revoke "$RAFT_TLS" 'member 3'
+	raft-cluster restart 3
+	wait_for answers 200 "$RAFT_TLS/bob" 3 /v1/status
+	wait_for answers 503 "$RAFT_TLS/bob" 3 "$stale"
+	holds '.detail | contains("gets no revocations")' <answer
+	# A member that is only alone still serves them.
+	raft-cluster kill 2
+	wait_for answers 503 "$RAFT_TLS/bob" 1 /readyz
+	answers 200 "$RAFT_TLS/bob" 1 "$stale"
+}
