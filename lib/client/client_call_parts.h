@@ -71,6 +71,7 @@ struct tries {
 	uint64_t moving_ms;    /* The longest that an attempt made progress. */
 	bool is_final;         /* All members would deny the request. */
 	bool in_doubt;         /* The request may have been executed. */
+	bool has_skipped;      /* See keep_identity(). */
 	struct rk_error doubt; /* If in_doubt: the error to return. */
 	/* The last unknown outcome that a member reported. */
 	struct rk_error reported;

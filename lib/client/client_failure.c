@@ -204,5 +204,12 @@ failure_explain(struct client *c, const struct client_request *q,
 		snprintf(err->text + len, sizeof err->text - len, "; then: %s",
 			 t->last.text);
 	}
+	if (t->in_doubt && t->has_skipped && c->doubt.is_at_socket) {
+		size_t len = strlen(err->text);
+
+		snprintf(err->text + len, sizeof err->text - len,
+			 "; a client that is limited to some keys can repeat "
+			 "it only at that socket, once its member is back");
+	}
 	return err->code;
 }

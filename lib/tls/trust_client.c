@@ -165,6 +165,17 @@ trust_prepare(struct trust **trust, struct rk_error *err)
 	return RK_OK;
 }
 
+bool
+trust_may_be_limited(const struct trust *t)
+{
+	struct rk_error ignored;
+	struct cert_info own;
+
+	return t->cert.len == 0 || lazy_load(LAZY_GNUTLS, &ignored) ||
+	       !cert_read((struct slice){t->cert.data, t->cert.len}, &own) ||
+	       own.who.keys[0] != '\0';
+}
+
 /* Replace `text` by that of the file, if that can be read. A pipe was read
  * before, and would block. Returns whether the text has changed. */
 static bool

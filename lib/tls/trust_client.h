@@ -35,6 +35,10 @@ struct trust *trust_new_pinned(const char *pin);
 RK_CHECKED enum rk_code trust_prepare(struct trust **trust,
 				      struct rk_error *err);
 
+/* Whether the client may be limited to some keys. Without a certificate that
+ * can be read it may, as a token does not tell. This loads GnuTLS. */
+bool trust_may_be_limited(const struct trust *t);
+
 /* The successor of `t` with the present text of the files that can be read;
  * NULL if none has changed, or they cannot be used. */
 struct trust *trust_reread(const struct trust *t);

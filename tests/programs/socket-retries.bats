@@ -1,0 +1,67 @@
+#!/usr/bin/env bats
+#
+# A client with a socket and a certificate, whose append at the socket gets no reply.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	raft-cert new -q ca 127.0.0.1
+	raft-cert client -q --keys='web/*' ca limited
+	raft-cert client -q ca unlimited
+	raft-node serve -D d --id=1 --new-cluster --tls=ca -l "127.0.0.1:0,unix:$PWD/member" \
+		--ready-fd=5 5>ready 2>trace 3>&- &
+	echo $! >>pids
+	wait_for grep -q ready ready
+	read -r _ url <ready
+	raft-status -q --wait=leader --tls=ca -e "$url"
+	python3 "$BATS_TEST_DIRNAME/lose_reply.py" local member 3>&- &
+	echo $! >>pids
+	wait_for test -S local
+	export RAFT_ENDPOINTS=unix:$PWD/local,$url
+}
+
+teardown() {
+	kill_listed pids
+}
+
+orders() {
+	raft-dump --tls=ca -e "$url" -k web/orders --raw | xargs
+}
+
+@test "socket: a limited client exits 6 rather than repeat an append over TLS" {
+	run -6 raft-append --tls=ca/limited -t 5s -k web/orders one
+	[[ $output == *'limited to some keys can repeat it only at that socket'* ]]
+	[ "$(orders)" = one ]
+	# An append that the socket has not got may go elsewhere.
+	raft-append --tls=ca/limited -k web/orders two
+	[ "$(orders)" = 'one two' ]
+}
+
+@test "socket: a limited client repeats an append there when the member is back" {
+	raft-append --tls=ca/limited -t 0 -k web/orders one 3>&- &
+	wait_for test ! -e local
+	ln -s member local
+	wait $!
+	[ "$(orders)" = one ]
+}
+
+@test "socket: a limited client that repeats a failed call stays with the socket" {
+	echo one >log
+	raft-ship --tls=ca/limited -t 1s -f -k web/orders --state=state log 2>said 3>&- &
+	echo $! >>pids
+	wait_for grep -q 'only at that socket' said
+	echo two >>log
+	sleep 3 # Time for further calls, which must not arrive.
+	[ "$(orders)" = one ]
+	ln -s member local
+	has_both() { [[ $(orders) == *two ]]; }
+	wait_for has_both
+	[ "$(orders)" = 'one two' ]
+}
+
+@test "socket: any other client repeats an append over TLS, and it is applied once" {
+	raft-append --tls=ca/unlimited -k web/orders one
+	[ ! -e local ]
+	[ "$(orders)" = one ]
+}
