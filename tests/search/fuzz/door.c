@@ -320,6 +320,12 @@ inbound_query(const struct inbound_request *r, const char *name)
 }
 
 void
+inbound_forget_ignored(struct inbound_request *r)
+{
+	(void)r;
+}
+
+void
 inbound_query_all(const struct inbound_request *r, const char *name,
 		  struct bytes *values)
 {

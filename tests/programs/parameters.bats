@@ -1,0 +1,165 @@
+#!/usr/bin/env bats
+#
+# The parameters of the routes, and the header that names all others.
+
+load helpers
+
+TOP=$BATS_TEST_DIRNAME/../..
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+# Print the status of a request, and its header Raft-Ignored, which may occur only once.
+ask() { # CURL-OPTION...
+	curl -gsS -m 60 -o answer -D headers -w '%{http_code} %header{raft-ignored}\n' "$@" |
+		sed 's/ $//'
+	[ "$(grep -ci '^raft-ignored' headers)" -le 1 ] || echo twice
+}
+
+# Print `METHOD PATH NAME' for each parameter that raft-http(5) lists.
+documented() {
+	sed -n '/^### Parameters/,/^### The log/p' "$TOP/man/raft-http.5.md" |
+		awk -F '`' '/^- / { count = split($0, routes, "`") }
+			/^  / { for (r = 2; r < count; r += 2) for (i = 2; i < NF; i += 2)
+				print routes[r], $i }' |
+		sed 's|/[A-Z]* |/x |' | sort
+}
+
+table() {
+	sed -n '/^#define SELECTION/,/^};/p' "$TOP/lib/api/api.c"
+}
+
+# Print each name that the source of a member looks up in a query.
+looked_up() {
+	grep -rhoE --include='*.c' '\b(inbound_query|query_|read_number)\w*\([^"()]*, "\w+"' \
+		"$TOP/lib" | cut -d '"' -f 2 | sort -u
+}
+
+@test "parameters: each route takes those that the manual lists, and names all others" {
+	local path method status ignored name names query
+	cluster_start 1
+	documented >listed
+	names=$({
+		cut -d ' ' -f 3 listed
+		table | grep -o '"[^"/]*"' | grep -oE '\w+'
+	} | sort -u)
+	query=$(sed 's/$/=x/' <<<"$names" | paste -sd '&')
+	table | sed -n 's/^	{"\([^"{]*\)\({\?\).*/\1\2/p' | tr '{' x >paths
+	[ "$(wc -l <paths)" -gt 30 ]
+	while read -r path; do
+		for method in GET POST PUT DELETE LOCK UNLOCK; do
+			# The values are not valid, so nothing is changed, and nothing waits.
+			read -r status ignored < <(ask -X "$method" -H 'Content-Length: 0' \
+				"$(url_of 1)$path?$query")
+			[ "$status" != 405 ] || continue
+			for name in $names; do
+				[[ ", $ignored," == *", $name,"* ]] || echo "$method $path $name"
+			done
+		done
+	done <paths >taken
+	sort taken | diff listed -
+}
+
+@test "parameters: a member looks up none that no route has" {
+	looked_up >names
+	grep -x until names
+	documented | cut -d ' ' -f 3 | sort -u >listed
+	prints_nothing comm -23 names listed
+}
+
+@test "parameters: a leader, a follower and a witness name the ignored ones once" {
+	local id url
+	WITNESSED=1 cluster_start 3 "$STEADY"
+	lead_by 1
+	for id in 1 2 3; do
+		url=$(url_of "$id")
+		[ "$(ask -d x "$url/v1/log")" = 200 ]
+		[ "$(ask -d x "$url/v1/log?kye=a&split=lines&limit=1")" = '200 kye, limit' ]
+		[ "$(ask -X PUT -d x "$url/v1/keys/k?tll=5s&if=7777")" = '412 tll' ]
+		[ "$(ask "$url/v1/log?frm=2&LIMIT=1&split=lines")" = '200 frm, split' ]
+		[ "$(wc -l <answer)" -eq 1 ]
+		[ "$(ask -I "$url/v1/log?frm=2&limit=1")" = '200 frm' ]
+		[ "$(ask "$url/v1/log?follow=1&from=1&limit=1&row")" = '200 row' ]
+		[ "$(ask "$url/v1/keys/absent?raw")" = '404 raw' ]
+		[ "$(ask "$url/v1/members?level=leader&dry_run=1")" = '200 dry_run' ]
+		[ "$(ask "$url/absent?from=1")" = 404 ]
+	done
+}
+
+@test "parameters: a repetition is named, but all conditions count" {
+	cluster_start 1
+	raft-append -K = a=1 b=2
+	[ "$(ask "$(url_of 1)/v1/log?key=a&raw&Key=b")" = '200 Key' ]
+	[ "$(<answer)" = 1 ]
+	[ "$(ask -d x "$(url_of 1)/v1/keys?if=c=0&iff&if=a=0")" = '412 iff' ]
+}
+
+@test "parameters: no name adds a header, passes for two, or makes the header long" {
+	local url long
+	cluster_start 3 "$STEADY"
+	long=$(printf %%FF%.0s {1..2000})
+	for url in $(url_of "$(leader_id)") $(url_of "$(follower_id)"); do
+		[ "$(ask -d x "$url/v1/log?a%0d%0aSet-Cookie:+x=1&b,+c&%c3%a9%25&d.")" = \
+			'200 a%0D%0ASet-Cookie%3A%20x, b%2C%20c, %C3%A9%25, d%2E' ]
+		run -1 grep -i '^set-cookie' headers
+		[ "$(ask -d x "$url/v1/log?$long&more")" = "200 ${long:0:1002}..." ]
+		# A NUL would hide the parameters after it.
+		[ "$(ask -d x "$url/v1/log?%00&in=1h")" = 400 ]
+	done
+}
+
+@test "parameters: only /v1/later takes a delay, and the other writes refuse one" {
+	local url delay request
+	cluster_start 3 "$STEADY"
+	raft-append -k k old
+	for url in $(url_of "$(leader_id)") $(url_of "$(follower_id)"); do
+		for delay in in=1h at=2100-01-01T00:00:00Z; do
+			for request in 'POST log?' 'POST keys?key=k&' 'PUT keys/k?' 'POST keys/k?' \
+				'DELETE keys/k?' 'DELETE keys?if=k=1&'; do
+				[ "$(ask -X "${request% *}" -d early "$url/v1/${request#* }$delay")" = 400 ]
+				holds '.hint | contains("/v1/later")' <answer
+			done
+			[ "$(ask -d later "$url/v1/later?$delay")" = 200 ]
+		done
+	done
+	[ "$(raft-dump --raw)" = old ]
+	[ "$(raft-dump --latest -k k --raw)" = old ]
+}
+
+@test "parameters: raftkit's programs and members send none that is ignored" {
+	local index
+	SAFE=1 cluster_start 3 -v "$STEADY"
+	lead_by 1
+	seq 3 | raft-append -k jobs
+	printf 'a\nb\0c\0' | raft-append -0 --session=s
+	index=$(raft-append -K = --if=k=0 --if=l=0 --ttl=1m k=1)
+	seq 2 | raft-append -k later --in=1h
+	raft-append --cancel "$(raft-append --at=2100-01-01 x)"
+	echo '{"key":"l","type":"delete"}' | raft-append -J
+	raft-append --delete -k k --if="$index"
+	seq 2 | raft-append --resume=resume
+	raft-dump -n 2 --since=2000-01-01 --until=2100-01-01 -k 'j*' -y data,delete
+	raft-dump --all --stale -i 1:3
+	raft-dump --latest -k 'j*'
+	raft-lock lock -- raft-append locked
+	raft-lock --slots=2 slots -- true
+	raft-once job -- true
+	echo line >log
+	raft-ship -k logs --state=state log
+	raft-each -k jobs -g group -- touch worked 3>&- &
+	wait_for test -e worked
+	kill $!
+	wait $! || [ $? -eq 143 ]
+	raft-each --failed -g group
+	raft-status
+	raft-status --work
+	raft-snapshot save -o saved
+	raft-forget --dry-run --keep=1d
+	raft-member transfer --dry-run 2
+	raft-member remove 3
+	run -1 grep 'ignored parameters' "$RAFT_CLUSTER_DIR"/*.trace
+	# A member does report them.
+	curl -sS --cacert "$RAFT_TLS/ca.pem" "$(url_of 1 | sed s/http:/https:/)/livez?x"
+	grep 'GET /livez: ignored parameters: x' "$RAFT_CLUSTER_DIR/1.trace"
+}
