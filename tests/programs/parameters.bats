@@ -61,6 +61,20 @@ looked_up() {
 	sort taken | diff listed -
 }
 
+@test "parameters: a wrong value of any one gets a reply" {
+	local method path name
+	# With these, glibc overwrites what is freed, such as a request that was refused.
+	MALLOC_PERTURB_=165 GLIBC_TUNABLES=glibc.malloc.tcache_count=0 cluster_start 1
+	raft-append -k 1 first
+	documented >listed
+	while read -r method path name; do
+		[ "$name" != follow ] || continue
+		echo "$method $path $name"
+		[[ $(ask -X "$method" -d x "$(url_of 1)${path/%\/x//1}?$name=x") == [24]?? ]]
+	done <listed
+	[ "$(ask "$(url_of 1)/v1/log/1?level=x")" = 400 ]
+}
+
 @test "parameters: a member looks up none that no route has" {
 	looked_up >names
 	grep -x until names
