@@ -23,17 +23,18 @@ documented() {
 		awk -F '`' '/^- / { count = split($0, routes, "`") }
 			/^  / { for (r = 2; r < count; r += 2) for (i = 2; i < NF; i += 2)
 				print routes[r], $i }' |
-		sed 's|/[A-Z]* |/x |' | sort
+		sed 's|/[A-Z][A-Z]* |/x |' | sort
 }
 
 table() {
 	sed -n '/^#define SELECTION/,/^};/p' "$TOP/lib/api/api.c"
 }
 
-# Print each name that the source of a member looks up in a query.
+# Print each name that the source of a member looks up in a query: any word in lower case
+# that a function gets after a request. The names of headers have capitals.
 looked_up() {
-	grep -rhoE --include='*.c' '\b(inbound_query|query_|read_number)\w*\([^"()]*, "\w+"' \
-		"$TOP/lib" | cut -d '"' -f 2 | sort -u
+	grep -rhoE --include='*.c' '\b(r|request), "[a-z_]+"[,)]' "$TOP/lib" |
+		cut -d '"' -f 2 | sort -u
 }
 
 @test "parameters: each route takes those that the manual lists, and names all others" {
@@ -68,7 +69,7 @@ looked_up() {
 	raft-append -k 1 first
 	documented >listed
 	while read -r method path name; do
-		[ "$name" != follow ] || continue
+		[ "$name" != follow ] || continue # That reply would not end.
 		echo "$method $path $name"
 		[[ $(ask -X "$method" -d x "$(url_of 1)${path/%\/x//1}?$name=x") == [24]?? ]]
 	done <listed
@@ -161,8 +162,11 @@ looked_up() {
 	raft-once job -- true
 	echo line >log
 	raft-ship -k logs --state=state log
-	raft-each -k jobs -g group -- touch worked 3>&- &
-	wait_for test -e worked
+	raft-each -k jobs -g group -- sh -c 'cat >>worked' 3>&- &
+	wait_for grep 3 worked
+	# The worker must poll for this job.
+	raft-append -k jobs last
+	wait_for grep last worked
 	kill $!
 	wait $! || [ $? -eq 143 ]
 	raft-each --failed -g group

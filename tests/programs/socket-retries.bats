@@ -52,7 +52,7 @@ orders() {
 	echo $! >>pids
 	wait_for grep -q 'only at that socket' said
 	echo two >>log
-	sleep 3 # Time for further calls, which must not arrive.
+	wait_for grep -q 'no endpoint reachable' said
 	[ "$(orders)" = one ]
 	ln -s member local
 	has_both() { [[ $(orders) == *two ]]; }
