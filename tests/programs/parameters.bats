@@ -45,7 +45,7 @@ looked_up() {
 		cut -d ' ' -f 3 listed
 		table | grep -o '"[^"/]*"' | grep -oE '\w+'
 	} | sort -u)
-	query=$(sed 's/$/=x/' <<<"$names" | paste -sd '&')
+	query=$(xargs printf '%s=x&' <<<"$names")
 	table | sed -n 's/^	{"\([^"{]*\)\({\?\).*/\1\2/p' | tr '{' x >paths
 	[ "$(wc -l <paths)" -gt 30 ]
 	while read -r path; do

@@ -377,7 +377,7 @@ serve() { # ID OPTION...
 }
 
 @test "revoke: the removal of a member names the command that ends its rights" {
-	local one
+	local one advice
 	SAFE=1 cluster_start 4 "$STEADY"
 	lead_by 1
 	one=$(url_of 1)
@@ -387,7 +387,8 @@ serve() { # ID OPTION...
 	[ "$output" = 'quorum 3 of 4 -> 2 of 3' ]
 	[[ $stderr == *"member 4 keeps all its rights"*"run: raft-cert revoke DIR 'member 4'" ]]
 	answers 200 "$RAFT_TLS/member-4" 1
-	eval "$(sed 's/.*run: //; s/DIR/"$RAFT_TLS"/' <<<"$stderr")"
+	advice=${stderr##*run: }
+	eval "${advice/DIR/\"\$RAFT_TLS\"}"
 	answers 403 "$RAFT_TLS/member-4" 1
 	run -0 --separate-stderr raft-member remove 4
 	[ -z "$stderr" ]
