@@ -47,6 +47,7 @@ loop_redis() { # COUNT
 	mkdir "$work/own"
 	redis-server --bind 127.0.0.1 --port "$port" --dir "$work/own" \
 		--appendonly yes --appendfsync always >"$work/own.log" &
+	# shellcheck disable=SC2034 # It is for end_own.
 	pids=$!
 	trap end_own EXIT
 	trap 'exit 130' INT TERM
