@@ -54,6 +54,7 @@ struct attempt {
 	bool is_probed;      /* The silent endpoint was probed. */
 	bool is_alive;       /* The silent endpoint has replied to a probe. */
 	bool is_overdue;     /* So any endpoint that replies is better. */
+	bool has_turn;       /* See may_probe(). */
 	size_t in_flight;    /* Probes in flight to other endpoints. */
 	size_t found;        /* Another endpoint that replied, or PROBE_NONE. */
 	struct probe probes[CLIENT_ENDPOINTS];

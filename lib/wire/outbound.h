@@ -90,9 +90,6 @@ struct outbound_request {
 	/* For a client: if the host has several addresses, begin with this one.
 	 * Calls with different values use different connections. */
 	unsigned first_address;
-	/* For a client: the call fails rather than open a connection while the
-	 * process is short of descriptors. */
-	bool is_optional;
 	/* The body is `head`, which is copied, and then `payload`, which may be
 	 * NULL. GET has no body. */
 	struct slice head;
@@ -181,8 +178,12 @@ void outbound_use_settings_of(struct outbound *out,
  * has only one of each family, as a single host does. */
 size_t outbound_address_count(struct outbound *out, const char *url);
 
-/* Close the idle connections to `url`. */
+/* Close the idle connections to `url`; NULL: all. */
 void outbound_close_idle(struct outbound *out, const char *url);
+
+/* Whether the process has used three quarters of its descriptors. A client then
+ * closes its idle connections whenever it opens one. */
+bool outbound_is_short_of_descriptors(void);
 
 /* The wrong server has answered at `url`. If that has a name, close the idle
  * connections to it, and look it up again. Returns whether it has other

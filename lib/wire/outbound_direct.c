@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -535,8 +536,7 @@ close_idle(struct outbound *out, const char *url, uint64_t at_ms)
 	}
 }
 
-/* Whether the process has used three quarters of its descriptors, as a new one
- * is the lowest that is free. The rest belong to the program. */
+/* A new descriptor is the lowest that is free, so all below it are in use. */
 static bool
 is_scarce(int new_fd)
 {
@@ -544,6 +544,17 @@ is_scarce(int new_fd)
 
 	return getrlimit(RLIMIT_NOFILE, &files) == 0 &&
 	       (rlim_t)new_fd >= files.rlim_cur / 4 * 3;
+}
+
+bool
+outbound_is_short_of_descriptors(void)
+{
+	const int fd = eventfd(0, EFD_CLOEXEC);
+
+	if (fd < 0)
+		return true;
+	close(fd);
+	return is_scarce(fd);
 }
 
 /* NULL: the call has ended, or goes on in the next run. */
@@ -557,18 +568,12 @@ link_new(struct outbound_call *c)
 
 	limit_connecting(c);
 	fd = begin_attempt(c);
-	if (fd >= 0 && is_scarce(fd)) {
-		close_idle(out, NULL, UINT64_MAX);
-		if (c->is_optional) {
-			close(fd);
-			fd = -1;
-			errno = EMFILE;
-		}
-	}
 	if (fd < 0) {
 		attempt_failed(c);
 		return NULL;
 	}
+	if (is_scarce(fd))
+		close_idle(out, NULL, UINT64_MAX);
 	l = link_add(c->transfer.lane, sizeof(struct direct_link), fd);
 	l->transfer.host = c->transfer.host;
 	direct(l)->first_address = c->first_address;
@@ -691,7 +696,6 @@ direct_start(struct outbound_call *c, const struct outbound_request *request)
 	union address ignored;
 
 	c->first_address = request->first_address;
-	c->is_optional = request->is_optional;
 	bytes_append(&c->transfer.url, url, strlen(url) + 1);
 	if (url_is_path(request->url) ? !address_of(url, &ignored)
 				      : !url_is_valid(request->url)) {

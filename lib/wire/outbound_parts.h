@@ -226,7 +226,6 @@ struct outbound_call {
 	struct direct_reply direct; /* Through libcurl: only its `fields`. */
 	/* The rest is only for calls on links: to peers, and direct ones. */
 	unsigned first_address; /* As in the request. */
-	bool is_optional;       /* The same. */
 	struct {
 		uint64_t until_ms; /* For all attempts together. */
 		size_t addresses;  /* How many the host's name has. */

@@ -94,3 +94,9 @@ call() { # FUNCTION
 	cluster_start 1
 	call too_many_queues
 }
+
+@test "python: a process that is short of descriptors still leaves a member that hangs" {
+	cluster_start 3
+	lead_by 1
+	OTHER=$(url_of 2) call crowded_follower
+}
