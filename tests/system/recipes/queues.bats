@@ -89,8 +89,10 @@ with_tasks() { # HOST COMMAND
 @test "queues: functions run as jobs, also later, and within their time limit" {
 	export RECIPE='Functions as jobs'
 	put_file /srv/tasks/tasks.py host1 host2
-	on host2 "sed -i 's/^FUNCTIONS = {/&\"sleep\": time.sleep, /; s/backoff=10/backoff=0.01/' /srv/tasks/tasks.py"
-	with_tasks host2 '/usr/bin/python3 tasks.py >/var/log/tasks.service.log 2>&1 &'
+	on host2 "sed -i 's/^FUNCTIONS = {/&\"sleep\": time.sleep, \"sh\": os.system, /; s/^import json/&, os/; s/backoff=10/backoff=0.01/' /srv/tasks/tasks.py"
+	put_file /etc/systemd/system/tasks.service host2
+	on host2 "sed -i '/^.Service/a Environment=PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$SOURCES/lib/python \
+		LD_LIBRARY_PATH=$RAFTKIT_BIN/../lib' /etc/systemd/system/tasks.service && systemctl start tasks"
 	[ "$(block uuid4 | with_tasks host1 /usr/bin/python3)" = 42 ]
 	with_tasks host1 /usr/bin/python3 <<-'END'
 		import raftkit, tasks
@@ -107,6 +109,11 @@ with_tasks() { # HOST COMMAND
 	wait_for on host1 'raft-each -g tasks --failed | grep TimeoutError'
 	with_tasks host1 '/usr/bin/python3 -c "import raftkit; exit(raftkit.queues()[\"tasks\"].failed != 1)"'
 	has_results 0
+	# A stop lets the running job finish.
+	with_tasks host1 /usr/bin/python3 <<<'import tasks; tasks.submit("last", "sh", "touch /mnt/runs; sleep 2")'
+	wait_for test -e "$MNT/runs"
+	on host2 'systemctl stop tasks'
+	[ "$(on host1 'raft-dump --latest -k result/last --raw')" = 0 ]
 }
 
 @test "queues: end-job ends one job with its children, and the job beside it goes on" {
