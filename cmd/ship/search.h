@@ -34,6 +34,8 @@ struct search {
 	size_t doubt_count, doubt_cap;
 	/* The highest code of the failures that searches have reported. */
 	enum rk_code failure;
+	/* The logs that are left out because their paths give no valid key. */
+	size_t keyless_count;
 	/* For tsearch(3): the paths about which something was said. */
 	void *reported;
 };

@@ -4,13 +4,9 @@
 #ifndef SERVER_NOTIFY_H
 #define SERVER_NOTIFY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
-/* Send assignments such as "READY=1", one on each line, to $NOTIFY_SOCKET, if
- * that is set. May be called on any thread, and never blocks. False: it was not
- * sent, but may be later, for example because the socket is full. */
-bool notify_send(const char *format, ...) __attribute__((format(printf, 1, 2)));
+#include "base/notify_send.h"
 
 /* How often to send "WATCHDOG=1", in ms; 0: the service manager does not want
  * it. */

@@ -230,3 +230,31 @@ lose_reply() {
 	raft-ship -k second --state=state app.log
 	[ "$(raft-dump -k second --raw)" = 2 ]
 }
+
+@test "raft-ship -f --many: it tells systemd how many logs it cannot ship" {
+	echo 1 | tee a.log b.log c.log
+	many '*.log'
+	for state in state/[ab].log.*/state; do : >"$state"; done
+	follow_as_service --many -k host --state=state '*.log'
+	wait_for cannot_ship 2
+	[ "$(head -n 1 told)" = STATUS=Starting ]
+
+	# A path that gives no valid key cannot_ship once, with all its rotated files.
+	echo 1 | tee $'\xff'.log.1 $'\xff'.log
+	wait_for cannot_ship 3
+	rm $'\xff'.log*
+	wait_for cannot_ship 2
+	stop_following
+}
+
+@test "raft-ship -f: systemd learns when a log is shipped again" {
+	follow_as_service -t 1s -k app --state=state app.log
+	wait_for cannot_ship 0
+	raft-cluster kill all
+	echo 1 >app.log
+	wait_for cannot_ship 1
+	raft-cluster up
+	wait_for cannot_ship 0
+	has_shipped 1
+	stop_following
+}

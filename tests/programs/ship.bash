@@ -59,6 +59,16 @@ follow_many() { # [ARG...]
 	follower=$!
 }
 
+# Start raft-ship -f as $follower. What it tells the service manager goes to the file `told'.
+follow_as_service() { # ARG...
+	"$RAFTKIT_TESTS/notified" "@ship-$BASHPID" setpriv --pdeathsig KILL raft-ship -f "$@" >told 2>>said 3>&- &
+	follower=$!
+}
+
+cannot_ship() { # COUNT
+	[ "$(tail -n 1 told)" = "STATUS=Logs that cannot be shipped: $1" ]
+}
+
 log_has() { # PATH TEXT
 	[ "$(raft-dump -k "host$PWD/$1" --raw | xargs)" = "$2" ]
 }

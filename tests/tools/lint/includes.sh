@@ -60,7 +60,7 @@ bad() {
 		own=${own#raft-}
 		own=${own%%[/.]*}
 		bad '^#include "' "$file" \
-			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z_]+|records/[a-z_]+|base/(crc32c|hash|journal|mem|path|statx|thread))\.h\""
+			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z_]+|records/[a-z_]+|base/(crc32c|hash|journal|mem|notify_send|path|statx|thread))\.h\""
 	done
 	# cmd/status and lib/status share their prefix.
 	for file in lib/status/*.h; do
