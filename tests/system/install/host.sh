@@ -4,15 +4,13 @@
 #
 # In the directory with the shared files, in network, host name, process and mount
 # namespaces of its own. The first process is systemd if it works there, else one
-# that only waits; systemctl is a stand-in then.
+# that only waits; systemctl is a stand-in then. The changes to the root are in NAME.new.
 set -eu
 
 name=$1 system=$2 root=$PWD/$1
 hostname "$name"
 ip link set lo up
-mkdir "$name" "$name.new"
-mount -t tmpfs -o mode=755 none "$name.new" # Its changes go with it.
-mkdir "$name.new/up" "$name.new/work"
+mkdir -p "$name" "$name.new/up" "$name.new/work"
 mount -t overlay -o "lowerdir=$INSTALLED,upperdir=$root.new/up,workdir=$root.new/work" \
 	none "$root"
 {

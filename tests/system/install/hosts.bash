@@ -9,6 +9,12 @@
 declare -A first # The first process of each host.
 
 host_open() { # NAME
+	mkdir "$1.new"
+	mount -t tmpfs -o mode=755 none "$1.new"
+	host_boot "$1"
+}
+
+host_boot() { # NAME
 	own_group "$1" unshare --net --uts --mount --ipc --cgroup --pid --fork \
 		--kill-child bash "$HERE/host.sh" "$1" "$SYSTEM" >"$1.boot" 2>&1 &
 	until started "$1" $! 2>/dev/null; do

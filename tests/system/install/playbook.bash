@@ -78,13 +78,33 @@ has_version_of() { # DIR HOST...
 	done
 }
 
+await_end_of() { # HOST
+	until [ ! -e "/proc/${first[$1]}" ]; do sleep 0.1; done
+	until find "$GROUP/$1" -depth -type d -exec rmdir {} + 2>/dev/null; do sleep 0.1; done
+}
+
 # Install the host's system again. It keeps its name and address.
 rebuild() { # HOST
 	ip link delete "$1"
 	destroy "$1"
-	until find "$GROUP/$1" -depth -type d -exec rmdir {} + 2>/dev/null; do sleep 0.1; done
-	rmdir "$1" "$1.new"
+	await_end_of "$1"
+	umount "$1.new"
+	rmdir "$1.new"
 	host_open "$1"
+}
+
+reboot() { # HOST
+	ip link delete "$1"
+	kill -s RTMIN+4 "${first[$1]}" # systemd shuts down.
+	await_end_of "$1"
+	host_boot "$1"
+}
+
+# A run and the host's timer must both fail with TEXT.
+both_fail() { # HOST TEXT [OPTION...]
+	play_fails "$2" "${@:3}"
+	fails 1 "$1" raftkit-watch >said
+	grep -F "$2" said
 }
 
 voters_are() { # IDS

@@ -232,3 +232,155 @@ on_site() {
 		grep -F 'not in the inventory: ship-cedar, ship-web, web.' played
 	end
 }
+
+@test "playbook: a witness gets no backups and no key of the CA, and stays a witness" {
+	on_site <<-'end'
+		is_witness() { # ID
+			on birch 'raft-status --wait=healthy'
+			[ "$(on birch 'raft-status --fields=id,witness' | grep true | cut -f 1)" = "$1" ]
+			on ash '[ -z "$(find /var/lib/raftkit -name "ca-key*" -o -name "raft-*.snap*")" ]'
+			on ash "! systemctl is-enabled raftkit-backup@$1.timer && systemctl start raftkit-watch"
+		}
+		# The first host would otherwise begin the cluster.
+		sed -i 's/ash:/& {raftkit_witness: true}/' site/inventory.yml
+		play
+		is_witness 2
+		on cedar 'ls /var/lib/raftkit/tls/ca-key.pem /var/lib/raftkit/backup/*.snap.zst'
+
+		# The inventory does not name the witness, as those of 0.8.0 cannot.
+		sed -i 's/ash:.*/ash:/' site/inventory.yml
+		play_changes_nothing
+		sed -i 's/cedar:/& {raftkit_witness: true}/' site/inventory.yml
+		play_fails 'only one witness, but this would have ash and cedar'
+		sed -i 's/cedar:.*/cedar:/' site/inventory.yml
+		rebuild ash
+		sed -i.kept 's/ ash:/ web:/; /raftkit_clients:/,/web:/d' site/inventory.yml
+		play_fails 'witness 2 does not answer'
+		on web '[ ! -e /etc/raftkit/[0-9]*.conf ]'
+
+		# The new rule restarts the data members, for which the witness must count as a voter.
+		sed 's/30d,20GiB/7d/' site/inventory.yml.kept >site/inventory.yml
+		play -vvv
+		is_witness 4
+		on birch 'raft-cert list /var/lib/raftkit/tls | grep "^member 2 .*revoked"'
+		[ "$(on ash 'raft-status --fields=status.keep.0' | xargs)" = 'logs/*=7d logs/*=7d -' ]
+		no_log_has_a_secret
+	end
+}
+
+@test "playbook: a run and the timer notice the same faults" {
+	on_site <<-'end'
+		set_variables 'raftkit_logs: ["/var/log/*.log"]'
+		cp mnt/raftkit_*.deb site/packages/raftkit_0.1_all.deb
+		play_fails 'of one version'
+		rm site/packages/raftkit_0.1_all.deb
+		on ash 'ip address add 10.9.1.1/24 dev eth0'
+		play_fails 'add raftkit_address=HOST'
+		! grep -e --address played || exit
+		on ash 'ip address delete 10.9.1.1/24 dev eth0'
+		play
+		for name in ash web; do on $name 'systemctl start raftkit-watch'; done
+
+		# A failed job fails only the timer. The timer notices a disabled member, which a run enables.
+		fails 3 web 'raft-once -q --every=1d report -- sh -c "exit 3"'
+		on birch 'systemctl disable raftkit@2'
+		fails 1 birch raftkit-watch >said
+		grep 'would not start at boot' said
+		grep 'WARNING.*report' said
+		play
+		grep 'WARNING.*report' played
+		on web 'raft-once --remove report'
+		on birch 'raftkit-watch'
+
+		# One log of web is stuck, while its probe lines arrive. The backups of birch are old,
+		# and the next one hangs.
+		on web 'systemctl stop raftkit-ship && state=$(echo /var/lib/raftkit-ship/state/dpkg.log.*/state) &&
+			cp -p $state /root && : >$state && systemctl start raftkit-ship'
+		fault=/run/systemd/system/raftkit-backup@2.service.d
+		printf '[Service]\nExecStart=\nExecStart=sleep infinity\n' | on birch "mkdir $fault && cat >$fault/a.conf"
+		on birch 'touch -d "37 hours ago" /var/lib/raftkit/backup/* && systemctl daemon-reload &&
+			systemctl start --no-block raftkit-backup@2'
+		[ "$(on birch 'systemctl show -P TimeoutStartUSec raftkit-backup@2')" = 20h ]
+		both_fail web 'a log is not shipped'
+		grep '^fatal: .birch.*the one that is running may hang' played
+		fails 1 birch raftkit-watch >said
+		grep 'the one that is running may hang' said
+		on birch "rm -r $fault && systemctl daemon-reload"
+		on web 'cp -p /root/state /var/lib/raftkit-ship/state/dpkg.log.*/'
+		for name in birch web; do
+			follow_advice $name
+			on $name raftkit-watch
+		done
+		on cedar 'rm /var/lib/raftkit/backup/*'
+		fails 1 cedar raftkit-watch >said
+		grep 'has no backup' said
+
+		# web reaches only ash, and the inventory takes a data member for a witness.
+		for name in birch cedar; do on web "ip route add unreachable $(address_of $name)"; done
+		sed -i 's/cedar:/& {raftkit_witness: true}/' site/inventory.yml
+		play_fails 'this host reaches only one member'
+		grep '^fatal: .cedar.*member 3 is a data member' played
+		for name in birch cedar; do on web "ip route delete unreachable $(address_of $name)"; done
+
+		# web is renamed.
+		sed -i 's/cedar:.*/cedar:/; s/ web:/ shop: {ansible_host: web}/' site/inventory.yml
+		play
+		on web 'echo renamed >>/var/log/dpkg.log'
+		on ash 'timeout 600 sh -c "until raft-dump -k logs/shop/dpkg.log --raw | grep -x renamed; do sleep 1; done"'
+		fails 1 ash 'raftkit-watch "-1 hour"' >said
+		[ "$(awk '/is silent/ { print $1 }' said | sort | xargs)" = 'ash birch cedar shop' ]
+
+		for name in ash birch cedar; do
+			on $name 'rm /var/lib/raftkit/tls/ca-key.pem && systemctl reload "raftkit@*"'
+		done
+		on ash 'timeout 600 sh -c "while raft-status --plugin; do sleep 1; done"'
+		both_fail ash 'no member can sign'
+	end
+}
+
+@test "playbook: restarts call no failure command, and uninstalling leaves nothing running" {
+	on_site <<-'end'
+		sed -i 's|raftkit_on_failure: .*|raftkit_on_failure: echo "$1" >>/srv/told|' site/inventory.yml
+		play
+		commands_of 'Test the failure command' | sed -z 's/^host1/cedar/' >commands
+		run_commands
+		[ "$(on cedar 'cat /srv/told && rm /srv/told')" = test ]
+
+		# The shipper is about to be restarted. Debian 13's systemd then starts the failure unit.
+		setting=/run/systemd/system/raftkit-ship.service.d
+		printf '[Service]\nRestartSec=1h\n' | on cedar "mkdir $setting && cat >$setting/a.conf"
+		on cedar 'systemctl daemon-reload && systemctl kill -s KILL raftkit-ship &&
+			until [ "$(systemctl show -P SubState raftkit-ship)" = auto-restart ]; do sleep 0.1; done
+			systemctl start raftkit-on-failure@raftkit-ship.service.service && [ ! -e /srv/told ]'
+		# After exit status 2, it stays failed.
+		printf '[Service]\nExecStart=\nExecStart=raft-ship --wrong\n' | on cedar "cat >$setting/a.conf"
+		on cedar 'systemctl daemon-reload && systemctl restart raftkit-ship &&
+			timeout 600 sh -c "until grep -sx raftkit-ship.service /srv/told; do sleep 1; done"'
+		on cedar "rm -r $setting /srv/told"
+
+		# What was not uninstalled returns after a reboot.
+		reboot cedar
+		on cedar 'systemctl is-active raftkit-ship && systemctl is-active raftkit-watch.timer'
+		voters_are '1 2 3'
+
+		is_clean() { # HOST
+			on $1 '! systemctl list-units --all --no-legend "raftkit*" | grep -E "running|waiting|activating|failed"'
+			on $1 '! ls -l /proc/[0-9]*/exe | grep /raft-'
+			on $1 '! find /etc /usr/local /var/cache /var/log -name "raftkit*" | grep .'
+			on $1 '! grep -rl "PRIVATE KEY" /var/lib/raftkit-ship'
+			on $1 '[ ! -e /srv/told ]'
+		}
+		commands_of Uninstall | sed -z 's/^host1/ash/; s/host3/cedar/g' >member
+		# A client needs the same steps, except for those of raft-setup.
+		sed -z '/raft-setup/d; s/cedar/web/g' member | cat member - >commands
+		run_commands
+		for name in cedar web; do
+			is_clean $name
+			reboot $name
+			is_clean $name
+		done
+		voters_are '1 2'
+		fails 1 ash 'raftkit-watch "-1 hour"' >said
+		[ "$(awk '/is silent/ { print $1 }' said | sort | xargs)" = 'ash birch' ]
+	end
+}

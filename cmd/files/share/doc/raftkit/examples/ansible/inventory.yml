@@ -4,6 +4,7 @@ all:
   children:
     # Three or more. A member needs a fixed address. If its host has several addresses, or
     # the others reach it by name, give it a variable such as `raftkit_address: host1.example.net'.
+    # One member may have `raftkit_witness: true'; see raftkit-witness(7).
     raftkit_members:
       hosts:
         host1:
@@ -20,8 +21,8 @@ all:
     # The members' setting `keep'; see raft-node(1). Allow disk space for twice the size, and for
     # BACKUP_KEEP + 1 backups. Each is a copy of the whole log, which -z compresses.
     raftkit_keep: ["logs/*=30d,20GiB"]
-    # Each member makes a backup every night, unless this is `false'. The settings are those of
-    # member.backup among the examples.
+    # Each member but a witness makes a backup every night, unless this is `false'. The settings
+    # are those of member.backup among the examples.
     raftkit_backup:
       BACKUP_DIR: /var/lib/raftkit/backup
       BACKUP_KEEP: 14

@@ -6,7 +6,7 @@
   gather_facts: false
   vars_files: [defaults.yml]
   environment:
-    RAFT_CLUSTER: "{{ cluster.stdout }}"
+    RAFT_CLUSTER: "{{ cluster_status.cluster }}"
     # Ansible gives a script a terminal. A pager would wait there for ever.
     TERM: dumb
   module_defaults:
@@ -37,29 +37,80 @@
              | difference(known + known | map('regex_replace', '^', 'ship-') | list) | sort }}
       when: checks_site and others | length > 0
 
+    - name: Check that a witness of the inventory is one
+      ansible.builtin.fail:
+        msg: >-
+          member {{ member_id }} is a data member. To make it a witness, run `raft-setup remove
+          {{ member_id }}' on another member and `raft-setup reset' here, and then the playbook
+      when: is_member and inventory_hostname in witnesses and not is_witness
+
     - name: Check that the member votes, and has the inventory's address
       ansible.builtin.script:
-        cmd: scripts/verify-member.sh {{ member_id }} {{ raftkit_address | default('') | quote }}
+        cmd: scripts/{{ member_check }}
       when: is_member
       check_mode: false
       changed_when: false
 
-    - name: Check that the cluster has the inventory's members, and is healthy
+    - name: Check that the cluster has the inventory's members, and has no fault
       ansible.builtin.script:
-        cmd: scripts/verify-cluster.sh {{ groups.raftkit_members | length }} {{ health_timeout }}
+        cmd: scripts/{{ cluster_check }} {{ health_timeout }}
       when: checks_site
       check_mode: false
       changed_when: false
 
+    - name: Ask which members the client reaches
+      ansible.builtin.command: raft-status -J -t 10s
+      when: not is_member and not ansible_check_mode
+      changed_when: false
+      # Status 1 means that the cluster is degraded, which the check above reports.
+      failed_when: census.rc not in [0, 1]
+      register: census
+
+    - name: Check that the client does not depend on one member
+      ansible.builtin.fail:
+        msg: >-
+          this host reaches only one member, and would be cut off without it. Let it connect to
+          {{ indirect | map(attribute='address') | join(' and ') }}
+      vars:
+        up: "{{ census.stdout_lines | default([]) | map('from_json') | selectattr('reachable') | list }}"
+        indirect: "{{ up | selectattr('indirect', 'defined') | list }}"
+      when: indirect | length > 0 and up | length - indirect | length < 2
+
     - name: Check that the member can make a backup
       ansible.builtin.script:
-        cmd: scripts/verify-backup.sh {{ member_id }}
-      when: is_member and backs_up and not ansible_check_mode
+        cmd: scripts/back-up.sh {{ member_id }}
+      when: backs_up and not ansible_check_mode
       register: result
       changed_when: "'changed:' in result.stdout"
 
-    - name: Check that the shipper can read its logs, and that a line arrives
+    - name: Check that the member has a recent backup
       ansible.builtin.script:
-        cmd: scripts/verify-shipper.sh {{ inventory_hostname }} {{ ship_arguments | map('quote') | join(' ') }}
+        cmd: scripts/{{ backup_check }}
+      when: backs_up and not ansible_check_mode
+      changed_when: false
+
+    - name: Check that the shipper can ship all its logs, and that a line arrives
+      ansible.builtin.script:
+        cmd: scripts/{{ shipper_check }}
       when: ships and not ansible_check_mode
       changed_when: false
+
+    # This comes after each shipper of the run has sent a probe line.
+    - name: Check that no other shipper is silent
+      ansible.builtin.script:
+        cmd: scripts/verify-probes.sh
+      when: checks_site and not ansible_check_mode
+      changed_when: false
+
+    - name: Look for problems of jobs and queues, and for other warnings
+      ansible.builtin.command: raft-status --work --plugin -t 10s
+      when: checks_site
+      check_mode: false
+      changed_when: false
+      failed_when: false
+      register: warnings
+
+    - name: Print what fails raftkit-watch, but no run
+      ansible.builtin.debug:
+        msg: "{{ warnings.stdout }}"
+      when: checks_site and warnings.rc != 0

@@ -1,0 +1,78 @@
+#!/usr/bin/env bats
+#
+# Which warnings of a cluster fail a run of the example playbook. tests/system/install runs
+# the whole playbook.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	one=127.0.0.1:$(free_port)
+	export RAFT_ENDPOINTS=$one RAFT_TLS=$PWD/tls
+	skewed -400 raft-cert -q new --for=1000d tls 127.0.0.1
+	touch tls/for # raft-setup leaves this file.
+}
+
+teardown() {
+	kill_listed pids
+	[ -n "$BATS_TEST_COMPLETED" ] || tail ./*.trace
+}
+
+serve() { # ID TLS ADDRESS OPTION...
+	raft-node serve -D "$1" --id="$1" --tls="$2" -l "$3" --require-tls "${@:4}" \
+		2>>"$1.trace" 3>&- 4>&- &
+	echo $! >>pids
+	wait_for raft-status --wait=voter="$1"
+}
+
+warns() { # TEXT
+	[[ $(raft-status --plugin -t 10s) == 'RAFT WARNING - healthy'*"$1"* ]]
+}
+
+verify() { # COUNT
+	bash "$BATS_TEST_DIRNAME/../../cmd/files/share/doc/raftkit/examples/ansible/scripts/verify-cluster.sh" "$1" 60s
+}
+
+is_fault() { # COUNT TEXT
+	wait_for warns "$2"
+	run -1 verify "$1"
+	[[ $output == *"$2"*'the cluster has a fault'* ]]
+}
+
+@test "playbook: a run fails if the members' rules for retention differ" {
+	serve 1 tls "$one" --new-cluster --keep='logs/*=30d'
+	verify 1
+	raft-cert member tls 2 127.0.0.1
+	serve 2 tls/member-2 "127.0.0.1:$(free_port)" --join="$one" --keep='logs/*=7d'
+	is_fault 2 '--keep waits'
+}
+
+@test "playbook: a run fails if no member has the CA's key" {
+	rm tls/ca-key.pem
+	serve 1 tls "$one" --new-cluster
+	is_fault 1 'no member can sign'
+}
+
+@test "playbook: a run fails if one member's copy of the CA's key is damaged" {
+	serve 1 tls "$one" --new-cluster
+	raft-cert member tls 2 127.0.0.1
+	echo damaged >tls/member-2/ca-key.pem
+	serve 2 tls/member-2 "127.0.0.1:$(free_port)" --join="$one"
+	is_fault 2 'cannot sign'
+}
+
+@test "playbook: a certificate that ends soon fails a run only if raft-status lacks --fields" {
+	skewed -358 raft-cert client --for=365d tls laptop
+	serve 1 tls "$one" --new-cluster
+	wait_for warns 'certificate of laptop expires'
+	verify 1
+
+	mkdir older
+	cat >older/raft-status <<-end
+		#!/bin/sh
+		case \$* in *--fields*) exit 2 ;; esac
+		exec "$(command -v raft-status)" "\$@"
+	end
+	chmod +x older/raft-status
+	PATH=$PWD/older:$PATH is_fault 1 'certificate of laptop expires'
+}
