@@ -239,7 +239,7 @@ lose_reply() {
 	wait_for cannot_ship 2
 	[ "$(head -n 1 told)" = STATUS=Starting ]
 
-	# A path that gives no valid key cannot_ship once, with all its rotated files.
+	# A path that gives no valid key counts once, with all its rotated files.
 	echo 1 | tee $'\xff'.log.1 $'\xff'.log
 	wait_for cannot_ship 3
 	rm $'\xff'.log*
