@@ -437,3 +437,14 @@ serve() { # ID OPTION...
 	wait_for answers 503 "$RAFT_TLS/bob" 1 /readyz
 	answers 200 "$RAFT_TLS/bob" 1 "$stale"
 }
+
+@test "revoke: two members that were removed and revoked do not reassure each other" {
+	local id stale='/v1/log?level=stale'
+	SAFE=1 cluster_start 5 "$STEADY"
+	raft-cert client -q "$RAFT_TLS" bob
+	lead_by 1
+	RAFT_ENDPOINTS=$(url_of 1),$(url_of 2),$(url_of 3)
+	for id in 4 5; do raft-member remove "$id"; done
+	for id in 4 5; do raft-cert revoke "$RAFT_TLS" "member $id"; done
+	for id in 4 5; do wait_for answers 403 "$RAFT_TLS/bob" "$id" "$stale"; done
+}
