@@ -80,3 +80,21 @@ stall() {
 	stall
 	run -3 timeout 60 sh -c 'exec raft-node serve -D absent/d --id=1 -l 0 2>unread'
 }
+
+@test "journal: a member serves while nobody reads its terminal" {
+	python3 - <<-'end'
+		import os, pty, subprocess, urllib.request
+		unread, terminal = pty.openpty()
+		ready, to_ready = os.pipe()
+		member = subprocess.Popen(
+		    f"raft-node serve -v -D d --id=1 -l 0 --new-cluster --ready-fd={to_ready}".split(),
+		    stderr=terminal, pass_fds=[to_ready])
+		try:
+		    url = open(ready).readline().split()[1]
+		    # Each request causes a message.
+		    for _ in range(1000):
+		        urllib.request.urlopen(f"{url}/livez?{'x' * 100}", timeout=20).close()
+		finally:
+		    member.kill()
+	end
+}
