@@ -409,6 +409,18 @@ json_hint(const struct rk_data *line, const char *why)
 	return NULL;
 }
 
+/* With a socket and TLS, the library's message may say where to repeat. */
+static void
+note_socket(const struct cmd *c, struct rk_error *err)
+{
+	const size_t len = strlen(err->hint);
+
+	if (cmd_is_encrypted(&c->tls) && c->client.endpoints != NULL &&
+	    strstr(c->client.endpoints, "unix:") != NULL)
+		snprintf(err->hint + len, sizeof err->hint - len,
+			 "; add any -e that is named above");
+}
+
 /* Add to the error which entry failed, which were appended, and how to repeat.
  * The failed request began with entries[at], of `count`. */
 static void
@@ -427,6 +439,7 @@ explain(const struct append *a, size_t at, size_t count, struct rk_error *err)
 			 what, number, why);
 	if (err->code == RK_UNKNOWN) {
 		resume_explain(&a->resume, a->input.args != NULL, err);
+		note_socket(&a->cmd, err);
 		return;
 	}
 	if (a->input.is_json && err->code == RK_USAGE &&

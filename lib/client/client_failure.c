@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "status/codec_status.h"
+#include "wire/codec_members.h"
 
 const char *
 failure_nothing_done(const struct client_request *q)
@@ -204,12 +205,15 @@ failure_explain(struct client *c, const struct client_request *q,
 		snprintf(err->text + len, sizeof err->text - len, "; then: %s",
 			 t->last.text);
 	}
-	if (t->in_doubt && t->has_skipped && c->doubt.is_at_socket) {
+	if (t->in_doubt && t->has_skipped &&
+	    url_is_path(c->endpoints[c->doubt.at].url)) {
 		size_t len = strlen(err->text);
 
 		snprintf(err->text + len, sizeof err->text - len,
-			 "; a client that is limited to some keys can repeat "
-			 "it only at that socket, once its member is back");
+			 "; a client that may be limited to some keys can "
+			 "repeat it only with -e %s, once that member is back; "
+			 "elsewhere it may be applied twice",
+			 c->endpoints[c->doubt.at].url);
 	}
 	return err->code;
 }

@@ -2,10 +2,10 @@
 #
 # A client with a socket and a certificate, whose append at the socket gets no reply.
 
-load helpers
+load library/examples
 
 setup() {
-	cd "$BATS_TEST_TMPDIR" || return
+	provide_library
 	raft-cert new -q ca 127.0.0.1
 	raft-cert client -q --keys='web/*' ca limited
 	raft-cert client -q ca unlimited
@@ -31,7 +31,7 @@ orders() {
 
 @test "socket: a limited client exits 6 rather than repeat an append over TLS" {
 	run -6 raft-append --tls=ca/limited -t 5s -k web/orders one
-	[[ $output == *'limited to some keys can repeat it only at that socket'* ]]
+	[[ $output == *"limited to some keys can repeat it only with -e unix:$PWD/local,"* ]]
 	[ "$(orders)" = one ]
 	# An append that the socket has not got may go elsewhere.
 	raft-append --tls=ca/limited -k web/orders two
@@ -50,7 +50,7 @@ orders() {
 	echo one >log
 	raft-ship --tls=ca/limited -t 1s -f -k web/orders --state=state log 2>said 3>&- &
 	echo $! >>pids
-	wait_for grep -q 'only at that socket' said
+	wait_for grep -q 'only with -e unix:' said
 	echo two >>log
 	wait_for grep -q 'no endpoint reachable' said
 	[ "$(orders)" = one ]
@@ -64,4 +64,38 @@ orders() {
 	raft-append --tls=ca/unlimited -k web/orders one
 	[ ! -e local ]
 	[ "$(orders)" = one ]
+}
+
+@test "socket: the advice for a limited client repeats an append without a duplicate" {
+	local session
+	run -6 raft-append --tls=ca/limited -t 2s -k web/orders one
+	[[ $output == *'To repeat safely'*'any -e that is named above'* ]]
+	session=$(grep -o -e '--session=[^ ]*' <<<"$output")
+	ln -s member local
+	raft-append --tls=ca/limited "$session" -e "unix:$PWD/local" -k web/orders one
+	[ "$(orders)" = one ]
+}
+
+# In Python, make a call whose reply is lost, and then another.
+goes_on_after() { # CALL CALL
+	RAFT_TLS=$PWD/ca/limited python3 - <<-end
+		import raftkit
+		client = raftkit.Client(timeout=3)
+		try:
+		    client.$1
+		    exit("the reply has come")
+		except raftkit.OutcomeUnknown:
+		    client.$2
+	end
+}
+
+@test "socket: after an append without a reply, a limited client sends others elsewhere" {
+	goes_on_after 'append("one", key="web/orders")' 'append("two", key="web/orders")'
+	[ "$(orders)" = 'one two' ]
+}
+
+@test "socket: after a deletion without a reply, a limited client sends others elsewhere" {
+	raft-append --tls=ca -e "$url" -K = web/a=1 web/b=2
+	goes_on_after 'delete("web/a")' 'delete("web/b")'
+	prints_nothing raft-dump -q --tls=ca -e "$url" --latest -k 'web/*'
 }
