@@ -322,7 +322,7 @@ full_table_refuses_new_entries_but_delivers(void **state)
 /* Clients of released versions may use these names for purposes of their own.
  */
 static void
-other_appends_ignore_a_delay(void **state)
+other_appends_refuse_a_delay(void **state)
 {
 	static const char *const plain[] = {
 		"POST /v1/log?in=1s",
@@ -333,9 +333,9 @@ other_appends_ignore_a_delay(void **state)
 	size_t i;
 
 	for (i = 0; i < LEN(plain); i++)
-		assert_int_equal(alone_ask(f, plain[i], "x"), 200);
+		assert_int_equal(alone_ask(f, plain[i], "x"), 400);
 	assert_int_equal(keys_delayed(key_table(f->node)), 0);
-	assert_int_equal(keys_count(key_table(f->node)), 2);
+	assert_int_equal(keys_count(key_table(f->node)), 0);
 }
 
 static void
@@ -412,7 +412,7 @@ main(void)
 		TEST(full_disk_delays_an_entry_and_the_leader_rests),
 		TEST(full_table_refuses_new_entries_but_delivers),
 		TEST(status_warns_while_sessions_begin_too_fast),
-		TEST(other_appends_ignore_a_delay),
+		TEST(other_appends_refuse_a_delay),
 		TEST(wrong_delay_is_refused),
 		cmocka_unit_test(table_has_waiting_entries_in_order),
 	};
