@@ -5,6 +5,8 @@
 
 load helpers
 
+SCRIPTS=$BATS_TEST_DIRNAME/../../cmd/files/share/doc/raftkit/examples/ansible/scripts
+
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	one=127.0.0.1:$(free_port)
@@ -30,7 +32,7 @@ warns() { # TEXT
 }
 
 verify() { # COUNT
-	bash "$BATS_TEST_DIRNAME/../../cmd/files/share/doc/raftkit/examples/ansible/scripts/verify-cluster.sh" "$1" 60s
+	bash "$SCRIPTS/verify-cluster.sh" "$1" 60s
 }
 
 is_fault() { # COUNT TEXT
@@ -75,4 +77,21 @@ is_fault() { # COUNT TEXT
 	end
 	chmod +x older/raft-status
 	PATH=$PWD/older:$PATH is_fault 1 'certificate of laptop expires'
+}
+
+@test "playbook: the time for a probe line begins when the shipper has tried all its logs" {
+	mkdir bin
+	printf '%s\n' Starting Starting 'Logs that cannot be shipped: 0' >statuses
+	install /dev/stdin bin/systemctl <<-'end'
+		#!/bin/sh
+		case $* in
+		*StatusText*) head -n 1 statuses && sed -i '1{/Starting/d}' statuses ;;
+		'start raftkit-probe') cp statuses at-probe ;;
+		esac
+	end
+	# The probe line, which is empty here, has arrived.
+	install /dev/stdin bin/raft-dump <<<'#!/bin/sh'
+	cp bin/raft-dump bin/tail
+	PATH=$PWD/bin:$PATH bash "$SCRIPTS/verify-shipper.sh" web 'absent*'
+	[ "$(<at-probe)" = 'Logs that cannot be shipped: 0' ]
 }
