@@ -38,6 +38,7 @@ static const struct release {
 	 "last entry-key by type verify head print-head request-timeout "
 	 "cluster-id tls-key"},
 	{"raft-dump", "skip"},
+	{"raft-dump", "kept"},
 	/* --remove is older than its row. But --re must not delete a group when
 	 * --retry or --resume is meant, so it stays ambiguous. */
 	{"raft-each",
@@ -51,6 +52,7 @@ static const struct release {
 	{"raft-each", "format"},
 	{"raft-each", "from"},
 	{"raft-each", "no-retry-on"},
+	{"raft-each", "warn-after"},
 	{"raft-forget",
 	 "before keep erase force dry-run yes json endpoints timeout cluster "
 	 "tls cacert cert key token-file quiet verbose help version"},
@@ -115,6 +117,7 @@ static const struct release {
 	{"raft-status", "groups tls cacert cert key token-file"},
 	{"raft-status",
 	 "work metrics wait-for plugin wait-timeout cluster-id tls-key"},
+	{"raft-status", "fields"},
 	{NULL, NULL},
 };
 

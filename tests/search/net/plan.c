@@ -45,7 +45,8 @@ static const struct {
 	[WITH_E08E1149] = {"e08e1149", 25},
 	[WITH_39AE3072] = {"39ae3072", 25},
 	[WITH_1678E84F] = {"1678e84f", 25},
-	[WITH_316A2708] = {"316a2708", 35},
+	[WITH_316A2708] = {"316a2708", 25},
+	[WITH_D9F18CAF] = {"d9f18caf", 35},
 	[WITH_NARROW] = {"narrow", 70},
 };
 _Static_assert(LEN(circumstances) == WITH_COUNT, "name every circumstance");
@@ -91,6 +92,13 @@ static const char *const conflicts[][2] = {
 	{"ab0cb360", "316a2708"},
 	{"6031d54f", "316a2708"},
 	{"e08e1149", "316a2708"},
+	{"9a102be", "d9f18caf"},
+	{"458e4b4", "d9f18caf"},
+	{"3a34355c", "d9f18caf"},
+	{"ab0cb360", "d9f18caf"},
+	{"6031d54f", "d9f18caf"},
+	{"e08e1149", "d9f18caf"},
+	{"39ae3072", "d9f18caf"},
 	/* A leader before 0.4.0 needs fast links. */
 	{"narrow", "9a102be"},
 	{"narrow", "458e4b4"},
@@ -179,7 +187,7 @@ count_releases(const struct plan *p)
 	       p->with[WITH_3A34355C] + p->with[WITH_AB0CB360] +
 	       p->with[WITH_6031D54F] + p->with[WITH_E08E1149] +
 	       p->with[WITH_39AE3072] + p->with[WITH_1678E84F] +
-	       p->with[WITH_316A2708];
+	       p->with[WITH_316A2708] + p->with[WITH_D9F18CAF];
 }
 
 /* All but the nemeses and the circumstances. */
@@ -359,7 +367,7 @@ plan_cluster(const struct plan *p, struct cluster *c, char words[512])
 	c->is_narrow = p->with[WITH_NARROW];
 	c->is_verbose = p->is_verbose;
 	c->members[p->members - 1].is_witness = p->with[WITH_WITNESS];
-	for (i = WITH_9A102BE; i <= WITH_316A2708; i++) {
+	for (i = WITH_9A102BE; i <= WITH_D9F18CAF; i++) {
 		if (p->with[i])
 			m++->release = circumstances[i].name;
 	}

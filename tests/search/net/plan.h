@@ -24,6 +24,7 @@ enum with {
 	WITH_39AE3072,
 	WITH_1678E84F,
 	WITH_316A2708,
+	WITH_D9F18CAF,
 	WITH_NARROW, /* The link to one member, for the whole round. */
 };
 #define WITH_COUNT (WITH_NARROW + 1)

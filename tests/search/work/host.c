@@ -104,15 +104,19 @@ put(const char *name, uint64_t value)
 	setenv(name, text, 1);
 }
 
-/* The host of the last release's member also has the workers of that release.
+/* The host of a member of 0.8.0 or 0.9.0 also has the workers of that release.
  */
 static const char *
 programs_of(const struct init *i, const struct work *w)
 {
-	return w->kind == WORK_EACH && i->site->with.has[WITH_316A2708] &&
-			       i->id == i->site->odd
-		       ? "build/released-316a2708/build/plain/bin"
-		       : i->site->programs;
+	const bool is_odd_worker =
+		w->kind == WORK_EACH && i->id == i->site->odd;
+
+	if (is_odd_worker && i->site->with.has[WITH_316A2708])
+		return "build/released-316a2708/build/plain/bin";
+	if (is_odd_worker && i->site->with.has[WITH_D9F18CAF])
+		return "build/released-d9f18caf/build/plain/bin";
+	return i->site->programs;
 }
 
 /* In the child: a shell need not know more than words. */

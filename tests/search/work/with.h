@@ -17,6 +17,7 @@ enum circumstance {
 	WITH_39AE3072,
 	WITH_1678E84F,
 	WITH_316A2708,
+	WITH_D9F18CAF,
 	WITH_WITNESS,
 	WITH_NGINX,   /* Hosts reach the members only through it. */
 	WITH_CERTS,   /* Each work has a certificate for its own keys. */

@@ -26,10 +26,6 @@ setup() {
 	unpack 0.5.0
 }
 
-lines_of() { # KEY [OPTION...]
-	raft-dump --raw -k "$@" | paste -sd ,
-}
-
 @test "0.5.0: a directory is sound, and prints as it did" {
 	raft-dump -J --all -y data,noop,configuration,gone,delete alone | cmp - expected/alone.all
 	raft-dump --check alone

@@ -35,10 +35,6 @@ ship() { # NAME
 	"${SHIP[@]}" -k "${1%%[-/]*}" "/var/log/$1"
 }
 
-lines_of() { # KEY
-	raft-dump --raw -k "$1" | paste -sd ,
-}
-
 has_lines() { # KEY COUNT
 	[ "$(lines_of "$1")" = "$(seq -s , "$2")" ]
 }

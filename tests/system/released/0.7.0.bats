@@ -47,10 +47,6 @@ ship_many() {
 	ship --many -k logs/host1 /var/log/syslog '/var/log/web/*.log' '/srv/*/log/*.log'
 }
 
-lines_of() { # KEY [OPTION...]
-	raft-dump --raw -k "$@" | paste -sd ,
-}
-
 @test "0.7.0: the states of raft-ship --many go on, with and without that option" {
 	local name names=(srv/shop/log/app.log syslog web/{'grüß dich',late,link,new,unsent}.log)
 	needs_namespaces
@@ -126,10 +122,6 @@ has_what_the_rule_spares() {
 	[ "$(lines_of audit -q)" = 1,2,3 ] &&
 		[ "$(raft-dump --raw | grep -cx 'no key')" = 1 ] &&
 		[ "$(lines_of logs/quiet --latest)" = newest ]
-}
-
-http_status() { # PATH [CURL-OPTION...]
-	curl -sS -o body -w '%{http_code}' "${@:2}" "$RAFT_ENDPOINTS$1"
 }
 
 replies() { # STATUS PATH [CURL-OPTION...]

@@ -26,20 +26,8 @@ setup() {
 	unpack 0.8.0
 }
 
-lines_of() { # KEY [OPTION...]
-	raft-dump -q --raw -k "$@" | paste -sd ,
-}
-
-get() { # PATH [CURL-OPTION...]
-	curl -sS "${@:2}" "$RAFT_ENDPOINTS$1"
-}
-
 data_at() { # PATH [CURL-OPTION...]
 	get "$@" | jq -r .data | paste -sd ,
-}
-
-http_status() { # PATH
-	get "$1" -o body -w '%{http_code}'
 }
 
 # A state has the paths of its files, so raft-ship must find them where they were.

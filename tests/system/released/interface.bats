@@ -50,6 +50,7 @@ options_of() { # PROGRAM
 	has_all option interface-0.6.0.txt <facts
 	has_all option interface-0.7.0.txt <facts
 	has_all option interface-0.8.0.txt <facts
+	has_all option interface-0.9.0.txt <facts
 }
 
 @test "interface: all alerts, units and shared files have their names" {
@@ -360,6 +361,23 @@ say_problems() {
 	} >facts
 	kill "$worker"
 	has_all 'field|json|metric' interface-0.8.0.txt <facts
+}
+
+@test "interface: all that 0.9.0 has added is there" {
+	SAFE=1 cluster_start 1
+	exit_as_they_did exits-0.9.0.txt
+	run -1 raft-once job -- sh -c 'echo why >&2; false'
+	raft-append -k q bad
+	run raft-each -q -g g -k q --drain -- sh -c 'echo why >&2; false'
+	leader=$(url_of 1)
+	leader=https://${leader#*://}
+	raft-status -q --metrics=.
+	{
+		say_route GET /v1/work
+		say_json interface-0.9.0.txt
+		cat raftkit-work-*.prom | say_metric_names
+	} >facts
+	has_all 'field|json|metric' interface-0.9.0.txt <facts
 }
 
 @test "interface: each release has its options and a description of its library" {

@@ -50,6 +50,12 @@ serve_alone() { # DIR [OPTION...]
 	wait_for raft-status --wait=healthy
 }
 
+# Like serve_alone, but also wait until the member has counted its queues.
+serve_judged() { # DIR
+	serve_alone "$1"
+	wait_for eval "get /v1/work | holds '.state == \"complete\"'"
+}
+
 serve_machine() { # DIR
 	serve_alone "$1" --save='word save %f' --load='word load %f' \
 		-- perl "$PWD/kv.pl" word
@@ -70,6 +76,18 @@ prints_as_it_did() { # NAME STATUS COMMAND [ARG...]
 	holds -s --slurpfile was "expected/$1" 'length > 0 and length == ($was | length) and
 		([., $was] | transpose | all(.[0] * (.[1] |
 			if .name == "nightly" then del(.ok, .overdue) else . end) == .[0]))' <<<"$output"
+}
+
+lines_of() { # KEY [OPTION...]
+	raft-dump -q --raw -k "$@" | paste -sd ,
+}
+
+get() { # PATH [CURL-OPTION...]
+	curl -sS "${@:2}" "$RAFT_ENDPOINTS$1"
+}
+
+http_status() { # PATH [CURL-OPTION...]
+	get "$@" -o body -w '%{http_code}'
 }
 
 as() { # CLIENT COMMAND [ARG...]
