@@ -36,6 +36,9 @@ struct search {
 	enum rk_code failure;
 	/* The logs that are left out because their paths give no valid key. */
 	size_t keyless_count;
+	/* The directories that the last search could not list, except for
+	 * private ones. */
+	size_t unlisted_count;
 	/* For tsearch(3): the paths about which something was said. */
 	void *reported;
 };

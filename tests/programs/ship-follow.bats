@@ -247,6 +247,49 @@ lose_reply() {
 	stop_following
 }
 
+@test "raft-ship -f: systemd learns of a directory that cannot be listed, but not of a private one" {
+	local plain=(setpriv --pdeathsig KILL)
+	[ "$EUID" != 0 ] || plain+=('--bounding-set=-dac_override,-dac_read_search')
+	mkdir -p srv/{shop,lost+found} named
+	echo 1 >srv/shop/app.log
+	chmod 100 srv/shop
+	chmod 0 srv/lost+found named
+	"$RAFTKIT_TESTS/notified" "@ship-$BASHPID" "${plain[@]}" raft-ship -f --many -k host --state=state \
+		'srv/**/*.log' 'srv/*/*.txt' 'named/*.log' >told 2>said 3>&- &
+	follower=$!
+	wait_for cannot_ship 2
+	chmod 700 named
+	wait_for cannot_ship 1
+	chmod 700 srv/shop
+	wait_for cannot_ship 0
+	wait_for log_has srv/shop/app.log 1
+	chmod 700 srv/lost+found
+	stop_following
+}
+
+@test "raft-ship -f: missing lines count for two hours, even if their log is gone" {
+	echo 1 >app.log
+	many '*.log'
+	echo 2 >>app.log
+	mv app.log app.log.1
+	xz app.log.1
+	ln -s 0m skew
+	SKEWED_MONOTONIC=yes skewed "$PWD/skew" follow_as_service --many -k host --state=state '*.log'
+	wait_for cannot_ship 1
+	grep 'lines may be missing' said
+
+	rm app.log.1.xz
+	ln -sfn 90m skew
+	for line in 3 4; do
+		echo $line >$line.log
+		wait_for log_has $line.log $line
+	done
+	cannot_ship 1
+	ln -sfn 121m skew
+	wait_for cannot_ship 0
+	stop_following
+}
+
 @test "raft-ship -f: systemd learns when a log is shipped again" {
 	follow_as_service -t 1s -k app --state=state app.log
 	wait_for cannot_ship 0

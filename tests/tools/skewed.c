@@ -4,7 +4,8 @@
  *   SKEWED_DAYS=-400 LD_PRELOAD=.../skewed.so COMMAND...
  *
  * An absolute path stands for the target of that symbolic link, which a test
- * can change while the command runs. */
+ * can change while the command runs. With SKEWED_MONOTONIC, the monotonic clock
+ * is wrong instead. */
 
 #include <dlfcn.h>
 #include <stdint.h>
@@ -31,9 +32,12 @@ clock_gettime(clockid_t id, struct timespec *t)
 {
 	reader *real = (reader *)(uintptr_t)dlsym(RTLD_NEXT, "clock_gettime");
 	const char *days = getenv("SKEWED_DAYS");
+	const clockid_t wrong = getenv("SKEWED_MONOTONIC") != NULL
+					? CLOCK_MONOTONIC
+					: CLOCK_REALTIME;
 	int rc = real(id, t);
 
-	if (rc == 0 && id == CLOCK_REALTIME && days != NULL)
+	if (rc == 0 && id == wrong && days != NULL)
 		t->tv_sec += read_seconds(days);
 	return rc;
 }
