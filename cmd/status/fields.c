@@ -121,18 +121,45 @@ is_known(enum fields_view view, const char *name)
 	return false;
 }
 
+/* If a nested object has the field `name`, write a question that suggests it.
+ */
+static void
+suggest(enum fields_view view, const char *name, char *text, size_t size)
+{
+	char *number;
+	size_t i;
+
+	for (i = 0; i < sizeof objects / sizeof *objects; i++) {
+		const struct object *const o = &objects[i];
+		const struct object bare = {view, "", o->names};
+
+		if (o->view != view || o->names[0] == '*' ||
+		    !has_field(&bare, name))
+			continue;
+		snprintf(text, size, "; did you mean '%s%.*s'?", o->path,
+			 (int)strcspn(name, ","), name);
+		while ((number = strchr(text, '#')) != NULL)
+			*number = '0';
+		return;
+	}
+}
+
 void
 fields_check(const struct cmd *c, enum fields_view view, const char *list)
 {
 	static const char *const options[] = {[FIELDS_MEMBERS] = "-J",
 					      [FIELDS_WORK] = "--work -J",
 					      [FIELDS_GROUPS] = "--groups -J"};
+	char question[128] = "";
 	const char *name;
 
 	for (name = list; name != NULL; name = next_item(name, ',')) {
-		if (!is_known(view, name))
-			cmd_usage(c, "--fields: the rows of %s have no '%.*s'",
-				  options[view], (int)strcspn(name, ","), name);
+		if (is_known(view, name))
+			continue;
+		suggest(view, name, question, sizeof question);
+		cmd_usage(c, "--fields: the rows of %s have no '%.*s'%s",
+			  options[view], (int)strcspn(name, ","), name,
+			  question);
 	}
 }
 

@@ -79,6 +79,13 @@ has_sent_all_but() { # VIEW [NAME...]
 	local name option
 	run -2 --separate-stderr raft-status --fields=id,status.verison,address
 	[[ $stderr == "raft-status: --fields: the rows of -J have no 'status.verison'"* ]]
+	[[ $stderr != *'did you mean'* ]]
+	run -2 raft-status --fields=id,role,address
+	[[ $output == *"have no 'role'; did you mean 'status.role'?"* ]]
+	run -2 raft-status --fields=lag
+	[[ $output == *"did you mean 'status.streams.0.lag'?"* ]]
+	run -2 raft-status --work --fields=limit_ms
+	[[ $output == *"did you mean 'problems.0.limit_ms'?"* ]]
 	for name in '' 'id,' ,id i idx id.0 status. status.voters.x status.voters.0.0 status.voters.-1 \
 		status.streams.lag 'status.voters.#' 'id address' name; do
 		run -2 raft-status --fields="$name"
