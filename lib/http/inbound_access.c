@@ -334,7 +334,7 @@ access_check(struct inbound_request *r)
 		if (inbound_header(r, "Raft-Forwarded") != NULL)
 			fault.kind = PROBLEM_NO_LEADER;
 	} else if (l->is_user && !has_token(r) && wanted != SCOPE_MEMBER) {
-		users_explain(l, wanted, in->refusal, sizeof in->refusal);
+		users_explain(l, wanted);
 	} else if (who->name[0] != '\0') {
 		snprintf(in->refusal, sizeof in->refusal,
 			 "%s has the scope %s, and this needs %s", who->name,

@@ -83,7 +83,8 @@ struct link {
 	 * TLS or a local user has its own; others share a constant. */
 	const struct who *who;
 	struct who *own_who;
-	char *refusal; /* Why its certificate was rejected, or NULL. */
+	char *refusal;    /* Why its certificate was rejected, or NULL. */
+	const char *hint; /* For the refusal of its last request, or NULL. */
 	struct inbound_request *request; /* NULL: none, or answered. */
 	struct inbound_stream *stream;
 };
@@ -185,6 +186,7 @@ struct inbound {
 	uint64_t date_s;    /* The Unix time of `date`. */
 	char date[sizeof "Date: Thu, 17 Dec 2026 12:31:44 GMT\r\n"];
 	char refusal[512]; /* Why the last request was refused. */
+	char hint[512];    /* What to do about that; see the link's `hint`. */
 	struct inbound_counts counts;
 	uint64_t writes;     /* Requests other than GET and HEAD. */
 	uint64_t warned_ms;  /* When the last warning was traced. */
@@ -223,9 +225,9 @@ void users_free(struct users *u); /* NULL is fine. */
 void users_identify(struct link *l);
 /* Give the link its user's name. False: that is not known yet; call again. */
 bool users_name(struct link *l);
-/* Write how the user can get the scope `wanted`. */
-void users_explain(const struct link *l, enum who_scope wanted, char *text,
-		   size_t size);
+/* Write `in->refusal`, and give the link a hint at how its user can get the
+ * scope `wanted`. */
+void users_explain(struct link *l, enum who_scope wanted);
 
 enum link_origin {
 	ORIGIN_NETWORK,

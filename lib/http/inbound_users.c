@@ -195,27 +195,29 @@ users_identify(struct link *l)
 	snprintf(who->name, sizeof who->name, "%u@%s", peer.uid, u->host);
 }
 
-/* The remedies are in the order of what they grant, the least first. */
+/* The text names the usual remedy of a person. The hint has the lasting ones,
+ * in the order of what they grant, the least first. */
 void
-users_explain(const struct link *l, enum who_scope wanted, char *text,
-	      size_t size)
+users_explain(struct link *l, enum who_scope wanted)
 {
+	struct inbound *const in = l->in;
 	const char *scope = scope_name(wanted);
 	char remedies[256] = "use a certificate with that scope";
 
 	if (wanted < SCOPE_ADMIN)
 		snprintf(remedies, sizeof remedies,
-			 "use a certificate, if possible for only some keys "
-			 "(raft-setup invite --scope=%s --keys=PATTERN NAME; "
-			 "see "
-			 "raftkit-recipes(7)); or give the member local-users "
-			 "= %s, for all users and keys",
+			 "use a certificate (raft-setup invite --scope=%s "
+			 "--keys=PATTERN NAME); or give the member local-users "
+			 "= %s, for all users",
 			 scope, scope);
-	snprintf(text, size,
-		 "the local user %.90s has the scope %s, and this needs %s: "
-		 "%s; or be root or in the group " ADMIN_GROUP
-		 ", which is an admin",
-		 l->who->name, scope_name(l->who->scope), scope, remedies);
+	snprintf(in->refusal, sizeof in->refusal,
+		 "the local user %.90s has the scope %s, and this needs %s; "
+		 "try sudo",
+		 l->who->name, scope_name(l->who->scope), scope);
+	snprintf(in->hint, sizeof in->hint,
+		 "or %s; or join the group " ADMIN_GROUP ", which is an admin",
+		 remedies);
+	l->hint = in->hint;
 }
 
 /* ---- names ---- */

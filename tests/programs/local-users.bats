@@ -219,12 +219,15 @@ serve_as_set_up() {
 	run -8 as "$ALICE:$GROUP" raft-dump
 }
 
-@test "local users: a user without rights is named, and offered the narrowest remedy first" {
+@test "local users: a user without rights is named, and offered sudo, and then the narrowest remedy" {
 	serve a --require-tls
 	printf 'alice:x:%s:1::/:/bin/sh\n' "$ALICE" >passwd
 	nsenter -t "$node" -m mount --bind "$HERE/passwd" /etc/passwd
 	run -8 as "$ALICE" raft-append -k web/jobs no
 	[[ $output == *"the local user alice@"*"--scope=append --keys=PATTERN NAME"*"local-users = append"*"is an admin"* ]]
+	run -8 as "$ALICE" raft-status
+	[[ ${lines[0]} == *"the local user alice@"*"this needs read; try sudo" ]]
+	[[ ${lines[1]} == *"--scope=read"* ]]
 	run -8 as "$ALICE" raft-forget --yes --before=2
 	[[ $output == *"the local user alice@"*"certificate"*"group raftkit"* ]]
 }
