@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 #
-# Which warnings of a cluster fail a run of the example playbook. tests/system/install runs
-# the whole playbook.
+# What fails the checks of the example playbook. tests/system/install runs the whole playbook.
 
 load helpers
 
@@ -94,4 +93,68 @@ is_fault() { # COUNT TEXT
 	cp bin/raft-dump bin/tail
 	PATH=$PWD/bin:$PATH bash "$SCRIPTS/verify-shipper.sh" web 'absent*'
 	[ "$(<at-probe)" = 'Logs that cannot be shipped: 0' ]
+}
+
+# Stand in for systemd. The timer of the backups was started and has last fired so many minutes ago.
+backup_is_excused() { # STARTED FIRED STATE
+	mkdir -p bin
+	install /dev/stdin bin/systemctl <<-end
+		#!/bin/sh
+		ago() { [ "\$1" = never ] || date -d "\$1 minutes ago" '+%a %F %T %Z'; }
+		case \$* in
+		*is-failed*) [ $3 = failed ] ;;
+		*is-active*.timer) [ $1 != never ] ;;
+		*is-active*) echo $3 ;;
+		*ActiveEnterTimestamp*.timer) ago $1 ;;
+		*LastTriggerUSec*.timer) ago $2 ;;
+		esac
+	end
+	install /dev/stdin bin/runuser <<-end
+		#!/bin/sh
+		shift 5
+		exec find "$PWD/backups" "\$@"
+	end
+	PATH=$PWD/bin:$PATH TZ=CST-8 RAFT_CLUSTER=abc bash "$SCRIPTS/verify-backup.sh" 99
+}
+
+@test "playbook: a host that was off gets time to make up for its backup" {
+	local day=$((38 * 60))
+	mkdir backups
+	touch -d '38 hours ago' backups/raft-abc-1.snap
+	backup_is_excused 5 $day inactive
+	backup_is_excused 65 $day inactive
+	backup_is_excused 300 270 activating
+
+	# The timer does not fire, is off, or has never fired; or its backup has left no file.
+	for times in "125 $day" "never $day" '5 never' '30 10' '5 600'; do
+		# shellcheck disable=SC2086 # Two arguments.
+		run -1 backup_is_excused $times inactive
+		[[ $output == *'no backup from the last 36 hours; run here'* ]]
+	done
+	for times in '800 770' '9000 60' '5 never'; do
+		# shellcheck disable=SC2086 # Two arguments.
+		run -1 backup_is_excused $times activating
+		[[ $output == *'may hang'* ]]
+	done
+	run -1 backup_is_excused 30 10 failed
+	rm backups/*
+	run -1 backup_is_excused 5 $day inactive
+}
+
+@test "playbook: a failed check of the shipper shows its errors, but no routine messages" {
+	mkdir bin
+	install /dev/stdin bin/systemctl <<-'end'
+		#!/bin/sh
+		case $* in *StatusText*) echo 'Logs that cannot be shipped: 1' ;; esac
+	end
+	install /dev/stdin bin/journalctl <<-'end'
+		#!/bin/sh
+		case $* in *'-p warning'*) ;; *) echo Started ;; esac
+		echo 'lines may be missing'
+	end
+	install /dev/stdin bin/raft-dump <<<'#!/bin/sh'
+	cp bin/raft-dump bin/tail
+	PATH=$PWD/bin:$PATH run -1 bash "$SCRIPTS/verify-shipper.sh" web 'absent*'
+	[ "${lines[0]}" = 'lines may be missing' ]
+	[[ ${lines[-1]} == *'has lost lines'*'run here: systemctl restart raftkit-ship' ]]
 }

@@ -270,7 +270,7 @@ on_site() {
 
 @test "playbook: a run and the timer notice the same faults" {
 	on_site <<-'end'
-		set_variables 'raftkit_logs: ["/var/log/*.log"]'
+		set_variables 'raftkit_logs: ["/var/log/*.log", "/var/log/shop/*.log"]'
 		cp mnt/raftkit_*.deb site/packages/raftkit_0.1_all.deb
 		play_fails 'of one version'
 		rm site/packages/raftkit_0.1_all.deb
@@ -299,10 +299,11 @@ on_site() {
 		fault=/run/systemd/system/raftkit-backup@2.service.d
 		printf '[Service]\nExecStart=\nExecStart=sleep infinity\n' | on birch "mkdir $fault && cat >$fault/a.conf"
 		on birch 'touch -d "37 hours ago" /var/lib/raftkit/backup/* && systemctl daemon-reload &&
-			systemctl start --no-block raftkit-backup@2'
+			systemctl restart raftkit-backup@2.timer && systemctl start --no-block raftkit-backup@2'
 		[ "$(on birch 'systemctl show -P TimeoutStartUSec raftkit-backup@2')" = 20h ]
 		both_fail web 'a log is not shipped'
 		grep '^fatal: .birch.*the one that is running may hang' played
+		grep '^ *"a log is not shipped.*systemctl restart raftkit-ship"$' played
 		fails 1 birch raftkit-watch >said
 		grep 'the one that is running may hang' said
 		on birch "rm -r $fault && systemctl daemon-reload"
@@ -311,6 +312,19 @@ on_site() {
 			follow_advice $name
 			on $name raftkit-watch
 		done
+
+		# web cannot list a directory. Then it loses a line while its shipper is down.
+		on web 'install -d -m 711 /var/log/shop'
+		fails 1 web raftkit-watch >said
+		grep '/var/log/shop is not shipped' said
+		on web 'chmod 755 /var/log/shop && echo 1 >/var/log/app.log'
+		on ash 'timeout 600 sh -c "until raft-dump -k logs/web/app.log --raw | grep -x 1; do sleep 1; done"'
+		on web 'systemctl stop raftkit-ship && cd /var/log && echo 2 >>app.log && rm app.log &&
+			echo 3 >app.log && systemctl start raftkit-ship'
+		both_fail web 'lines may be missing'
+		follow_advice web
+		on web raftkit-watch
+
 		on cedar 'rm /var/lib/raftkit/backup/*'
 		fails 1 cedar raftkit-watch >said
 		grep 'has no backup' said
@@ -358,10 +372,13 @@ on_site() {
 			timeout 600 sh -c "until grep -sx raftkit-ship.service /srv/told; do sleep 1; done"'
 		on cedar "rm -r $setting /srv/told"
 
-		# What was not uninstalled returns after a reboot.
+		# What was not uninstalled returns after a reboot. The host seems to have been off for a day.
+		on cedar 'touch -d "38 hours ago" /var/lib/raftkit/backup/* /var/lib/systemd/timers/stamp-raftkit-*'
 		reboot cedar
 		on cedar 'systemctl is-active raftkit-ship && systemctl is-active raftkit-watch.timer'
 		voters_are '1 2 3'
+		on cedar 'timeout 60 sh -c "until systemctl show -P ExecMainPID raftkit-probe | grep -vx 0; do sleep 1; done"'
+		on cedar raftkit-watch
 
 		is_clean() { # HOST
 			on $1 '! systemctl list-units --all --no-legend "raftkit*" | grep -E "running|waiting|activating|failed"'

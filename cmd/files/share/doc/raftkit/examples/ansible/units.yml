@@ -90,6 +90,8 @@ units:
     text: |
       [Timer]
       OnCalendar=*:0/20
+      # A host that was off would otherwise count as silent for up to 20 minutes more.
+      OnBootSec=0
 
       [Install]
       WantedBy=timers.target

@@ -31,7 +31,7 @@ has_succeeded() {
 [ "$(systemctl is-active "$unit")" != activating ] || exit 0
 [ -e "$dir" ] || install -d -o raftkit -g raftkit -m 750 "$dir"
 if ! systemctl start "$unit"; then
-	journalctl -q -o cat -n 10 -u "$unit"
+	journalctl -q -o cat -p warning -n 10 -u "$unit"
 	echo "the backup to $dir has failed. Correct that, and run here: systemctl start $unit"
 	exit 1
 fi
