@@ -45,8 +45,11 @@ brake_note_failure(struct brake *b, bool is_repeat, uint64_t now_ms)
 	b->failures += is_repeat ? FAILURES : 1;
 	b->failed_ms = now_ms;
 	b->busy_failures++;
-	/* A new mark keeps the teammates waiting. */
-	b->is_untold |= brake_is_failing(b) && (!was_failing || b->has_sound);
+	/* Write the mark again if a teammate's lease has replaced it, as that
+	 * teammate may get no further job. Beside a sound team, each new mark
+	 * keeps the teammates waiting. */
+	b->is_untold |= brake_is_failing(b) &&
+			(!was_failing || b->mark == 0 || b->has_sound);
 }
 
 bool

@@ -9,16 +9,13 @@
 #include "base/clock.h"
 #include "worker/worker.h"
 
-void
-worker_note_success(struct worker *w)
+static void
+write_note(struct worker *w)
 {
 	struct worker_successes *const s = &w->successes;
 	char key[KEY_CALLS_BYTES], ago[24];
 	struct rk_error ignored;
 
-	if (s->last_ms == 0 ||
-	    (s->noted_ms != 0 && s->last_ms < s->noted_ms + SUCCEEDED_MS))
-		return;
 	snprintf(key, sizeof key, KEY_ATTEMPTS "%s" KEY_SUCCEEDED,
 		 w->group.name);
 	snprintf(ago, sizeof ago, "%" PRIu64, clock_boot_ms() - s->began_ms);
@@ -27,4 +24,29 @@ worker_note_success(struct worker *w)
 			     (struct rk_data){ago, strlen(ago)}, NULL,
 			     &ignored);
 	s->noted_ms = clock_boot_ms();
+	s->noted_after = s->after;
+}
+
+void
+worker_note_success(struct worker *w)
+{
+	const struct worker_successes *const s = &w->successes;
+
+	if (s->last_ms != 0 &&
+	    (s->noted_ms == 0 || s->last_ms >= s->noted_ms + SUCCEEDED_MS))
+		write_note(w);
+}
+
+void
+worker_note_recovery(struct worker *w)
+{
+	const struct job_mirror *const keys = &w->retries.keys;
+	rk_index newest = 0;
+
+	for (size_t i = 0; i < keys->count; i++) {
+		if (keys->rows[i].index > newest)
+			newest = keys->rows[i].index;
+	}
+	if (newest > w->successes.noted_after && newest <= w->successes.after)
+		write_note(w);
 }

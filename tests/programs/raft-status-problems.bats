@@ -123,7 +123,13 @@ count_entries() { # KEY
 	wait_for has_lines 9
 	wait_for queue '.workers[0].failing'
 	problems_are
-	[ "$(count_entries @each-job/g/succeeded)" -eq 1 ]
+	[ "$(count_entries @each-job/g/succeeded)" -le 2 ]
+}
+
+@test "problems: an outage is found although the worker writes its lease after the first failures" {
+	add bad good a b c
+	start_worker --tries=1000 --backoff=50ms,100ms -- sh -c 'grep -q good'
+	wait_for problems_are outage
 }
 
 @test "problems: an outage is found although most slots have never had a job" {

@@ -87,16 +87,20 @@ worker_says_when_it_last_succeeded(void **state)
 	struct holder h;
 
 	(void)state;
-	holder_format_worker(value, "web1", 12, true, "ab", 1500);
+	holder_format_worker(value, "web1", 12, true, "ab",
+			     (struct holder_success){1500, 77});
 	holder_parse(&h, text(value));
 	assert_true(h.is_failing && h.notes_successes && h.team.len == 2);
-	assert_int_equal(h.success_ms_ago, 1500);
-	holder_format_worker(value, "web1", 12, false, "ab", HOLDER_NO_SUCCESS);
+	assert_true(h.success.ms_ago == 1500 && h.success.after == 77);
+	holder_parse(&h, text("web1 12 ok team=ab notes=1500"));
+	assert_true(h.success.ms_ago == 1500 && h.success.after == 0);
+	holder_format_worker(value, "web1", 12, false, "ab",
+			     (struct holder_success){HOLDER_NO_SUCCESS, 0});
 	holder_parse(&h, text(value));
-	assert_true(h.notes_successes && h.success_ms_ago == HOLDER_NO_SUCCESS);
+	assert_true(h.notes_successes && h.success.ms_ago == HOLDER_NO_SUCCESS);
 	holder_parse(&h, text("web1 12 ok team=ab"));
 	assert_true(!h.notes_successes &&
-		    h.success_ms_ago == HOLDER_NO_SUCCESS);
+		    h.success.ms_ago == HOLDER_NO_SUCCESS);
 }
 
 int

@@ -184,6 +184,22 @@ success_of_a_teammate_takes_the_mark_back(void **state)
 }
 
 static void
+failure_restores_the_mark_that_a_teammate_has_replaced(void **state)
+{
+	struct brake b = {.failures = 0};
+
+	(void)state;
+	brake_note_failure(&b, true, NOW_MS);
+	brake_note_lease(&b, 2, NOW_MS);
+	SEE(&b, NOW_MS, {1, "a", false, 0}, {2, "a", true, 0});
+	brake_note_failure(&b, true, NOW_MS);
+	assert_false(b.is_untold);
+	SEE(&b, NOW_MS, {2, "a", true, 0}, {3, "a", false, 0});
+	brake_note_failure(&b, true, NOW_MS);
+	assert_true(brake_must_tell(&b, NOW_MS + 1000));
+}
+
+static void
 lone_team_writes_one_mark_a_second_and_takes_it_back_at_once(void **state)
 {
 	struct brake b = {.failures = 0};
@@ -224,6 +240,8 @@ main(void)
 		cmocka_unit_test(
 			teammate_waits_after_a_failure_while_the_mark_changes),
 		cmocka_unit_test(success_of_a_teammate_takes_the_mark_back),
+		cmocka_unit_test(
+			failure_restores_the_mark_that_a_teammate_has_replaced),
 		cmocka_unit_test(
 			lone_team_writes_one_mark_a_second_and_takes_it_back_at_once),
 	};
