@@ -88,7 +88,7 @@ late=2020-01-02T04:00:00.000Z"
 	kill "$holder"
 	wait "$holder" || true
 	holder=
-	wait_for shows '#problems' '4 problems with jobs and queues.'
+	wait_for is_true 'document.title.startsWith("(4) ")'
 	wait_for is_true '!document.querySelector("#locks")'
 	matches '#to-do' 'Job sync-ldap failed at [-0-9 :]+ on .*, with status 7'
 	shows '#to-do' 'its host web3 was lost'
@@ -152,7 +152,7 @@ argument_of() { # N
 	printf '\xff\xfe' | raft-append --one
 	screen 360 light
 	browse "$(url_of 1)/"
-	wait_for shows '#problems' '2 problems'
+	wait_for is_true 'document.title.startsWith("(2) ")'
 	shows '#jobs' "$shown"
 	shows '#jobs' '\u202e\u00a0'
 	shows '#jobs' "failed, status 1 $tag"

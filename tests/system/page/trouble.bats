@@ -53,7 +53,7 @@ break_work() {
 	wait_for is_green
 
 	break_work
-	wait_for shows '#problems' '6 problems'
+	wait_for is_true 'document.title.startsWith("(6) ")'
 	wait_for shows h1 'needs attention: 2 jobs and 4 queues are in trouble.'
 	wait_for shows header 'The cluster is healthy: any one member may fail.'
 	fails is_green
