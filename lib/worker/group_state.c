@@ -37,8 +37,8 @@ group_state_fail_erased(const struct group_state *g, const char *what,
 		  "the %s of the group %s was erased (entry %" PRIu64 ")", what,
 		  g->name, index);
 	return error_hint(err,
-			  "to start over at the first entry that is kept: "
-			  "raft-each --remove -g %s",
+			  "to start over at the first entry that is kept, and "
+			  "repeat finished jobs: raft-each --remove -g %s",
 			  rk_shell_word(g->name, word, sizeof word));
 }
 

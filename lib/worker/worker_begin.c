@@ -125,8 +125,8 @@ refuse(const struct worker *w, const struct rk_key_value *there,
 		  wanted);
 	return error_hint(err,
 			  "use another group, or abandon its jobs with "
-			  "--new-key, or delete its position: raft-each "
-			  "--remove -g %s",
+			  "--new-key, or start over and repeat finished jobs: "
+			  "raft-each --remove -g %s",
 			  rk_shell_word(w->group.name, word, sizeof word));
 }
 

@@ -376,13 +376,6 @@ start_once() { # ARGUMENT...
 	is_ok
 }
 
-@test "healthy: a database restarts just after a job has succeeded" {
-	add a busy{1..3}
-	work --tries=1000 --backoff=100ms
-	wait_for has_lines 9 refused
-	is_ok
-}
-
 @test "healthy: a queue with a limit of two hours is throttled for ten minutes" {
 	add a busy{1..5}
 	work --warn-after=2h --tries=1000 --backoff=100ms,200ms
@@ -433,21 +426,6 @@ start_once() { # ARGUMENT...
 	is_ok
 	touch go
 	ends_with 0 $!
-}
-
-@test "healthy: a host reboots during the nightly job, and runs it again" {
-	raft-once --every=1d backup -- true
-	later "$DAY"
-	start_once --every=1d backup -- "${LONG[@]}"
-	wait_for has_lines 1 began
-	later 20
-	kill "$caller"
-	ends_with 143 "$caller"
-	later 2
-	start_once --every=1d backup -- "${LONG[@]}"
-	wait_for has_lines 2 began
-	later 30
-	is_ok
 }
 
 @test "healthy: a run takes longer than its period of five minutes" {
@@ -501,5 +479,32 @@ start_once() { # ARGUMENT...
 	warns 'job sync'
 	raft-once --every=1h --grace=50m sync -- true
 	later 100
+	is_ok
+}
+
+@test "needs a limit: a database restarts just after a job has succeeded" {
+	add a busy{1..3}
+	work --tries=1000 --backoff=100ms
+	wait_for has_lines 9 refused
+	wait_for queue '.problems[0].kind == "outage"'
+	raft-each -g g --warn-after=2h
+	is_ok
+}
+
+@test "warns until it succeeds: a host reboots during the nightly job, and runs it again" {
+	raft-once --every=1d backup -- true
+	later "$DAY"
+	start_once --every=1d backup -- "${LONG[@]}"
+	wait_for has_lines 1 began
+	later 20
+	kill "$caller"
+	ends_with 143 "$caller"
+	later 2
+	start_once --every=1d backup -- "${LONG[@]}"
+	wait_for has_lines 2 began
+	later 30
+	warns 'job backup: its previous run failed'
+	touch go
+	ends_with 0 "$caller"
 	is_ok
 }

@@ -39,7 +39,7 @@ count_entries() { # KEY
 	ahead 180
 	problems_are backlog
 	run -0 raft-status --work
-	[[ $output == *$'no worker\n  if that is normal: raft-each --warn-after=6h -g g; '* ]]
+	[[ $output == *$'no worker\n  start a worker, or if that wait is normal: raft-each --warn-after=6h -g g; '* ]]
 	raft-status --work -J | holds '.ok and .problems[0].limit_ms == 10800000'
 	eval "$(raft-status --work -J | jq -r '.problems[0].advice[0].command')"
 	problems_are
@@ -82,6 +82,8 @@ count_entries() { # KEY
 	ahead 120
 	run -1 raft-status --work
 	[[ $output == *'raft-once --remove -- '* && $output == *'raft-each --remove -g '* ]]
+	[[ $output == *'longer --grace'* && $output == *'would run it anew): raft-once --remove'* ]]
+	[[ $output == *'would repeat finished ones): raft-each --remove'* ]]
 	run_census 1 raft-status --work --plugin
 	[[ $output != *'|'* ]]
 	eval "$(raft-status --work -J | jq -r '.problems[0].advice[-1].command')"
@@ -134,7 +136,7 @@ count_entries() { # KEY
 
 @test "problems: an outage is found although most slots have never had a job" {
 	add a b c
-	start_worker -j16 --tries=1000 --backoff=1h --warn-after=1d -- sh -c "$DOWN"
+	start_worker -j16 --tries=1000 --backoff=1h -- sh -c "$DOWN"
 	wait_for queue '.workers | length == 16'
 	for tries in 1 2 3; do
 		wait_for queue ".retrying | map([.tries, .pid]) == [range(3) | [$tries, null]]"
@@ -149,7 +151,7 @@ count_entries() { # KEY
 @test "problems: an outage is found although a job has succeeded after the first failure" {
 	add bad good
 	seq 40 | add
-	start_worker --tries=1000 --backoff=50ms,100ms --warn-after=1d -- sh -c "grep -q good || { $DOWN; }"
+	start_worker --tries=1000 --backoff=50ms,100ms -- sh -c "grep -q good || { $DOWN; }"
 	wait_for problems_are outage
 	# With so many jobs, the record of a running one has no message.
 	for _ in {1..20}; do
@@ -159,6 +161,66 @@ count_entries() { # KEY
 	problems_are
 	raft-each -g g --resume
 	problems_are outage
+}
+
+@test "problems: --warn-after covers an outage for an hour at most, but no failed job" {
+	ahead 0
+	add a b c
+	start_worker --tries=1000 --backoff=50ms,100ms -- sh -c "$DOWN"
+	wait_for problems_are outage
+	raft-each -g g --warn-after=1d
+	problems_are
+	ahead 55
+	problems_are
+	raft-each -g g --warn-after=50m
+	problems_are outage
+	raft-each -g g --warn-after=1d
+	ahead 61
+	problems_are outage
+	raft-each -g h -k jobs --warn-after=1d --drain -- false
+	raft-status --work -J | holds 'select(.name == "h").problems[0].kind == "failed"'
+}
+
+@test "problems: bad jobs between good ones do not make a quiet night stalled" {
+	ahead 0
+	add good bad good bad good bad good
+	start_worker --tries=12 --backoff=2h,4h -- sh -c 'grep -q good'
+	wait_for queue '.left == 3 and (.retrying | length == 3)'
+	wait_for eval '[ "$(count_entries @each-job/g/succeeded)" -ge 2 ]'
+	ahead 70
+	wait_for problems_are
+}
+
+@test "problems: the claim of a killed worker is no success" {
+	ahead 0
+	add first
+	each --drain -- true
+	seq 50 | add
+	ahead 90
+	start_worker --ttl=3s -- sh -c "echo >>out; $WAIT"
+	wait_for has_lines 1
+	kill -KILL "$worker"
+	wait_for queue '.workers == []'
+	problems_are stalled
+}
+
+@test "problems: the advice for a long job does not hide dead workers for a day" {
+	ahead 0
+	add a
+	start_worker -- sh -c "$WAIT"
+	wait_for queue '.running | length == 1'
+	ahead 65
+	queue '.problems[0].advice[-1].command == "raft-each --warn-after=2h -g g"'
+}
+
+@test "problems: the advice for a failed job repeats no finished one" {
+	add good bad
+	each --drain -- sh -c 'grep -q good && echo >>out'
+	raft-status --work -J | jq -r '.problems[0].advice[].command' >advice
+	sh -e advice
+	problems_are
+	each --drain --newline -- sh -c 'cat >>again'
+	[ "$(<again)" = bad ]
 }
 
 @test "problems: a job that was under way when the outage began does not hide it" {
@@ -299,9 +361,9 @@ count_entries() { # KEY
 	ahead 1440
 	raft-once --every=1d backup -- sh -c "echo >>out; $WAIT" 3>&- &
 	wait_for has_lines 1
-	ahead $((1440 + 239))
+	ahead $((1440 + 839))
 	raft-once --check backup
-	ahead $((1440 + 241))
+	ahead $((1440 + 841))
 	run -2 raft-once --check backup
 	[[ $output == 'RAFT CRITICAL - backup: takes too long: '* ]]
 	raft-once --check=2d backup

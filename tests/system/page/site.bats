@@ -79,7 +79,8 @@ is_sick() { # ALERT LINE TEXT
 	alerts_are "$1"
 	open_page
 	[[ $(text_of h1) =~ ^'needs attention: 1 '(job|queue)' is in trouble.'$ ]]
-	shows '#problems' '1 problem '
+	is_true 'document.title.startsWith("(1) needs attention: ")'
+	[ -z "$(text_of '#problems')" ]
 	shows '#to-do' "$3"
 	shows '#to-do' "${output##*: }" # What to type.
 }
@@ -144,7 +145,7 @@ is_healthy() {
 	add b c
 	start_worker -- "${SLOW[@]}"
 	wait_for has_lines 2
-	is_sick RaftkitQueueJobHangs 'queue g: job * runs on *2h0?m?; *--warn-after=26h -g g' \
+	is_sick RaftkitQueueJobHangs 'queue g: job * runs on *2h0?m?; *--warn-after=4h -g g' \
 		'has run for over an hour'
 }
 
@@ -168,7 +169,7 @@ is_healthy() {
 @test "site: a job of a queue has failed" {
 	add a
 	each --drain -- false
-	is_sick RaftkitQueueJobsFailed 'queue g: 1 failed job; *--failed -g g; *' '1 entry failed'
+	is_sick RaftkitQueueJobsFailed 'queue g: 1 failed job; *--failed -g g; *--retry -g g' '1 entry failed'
 }
 
 @test "site: the daily drain has stopped" {
