@@ -80,7 +80,7 @@ is_sick() { # ALERT LINE TEXT
 	open_page
 	[[ $(text_of h1) =~ ^'needs attention: 1 '(job|queue)' is in trouble.'$ ]]
 	is_true 'document.title.startsWith("(1) needs attention: ")'
-	[ -z "$(text_of '#problems')" ]
+	is_true 'document.querySelector("#problems").textContent === ""'
 	shows '#to-do' "$3"
 	shows '#to-do' "${output##*: }" # What to type.
 }
