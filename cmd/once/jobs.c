@@ -445,6 +445,18 @@ prefix_of(const struct judgement *j, bool is_late, uint64_t within_ms)
 		       : "";
 }
 
+static int
+print_unreadable(const struct job *job, const char *what, const char *folder)
+{
+	char text[2 * RK_KEY_BYTES + 256];
+
+	snprintf(text, sizeof text,
+		 "%s (key %s%s); after raft-once --remove, the next call runs "
+		 "the job, even if it has succeeded before",
+		 what, folder, job->name);
+	return print_verdict(VERDICT_UNKNOWN, job->name, text);
+}
+
 /* `within_ms` replaces the rules that depend on the job's period. */
 static int
 check_job(struct rk_client *client, const struct job *job, uint64_t within_ms)
@@ -458,9 +470,13 @@ check_job(struct rk_client *client, const struct job *job, uint64_t within_ms)
 	bool is_late;
 
 	if (r->state == RUN_NONE)
-		return print_verdict(VERDICT_UNKNOWN, job->name,
-				     "its record was erased, or is not valid");
+		return print_unreadable(
+			job, "its record was erased, or is not valid",
+			KEY_JOBS);
 	j = judge(client, job);
+	if (j.has_problem && j.kind == FINDING_UNREADABLE)
+		return print_unreadable(job, "its lock has no lease",
+					KEY_RUNNING);
 	is_late = within_ms != 0
 			  ? age_ms(r->ok_ms, j.now_ms) > within_ms ||
 				    r->ok_ms == 0
@@ -503,6 +519,26 @@ jobs_check(const struct cmd *c, const char *name, uint64_t within_ms)
 
 /* ---- --remove ---- */
 
+/* Delete the job's lock if it has no lease: no raft-once has written it, and
+ * none will release it. If this fails, the job counts as running. */
+static void
+remove_foreign_lock(struct rk_client *client, const char *name)
+{
+	char key[2 * RK_KEY_BYTES], only_if[24];
+	const struct rk_keyed keyed = {
+		.key = key, .only_if = only_if, .reserved = true};
+	struct rk_key_value lock;
+	struct rk_error ignored;
+
+	snprintf(key, sizeof key, KEY_RUNNING "%s", name);
+	if (rk_client_key_get(client, key, RK_LINEARIZABLE, 0, 0, &lock,
+			      &ignored) ||
+	    lock.ttl_ms != 0)
+		return;
+	snprintf(only_if, sizeof only_if, "%" PRIu64, lock.index);
+	(void)!rk_client_key_delete(client, &keyed, NULL, &ignored);
+}
+
 int
 jobs_remove(const struct cmd *c, const char *name)
 {
@@ -519,6 +555,11 @@ jobs_remove(const struct cmd *c, const char *name)
 	snprintf(unlocked, sizeof unlocked, KEY_RUNNING "%s=0", name);
 	client = cmd_client(c);
 	rc = rk_client_key_delete(client, &keyed, &there, &err);
+	if (rc == RK_REJECTED && there != RK_KEY_NO_INDEX) {
+		remove_foreign_lock(client, name);
+		there = RK_KEY_NO_INDEX;
+		rc = rk_client_key_delete(client, &keyed, &there, &err);
+	}
 	rk_client_close(client);
 	if (rc == RK_ABSENT)
 		cmd_error(&err, rc, "see raft-once --list",

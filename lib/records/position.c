@@ -25,9 +25,9 @@ position_first(const struct position *p)
 rk_index
 position_needed(const struct position *p)
 {
-	rk_index first = position_first(p);
+	const rk_index first = position_first(p);
 
-	return first != 0 && first < p->stated ? first : p->stated;
+	return first < p->stated ? first : p->stated;
 }
 
 bool
@@ -124,7 +124,7 @@ position_parse(struct position *p, const void *text, size_t len)
 	if (len > 0 &&
 	    take_all(&(struct text){text, (const char *)text + len}, p))
 		return true;
-	p->next = p->count = 0;
+	p->stated = p->next = p->count = 0;
 	return false;
 }
 

@@ -43,7 +43,7 @@ struct position {
  * forgotten after that entry may have been its jobs. */
 void position_init(struct position *p, rk_index kept, rk_index selection);
 
-/* False: the text is malformed, and only `stated` may be known. */
+/* False: the text is malformed, and the position is not known. */
 bool position_parse(struct position *p, const void *text, size_t len);
 
 /* Returns the length of the text. */

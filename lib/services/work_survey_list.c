@@ -348,8 +348,12 @@ check_job(struct listing *l, struct survey *s, const struct keys *keys)
 {
 	if (l->job < s->jobs.count) {
 		struct work_record *job = &s->jobs.records[l->job++];
+		struct key_entry lock;
 
 		job->run.is_locked = is_running(keys, job);
+		job->run.has_foreign_lock =
+			keys_find_in(keys, KEY_RUNNING, job->name, &lock) &&
+			lock.ttl_ms == 0;
 		l->cost += NAME_COST;
 		return;
 	}

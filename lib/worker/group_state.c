@@ -28,18 +28,16 @@ group_state_init(struct group_state *g, const char *name, struct rk_error *err)
 }
 
 enum rk_code
-group_state_fail_erased(const struct group_state *g, const char *what,
-			rk_index index, struct rk_error *err)
+group_state_advise_removal(const struct group_state *g, const char *before,
+			   struct rk_error *err)
 {
 	char word[RK_KEY_BYTES + 3];
 
-	error_set(err, RK_FAILED,
-		  "the %s of the group %s was erased (entry %" PRIu64 ")", what,
-		  g->name, index);
-	return error_hint(err,
-			  "to start over at the first entry that is kept, and "
-			  "repeat finished jobs: raft-each --remove -g %s",
-			  rk_shell_word(g->name, word, sizeof word));
+	return error_hint(
+		err,
+		"%sto start over at the first entry that is kept, and "
+		"repeat finished jobs: raft-each --remove -g %s",
+		before, rk_shell_word(g->name, word, sizeof word));
 }
 
 enum rk_code
@@ -63,16 +61,22 @@ group_state_await(struct rk_client *client, struct group_state *g,
 	g->is_current = false;
 	if (rc && rc != RK_ABSENT)
 		return rc;
-	if (rc && value.index != 0)
-		return group_state_fail_erased(g, "position", value.index, err);
+	if (rc && value.index != 0) {
+		error_set(err, RK_FAILED,
+			  "the position of the group %s was erased (key %s, "
+			  "entry %" PRIu64 ")",
+			  g->name, g->key, value.index);
+		return group_state_advise_removal(g, "", err);
+	}
 	g->index = value.index;
 	g->is_current = position_parse(&g->position, value.data, value.len) ||
 			value.index == 0;
 	if (g->is_current)
 		return RK_OK;
 	error_set(err, RK_CORRUPT, "%s: not the position of a group", g->key);
-	return error_hint(
-		err, "a newer version or another program may have written it");
+	return group_state_advise_removal(
+		g, "a newer version or another program may have written it; ",
+		err);
 }
 
 enum rk_code

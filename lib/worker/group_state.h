@@ -44,10 +44,11 @@ RK_CHECKED enum rk_code group_state_put(struct rk_client *client,
 					const char *conditions,
 					struct rk_error *err);
 
-/* RK_FAILED, as the group's `what` in this entry was erased. */
-enum rk_code group_state_fail_erased(const struct group_state *g,
-				     const char *what, rk_index index,
-				     struct rk_error *err);
+/* Give the error a hint: `before`, and then how to remove the group. Returns
+ * the error's code. */
+enum rk_code group_state_advise_removal(const struct group_state *g,
+					const char *before,
+					struct rk_error *err);
 
 /* ---- steps ---- */
 

@@ -58,6 +58,7 @@ struct job_record {
 	/* Of the record's entry, when it was read; 0: there is none. */
 	rk_index index;
 	uint64_t written_ms;
+	bool is_unreadable; /* That entry is erased or malformed. */
 	enum job_end end;
 	int number;                     /* The status or signal. */
 	unsigned failed, lost, stopped; /* How many runs ended so. */

@@ -54,12 +54,14 @@ void
 job_record_parse(struct job_record *r, const struct rk_key_value *value)
 {
 	char text[JOB_RECORD_BYTES], end[16];
+	const struct job_record empty = {.index = value->index,
+					 .written_ms = value->time_ms,
+					 .is_unreadable = value->index != 0};
 	char *rest = text;
 	const char *ran;
 	size_t i;
 
-	*r = (struct job_record){.index = value->index,
-				 .written_ms = value->time_ms};
+	*r = empty;
 	if (value->data == NULL)
 		return;
 	snprintf(text, sizeof text, "%.*s", (int)value->len,
@@ -68,8 +70,11 @@ job_record_parse(struct job_record *r, const struct rk_key_value *value)
 		   "%15s %d failed=%u lost=%u stopped=%u retry=%" SCNu64
 		   " time=%" SCNu64 " wait=%" SCNu64 " team=%16s",
 		   end, &r->number, &r->failed, &r->lost, &r->stopped,
-		   &r->retry, &r->time_ms, &r->wait_ms, r->team) < 7)
+		   &r->retry, &r->time_ms, &r->wait_ms, r->team) < 7) {
+		*r = empty;
 		return;
+	}
+	r->is_unreadable = false;
 	r->is_spared = strstr(text, SPARED) != NULL;
 	r->has_setback = strstr(text, SETBACK) != NULL;
 	r->is_held = strstr(text, HELD) != NULL;

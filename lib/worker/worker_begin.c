@@ -118,16 +118,30 @@ static enum rk_code
 refuse(const struct worker *w, const struct rk_key_value *there,
        const char *wanted, struct rk_error *err)
 {
-	char word[RK_KEY_BYTES + 3];
+	const struct group_state *const g = &w->group;
+	struct rk_data pattern;
 
-	error_set(err, RK_USAGE, "the group %s works on %.*s, not on %s",
-		  w->group.name, (int)there->len, (const char *)there->data,
-		  wanted);
-	return error_hint(err,
-			  "use another group, or abandon its jobs with "
-			  "--new-key, or start over and repeat finished jobs: "
-			  "raft-each --remove -g %s",
-			  rk_shell_word(w->group.name, word, sizeof word));
+	if (selection_text_parse((struct rk_data){there->data, there->len},
+				 &pattern)) {
+		error_set(err, RK_USAGE,
+			  "the group %s works on %.*s, not on %s", g->name,
+			  (int)there->len, (const char *)there->data, wanted);
+		return group_state_advise_removal(
+			g,
+			"use another group, or --new-key. A new group also "
+			"runs "
+			"finished jobs; --new-key abandons the waiting jobs of "
+			"both keys. Or, ",
+			err);
+	}
+	error_set(
+		err, there->data == NULL ? RK_FAILED : RK_USAGE,
+		"the choice of keys of the group %s %s (key %s, entry %" PRIu64
+		")",
+		g->name, there->data == NULL ? "was erased" : "is not valid",
+		g->selection_key, there->index);
+	return group_state_advise_removal(
+		g, "to go on, give its usual -k and --new-key; or, ", err);
 }
 
 /* A busy worker could no longer record its range as done. Idle ones are refused
@@ -188,9 +202,6 @@ record_keys(struct worker *w, bool *is_first, struct rk_error *err)
 	if (key_calls_get(w->client, g->selection_key, &there, err))
 		return err->code;
 	*is_first = there.index == 0;
-	if (!*is_first && there.data == NULL)
-		return group_state_fail_erased(g, "choice of keys", there.index,
-					       err);
 	if (!*is_first && there.len == strlen(wanted) &&
 	    memcmp(there.data, wanted, there.len) == 0) {
 		g->selection = there.index;

@@ -96,7 +96,7 @@ put() { # KEY DATA
 		'[["",null,null,[]],["@lock/*",1,1,[]],[null,1,null,[{"host":null,"pid":null,"failing":false}]]]'
 
 	put @once/z 'failed web1 status=1 try=1 since=2026-01-01T03:00:00.000Z'
-	seq 1000 | jq -c '{key: "@once/n\(.)", data: "x"}' |
+	seq 1000 | jq -c '{key: "@once/n\(.)", data: "done web1 since=2026-01-01T03:00:00.000Z"}' |
 		curl -fsS -o /dev/null -H 'Content-Type: application/x-ndjson' \
 			--data-binary @- "$RAFT_ENDPOINTS/v1/keys?reserved=1"
 	work_is '[.truncated, (.jobs | length), .jobs[-1].name]' '[true,1000,"z"]'

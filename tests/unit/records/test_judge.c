@@ -53,6 +53,10 @@ static const struct {
 	 "lost stuck failed",
 	 {.is_lost = true, .stuck = 1, .failed = 1, LIMIT(0)}},
 
+	{"an unreadable record",
+	 "unreadable",
+	 {.is_unreadable = true, LIMIT(0)}},
+
 	{"a run of 59 minutes", "", {.running_ms = AGO(59 * MINUTE)}},
 	{"a run of an hour", "hung", {.running_ms = AGO(HOUR)}},
 	{"a run within the limit",
@@ -242,7 +246,13 @@ static const struct {
 	struct job_facts facts;
 } jobs[] = {
 	{"done", "", {.state = RUN_DONE, NIGHTLY}},
-	{"unreadable", "", {.state = RUN_NONE}},
+	{"unreadable", "unreadable", {.state = RUN_NONE}},
+	{"unreadable but for its deadline",
+	 "overdue",
+	 {.state = RUN_NONE, .late_ms = NOW}},
+	{"a lock that is never released",
+	 "unreadable",
+	 {.state = RUN_DONE, .has_foreign_lock = true}},
 	{"failed", "failed", {.state = RUN_FAILED}},
 	{"abandoned", "failed", {.state = RUN_ABANDONED}},
 	{"lost", "failed", {.state = RUN_BEGAN}},

@@ -45,7 +45,7 @@ malformed_text_is_no_position(void **state)
 	for (i = 0; i < LEN(texts); i++) {
 		assert_false(parse(texts[i]));
 		assert_int_equal(position_first(&p), 0);
-		assert_int_equal(position_needed(&p), i == 0 ? 0 : 5);
+		assert_int_equal(position_needed(&p), 0);
 	}
 }
 

@@ -238,6 +238,19 @@ nothing_is_copied_until_an_entry_has_expired(void **state)
 }
 
 static void
+malformed_position_keeps_all_jobs_in_place(void **state)
+{
+	struct alone *const f = *state;
+
+	keep(f, "1d a=forever");
+	put(f, "@each/g", "999 bottles");
+	put(f, "", "job");
+	after(f, 2 * DAY_MS);
+	assert_int_equal(count(f, "job"), 1);
+	assert_int_equal(first(f), 1);
+}
+
+static void
 entry_stays_in_place_until_its_group_has_done_it(void **state)
 {
 	struct alone *f = *state;
@@ -674,7 +687,7 @@ only_the_deleted_failed_jobs_of_a_group_go(void **state)
 			 200);
 	put(f, "logs/web", "old;");
 	put(f, "logs/web", "newest");
-	put(f, "@each/g", "1000");
+	put(f, "@each/g", "1000 next=1000");
 	after(f, DAY_MS + 1);
 	assert_int_equal(count(f, "old;"), 0);
 	assert_int_equal(count(f, "dropped;"), 0);
@@ -765,7 +778,7 @@ warning_ends_soon_after_the_group_has_moved_on(void **state)
 	after(f, 31 * DAY_MS);
 	wait_seconds(f, 12);
 	assert_true(keep_waits(f->node, text));
-	put(f, "@each/g", "1000");
+	put(f, "@each/g", "1000 next=1000");
 	wait_seconds(f, 12);
 	assert_false(keep_waits(f->node, text));
 	assert_int_equal(count(f, "old;"), 0);
@@ -1079,6 +1092,7 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(most_specific_rule_wins),
 		TEST(nothing_is_copied_until_an_entry_has_expired),
+		TEST(malformed_position_keeps_all_jobs_in_place),
 		TEST(entry_stays_in_place_until_its_group_has_done_it),
 		TEST(group_holds_back_only_from_its_first_job),
 		TEST(last_of_many_groups_holds_back),
