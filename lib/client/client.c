@@ -490,6 +490,13 @@ client_borrow(struct client *c, struct client **taken)
 }
 
 void
+client_leave_doubt(const struct client *c, struct own_session *session)
+{
+	if (client_doubts(c, session->id))
+		session->is_known = false;
+}
+
+void
 client_swap_session(struct rk_client *client, struct own_session *session)
 {
 	struct rk_error ignored;
@@ -498,6 +505,7 @@ client_swap_session(struct rk_client *client, struct own_session *session)
 
 	if (c == NULL)
 		return;
+	client_leave_doubt(c, &c->session);
 	*session = c->session;
 	c->session = given;
 }

@@ -179,6 +179,14 @@ blames_entries(const struct rk_client *c, enum rk_code rc)
 	return status == 400 || status == 409 || status == 413;
 }
 
+/* The next request begins another session. */
+static void
+end_session(struct sender *s)
+{
+	s->session[0] = '\0';
+	s->used = 0;
+}
+
 /* Send the entries, and bisect if they are refused. `doubt` is not NULL if a
  * request with these entries may have been executed. They then keep their
  * numbers, and only a success says what became of them. */
@@ -191,8 +199,7 @@ send_part(struct sender *s, struct queued *e, size_t count,
 	size_t i;
 
 	if (sent.done.expired && doubt == NULL) {
-		s->session[0] = '\0';
-		s->used = 0;
+		end_session(s);
 		rc = request(s, e, count, &sent);
 	}
 	if (!rc) {
@@ -221,5 +228,7 @@ send_part(struct sender *s, struct queued *e, size_t count,
 enum rk_code
 sender_send(struct sender *s, struct queued *first, size_t count)
 {
+	if (client_doubts(client_of(s->client), s->session))
+		end_session(s);
 	return send_part(s, first, count, NULL);
 }

@@ -2,6 +2,7 @@
 
 It listens on the unix socket SOCKET, and passes requests on to the socket MEMBER. When
 the reply to a write comes, it removes SOCKET and exits, without passing that reply on.
+Writes whose URL contains the word "answered" get their replies.
 """
 
 import asyncio
@@ -18,7 +19,7 @@ async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
     async def send() -> None:
         nonlocal has_written
         while data := await reader.read(65536):
-            has_written |= data.startswith((b"POST ", b"DELETE "))
+            has_written |= data.startswith((b"POST ", b"DELETE ")) and b"answered" not in data
             far_writer.write(data)
         far_writer.close()
 

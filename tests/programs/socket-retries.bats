@@ -76,11 +76,14 @@ orders() {
 	[ "$(orders)" = one ]
 }
 
-# In Python, make a call whose reply is lost, and then another.
+# In Python, make a call whose reply is lost, and then another. The client's own session has
+# begun before, with a deletion.
 goes_on_after() { # CALL CALL
+	raft-append --tls=ca -e "$url" -k web/answered x
 	RAFT_TLS=$PWD/ca/limited python3 - <<-end
 		import raftkit
 		client = raftkit.Client(timeout=3)
+		assert client.delete("web/answered")
 		try:
 		    client.$1
 		    exit("the reply has come")
@@ -98,4 +101,11 @@ goes_on_after() { # CALL CALL
 	raft-append --tls=ca -e "$url" -K = web/a=1 web/b=2
 	goes_on_after 'delete("web/a")' 'delete("web/b")'
 	prints_nothing raft-dump -q --tls=ca -e "$url" --latest -k 'web/*'
+}
+
+@test "socket: after an entry without a reply, the queue of a limited client goes on elsewhere" {
+	# shellcheck disable=SC2046 # The flags are words.
+	cc -o queue "$BATS_TEST_DIRNAME/library/queue_doubt.c" $(pkg-config --cflags --libs raftkit)
+	RAFT_TLS=$PWD/ca/limited RAFT_TIMEOUT=3s ./queue
+	[ "$(orders)" = 'one two' ]
 }
