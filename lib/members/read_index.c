@@ -10,7 +10,9 @@
  * Rounds also show how old a member's state is. Heartbeats cannot show this, as
  * they may be delayed, and a member may lack entries although it hears the
  * leader. So the leader also begins rounds without a read, each in place of a
- * heartbeat. The others ask how old its state is, which needs no round. */
+ * heartbeat. The others ask how old its state is, which needs no round.
+ *
+ * Each answer also has the leader's time; see clocks_cluster_ms(). */
 
 #include <string.h>
 #include <strings.h>
@@ -56,8 +58,9 @@ struct confirms {
 	rk_term term;               /* The term of `leader`. */
 	struct outbound_call *call; /* NULL: this member's core was asked. */
 	bool is_for_age; /* `call` is no round, and confirms no read. */
-	/* Its Raft-Commit and Raft-Stale-Ms; UINT64_MAX: not said. */
-	uint64_t commit, age_ms;
+	/* Its Raft-Commit, Raft-Stale-Ms and Raft-Now-Ms; UINT64_MAX: not said.
+	 */
+	uint64_t commit, age_ms, time_ms;
 	/* When the current round began, by clock_boot_ms(). */
 	uint64_t began_ms;
 	uint64_t refresh_ms; /* When to learn the age again. */
@@ -170,6 +173,7 @@ on_header(void *user, struct slice line)
 
 	read_number(line, "Raft-Commit: ", &c->commit);
 	read_number(line, "Raft-Stale-Ms: ", &c->age_ms);
+	read_number(line, "Raft-Now-Ms: ", &c->time_ms);
 }
 
 static void
@@ -183,6 +187,8 @@ on_reply(void *user, struct outbound_call *call,
 	(void)call;
 	c->call = NULL;
 	reach_note_reply(n, c->leader, reply);
+	if (reply->outcome == OUTBOUND_OK && c->time_ms != UINT64_MAX)
+		clocks_heard_leader(n, c->time_ms, reply->elapsed_us / 1000);
 	if (c->is_for_age && reply->outcome == OUTBOUND_OK &&
 	    c->refresh_ms < n->now_ms + pause_ms)
 		c->refresh_ms = n->now_ms + pause_ms;
@@ -218,6 +224,7 @@ ask_leader(struct node *n, const char *url)
 	};
 
 	n->confirms->commit = n->confirms->age_ms = UINT64_MAX;
+	n->confirms->time_ms = UINT64_MAX;
 	n->confirms->call = node_ask(n, request);
 }
 

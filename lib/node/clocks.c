@@ -153,6 +153,28 @@ clocks_now_ms(const struct node *n)
 		       : clock_wall_ms();
 }
 
+void
+clocks_heard_leader(struct node *n, uint64_t time_ms, uint64_t elapsed_ms)
+{
+	const struct moment at = read_clocks();
+	const bool agrees =
+		at.wall_ms + CLOCKS_SLACK_MS >= time_ms &&
+		at.wall_ms <= time_ms + elapsed_ms + CLOCKS_SLACK_MS;
+
+	n->clocks.leader = (struct clock_reading){
+		0, agrees ? 0 : at.now_ms, time_ms, time_ms + elapsed_ms};
+}
+
+uint64_t
+clocks_cluster_ms(const struct node *n)
+{
+	const struct clock_reading *r = &n->clocks.leader;
+
+	if (node_is_leader(n) || r->heard_ms == 0)
+		return clocks_now_ms(n);
+	return time_of(r, clock_now_ms(), clock_wall_ms());
+}
+
 uint64_t
 clocks_reached_ms(const struct node *n)
 {

@@ -3,7 +3,8 @@
  * One clock is no proof of an entry's age. Members of all versions put the
  * header Date on their replies, so a candidate and a leader know the other
  * clocks to a few seconds, at no cost. A witness has a clock like any other
- * voter. All times here are Unix time. */
+ * voter. A follower learns only the time that its leader gives to entries. All
+ * times here are Unix time. */
 
 #ifndef NODE_CLOCKS_H
 #define NODE_CLOCKS_H
@@ -32,6 +33,8 @@ struct clocks {
 	/* The majority's time, if it says that this member's clock is wrong;
 	 * else `heard_ms` is 0. */
 	struct clock_reading majority;
+	/* Likewise, the time that a leader has told this member last. */
+	struct clock_reading leader;
 	bool is_told; /* The trace says that clocks differ. */
 };
 
@@ -42,6 +45,14 @@ void clocks_heard(struct node *n, rk_id from,
 /* The time for new entries: that of this member's clock, unless the clocks of a
  * majority are all ahead of it, or all behind it. */
 uint64_t clocks_now_ms(const struct node *n);
+
+/* Note the leader's clocks_now_ms(), from a reply that took `elapsed_ms`. */
+void clocks_heard_leader(struct node *n, uint64_t time_ms, uint64_t elapsed_ms);
+
+/* The time by which any member judges the age of entries: the leader's
+ * clocks_now_ms(). Without a leader, the last one's time runs on. It is this
+ * member's clock if that agrees, or if no leader has told its time. */
+uint64_t clocks_cluster_ms(const struct node *n);
 
 /* The latest time that the clocks of a majority have reached; 0 if too few have
  * been heard recently. */
