@@ -4,6 +4,9 @@ It listens on PORT of 127.0.0.1, and passes requests on to the port MEMBER. Whil
 `withhold' exists, it keeps back each POST whose request line contains TEXT, and adds a line
 to the file `withheld'. When the file `deliver' appears, it sends them all, although their
 clients have left, and then creates the file `delivered'.
+
+While the file `refuse' exists, it answers each request whose line contains TEXT with 429, as
+a rate limiter does, and adds a line to the file `refused'.
 """
 
 import asyncio
@@ -30,7 +33,11 @@ async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
             length = re.search(rb"(?im)^content-length: *(\d+)", head)
             request = head + await reader.readexactly(int(length[1]) if length else 0)
             line = head.partition(b"\r\n")[0].decode()
-            if line.startswith("POST") and TEXT in line and Path("withhold").exists():
+            if TEXT in line and Path("refuse").exists():
+                writer.write(b"HTTP/1.1 429 Too Many Requests\r\nContent-Length: 0\r\n\r\n")
+                with open("refused", "a") as file:
+                    print(line, file=file)
+            elif line.startswith("POST") and TEXT in line and Path("withhold").exists():
                 withheld.append(request)
                 with open("withheld", "a") as file:
                     print(line, file=file)

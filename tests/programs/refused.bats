@@ -1,0 +1,27 @@
+#!/usr/bin/env bats
+# A request that is refused with 429 says nothing about groups or locks.
+
+load helpers
+load lock
+
+# Start a proxy for the endpoints `$proxy`. It refuses the requests whose line contains TEXT,
+# while the file `refuse` exists.
+start_proxy() { # TEXT
+	local port
+	port=$(free_port)
+	touch refuse
+	python3 -B "$BATS_TEST_DIRNAME/withhold.py" "$port" "${RAFT_ENDPOINTS##*:}" "$1" 3>&- &
+	wait_for curl -sf "127.0.0.1:$port/livez"
+	proxy=only=127.0.0.1:$port
+}
+
+@test "refused: raft-forget forgets nothing if it cannot read the groups" {
+	local last
+	cluster_start 1
+	raft-each --drain -k mail -g mailers -- true
+	last=$(seq 3 | raft-append -k mail | tail -n 1)
+	start_proxy /v1/keys
+	run -7 raft-forget -e "$proxy" -t 1s --yes --before="$last"
+	[[ $output == *429* ]]
+	[ "$(raft-dump --raw -k mail)" = "$(seq 3)" ]
+}
