@@ -25,3 +25,11 @@ start_proxy() { # TEXT
 	[[ $output == *429* ]]
 	[ "$(raft-dump --raw -k mail)" = "$(seq 3)" ]
 }
+
+@test "refused: raft-status --groups does not call a busy member too old" {
+	cluster_start 1
+	raft-each --drain -g mailers -- true
+	start_proxy /v1/work
+	run -0 raft-status -e "$proxy" -t 1s --groups
+	[[ $output == *"upper bound for 1 of 1 groups: the request to count them was refused"* ]]
+}
