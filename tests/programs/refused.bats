@@ -33,3 +33,16 @@ start_proxy() { # TEXT
 	run -0 raft-status -e "$proxy" -t 1s --groups
 	[[ $output == *"upper bound for 1 of 1 groups: the request to count them was refused"* ]]
 }
+
+@test "refused: a lock outlasts refused renewals while its lease lasts" {
+	cluster_start 1
+	start_proxy renew
+	RAFT_TIMEOUT=500ms lock_begin -e "$proxy" --ttl=20s deploy -- sh -c \
+		'touch runs; until [ -e go ]; do sleep 0.1; done'
+	wait_for test -s refused
+	sleep 2 # Longer than a renewal is tried.
+	rm refuse
+	touch go
+	lock_ends_with 0
+	raft-lock -n deploy true
+}
