@@ -242,6 +242,34 @@ changes_of_the_table_come_from_the_log(void **state)
 		"&type=data,delete&follow=1&positions=1");
 }
 
+/* An older member that has forgotten the entries before 5, and is too busy for
+ * any request about their copies. */
+static enum fake_action
+serve_no_copies(void *user, const struct fake_request *r, struct bytes *out)
+{
+	(void)user;
+	if (strstr(r->path, "@kept") != NULL ||
+	    strstr(r->path, "%40kept") != NULL)
+		fake_reply(out, 429, "", "");
+	else
+		fake_reply(out, 200, "Raft-Applied: 8\r\nRaft-First: 5\r\n", A);
+	return FAKE_REPLY;
+}
+
+static void
+busy_older_member_may_have_kept_entries(void **state)
+{
+	struct member m = {.server = fake_server_start(serve_no_copies, NULL),
+			   .left = UINT32_MAX};
+	const struct rk_client_options options = {
+		.endpoints = fake_server_url(m.server), .timeout_ms = 300};
+
+	(void)state;
+	assert_int_equal(rk_client_open(&options, &m.client, &m.err), RK_OK);
+	assert_int_not_equal(read_keys(&m, &data, &any), RK_OK);
+	part(&m);
+}
+
 int
 main(void)
 {
@@ -251,6 +279,7 @@ main(void)
 			older_member_gives_all_entries_but_none_of_a_key),
 		cmocka_unit_test(glob_that_an_older_member_refuses_gets_advice),
 		cmocka_unit_test(older_member_has_no_entries_of_an_author),
+		cmocka_unit_test(busy_older_member_may_have_kept_entries),
 		cmocka_unit_test(table_that_was_cut_is_read_from_its_beginning),
 		cmocka_unit_test(changes_of_the_table_come_from_the_log),
 	};
