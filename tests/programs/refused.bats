@@ -26,12 +26,12 @@ start_proxy() { # TEXT
 	[ "$(raft-dump --raw -k mail)" = "$(seq 3)" ]
 }
 
-@test "refused: raft-status --groups does not call a busy member too old" {
+@test "refused: raft-status --groups says that a member may be busy" {
 	cluster_start 1
 	raft-each --drain -g mailers -- true
 	start_proxy /v1/work
 	run -0 raft-status -e "$proxy" -t 1s --groups
-	[[ $output == *"upper bound for 1 of 1 groups: the request to count them was refused"* ]]
+	[[ $output == *"upper bound for 1 of 1 groups: "*", or too busy" ]]
 }
 
 @test "refused: a lock outlasts refused renewals while its lease lasts" {
