@@ -115,3 +115,19 @@ reads_with() { # STATUS DATA SOURCE [OPTIONS...]
 	reads_with 9 'pay 900' "$dir/machine/history.ndjson"
 	[[ $stderr = *"index $index differs from the log"* ]]
 }
+
+@test "damage in a dump: the last line of a history file is compared with the log" {
+	local file=$dir/machine/history.ndjson
+	cluster_start 1
+	index=$(raft-append -k k/15000 'pay 100')
+	wait_for grep -q 'pay 100' "$file"
+	raft-cluster kill all
+	damage "$file"
+	reads_with 9 'pay 900' "$file"
+	reads_with 0 'pay 100' "$dir"
+	raft-cluster restart 1
+	index=$(raft-append -k k/15000 'pay 100')
+	raft-cluster down
+	damage "$file"
+	reads_with 9 'pay 900' "$file"
+}

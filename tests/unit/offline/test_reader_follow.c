@@ -287,6 +287,45 @@ lines_that_do_not_follow_are_corrupt(void **state)
 }
 
 static void
+rewrites_the_last_line(struct play *p, int step)
+{
+	if (step == 4) {
+		saw(p, "1,2,3,");
+		write_history(p, 0, 1, 6);
+	}
+	p->is_over = step == 6;
+}
+
+/* The member was killed before its log said that the entry 4 is committed. */
+static void
+damaged_last_line_is_not_delivered(void **state)
+{
+	const struct rk_entry damaged = {.index = 4, .term = 1, .data = ""};
+	struct play p = {.act = rewrites_the_last_line};
+	const struct rk_read what = {.from = 0};
+	struct bytes lines = {.data = NULL};
+	struct rk_reader *r;
+	struct rk_error err;
+
+	(void)state;
+	member_init(&p.m);
+	member_append_some(&p.m, 4, 3);
+	member_apply(&p.m, 3);
+	p.history = sample_path(p.m.dir, "machine/history.ndjson");
+	sample_lines(&lines, 1, 4);
+	line_encode(&lines, &damaged);
+	sample_write(p.history, lines.data, lines.len);
+	assert_int_equal(rk_reader_open(p.m.dir, &r, &err), RK_OK);
+	assert_int_equal(rk_reader_follow(r, &what, see, act, &p, &err), RK_OK);
+	saw(&p, "1,2,3,4,5,");
+	rk_reader_close(r);
+	bytes_close(&lines);
+	bytes_close(&p.seen);
+	mem_free(p.history);
+	member_close(&p.m);
+}
+
+static void
 file_cannot_be_followed(void **state)
 {
 	struct rk_read what = {.from = 0};
@@ -316,6 +355,7 @@ main(void)
 		cmocka_unit_test(range_may_begin_and_end_later),
 		cmocka_unit_test(directory_that_is_gone_ends_it),
 		cmocka_unit_test(lines_that_do_not_follow_are_corrupt),
+		cmocka_unit_test(damaged_last_line_is_not_delivered),
 		cmocka_unit_test(file_cannot_be_followed),
 	};
 
