@@ -15,7 +15,7 @@ BATS := $(wildcard tests/programs/*.bats tests/programs/library/*.bats)
 # for their time. A test there that needs a right, or a package of the kind `full', has the
 # tag `full', and runs only with FULL=1.
 MAIN_BATS = $(patsubst %,tests/programs/%.bats,raft-append raft-append-keys raft-append-text \
-	raft-backup raft-bench raft-bench-tls raft-cluster raft-dump raft-dump-follow \
+	raft-backup raft-bench raft-bench-tls raft-cluster raft-dump raft-dump-follow raft-dump-healthy \
 	raft-each raft-each-groups raft-each-kills raft-each-latest raft-each-leases raft-forget \
 	raft-lock raft-lock-kept raft-lock-lost \
 	raft-member raft-node raft-node-program raft-once raft-setup raft-ship \

@@ -429,6 +429,8 @@ rk_head_check(const struct rk_head_check *what, struct rk_head_result *result,
 		return error_set(err, RK_USAGE,
 				 "a source and a head are needed");
 	rc = audit(&a, result, &own);
+	if (a.reader != NULL)
+		rc = reader_check_unmoved(a.reader, a.reader->first, rc, &own);
 	if (rc == RK_ABSENT) /* A running member has removed a file. */
 		rc = own.code = RK_FAILED;
 	if (!rc && result->first > 1)

@@ -55,17 +55,16 @@ check_header(struct check *c, const char *path, struct rk_error *err)
 {
 	struct snapshot_header h = {.bytes = 0};
 	enum rk_code rc = snapshot_header_load(path, &h, err);
-	struct rk_error ignored;
 
 	if (!rc)
 		rc = check_snapshot(c->source, &h, err);
-	snapshot_header_close(&h);
 	c->checked->snapshots += !rc;
-	if (rc != RK_ABSENT)
-		return rc;
-	if (file_find(path, &ignored))
-		return RK_OK; /* The member has removed this snapshot. */
-	return err->code = RK_CORRUPT; /* The payload is missing. */
+	/* RK_ABSENT: the payload is missing, or the header is gone. */
+	if (rc == RK_ABSENT || rc == RK_CORRUPT)
+		rc = err->code =
+			source_is_superseded(path, &h) ? RK_OK : RK_CORRUPT;
+	snapshot_header_close(&h);
+	return rc;
 }
 
 /* Check all snapshots, also those that a member would ignore. */
@@ -178,7 +177,9 @@ check_owner(const struct source *s, struct rk_error *err)
 	size_t count;
 	int attempts;
 
-	for (attempts = 0; rc == RK_CORRUPT && attempts < SOURCE_ATTEMPTS;
+	/* The member may remove or reuse a segment after it was listed. */
+	for (attempts = 0; (rc == RK_CORRUPT || rc == RK_ABSENT) &&
+			   attempts < SOURCE_ATTEMPTS;
 	     attempts++)
 		rc = log_files_load(&files, log_dir.text, &s->identity,
 				    LOG_FILES_READ_ONLY, err);
@@ -259,6 +260,7 @@ check(struct source *s, struct rk_checked *checked, uint64_t *half,
 			rc = err->code;
 		else
 			rc = check_log(&c, err);
+		rc = source_check_begin(s, rc, err);
 		*half = c.cursor.half_erased;
 		archive_cursor_close(&c.cursor);
 		if (!c.has_gap && rc != RK_ABSENT &&

@@ -95,7 +95,8 @@ compare(const struct reader *a, const struct reader *b, struct rk_difference *d,
 	}
 	archive_cursor_close(&at_a.archive);
 	archive_cursor_close(&at_b.archive);
-	return rc;
+	rc = reader_check_unmoved(a, a->first, rc, err);
+	return reader_check_unmoved(b, b->first, rc, err);
 }
 
 static enum rk_code

@@ -54,9 +54,15 @@ source_find_snapshot(struct source *s, struct rk_error *err)
 	struct rk_error why;
 	size_t skipped;
 	enum rk_code rc;
+	int attempts = 0;
 
-	snapshot_header_close(&s->snapshot);
-	rc = snapshot_newest(s->path, false, &s->snapshot, &skipped, &why);
+	/* The member may replace the snapshot after it was listed. */
+	do {
+		snapshot_header_close(&s->snapshot);
+		rc = snapshot_newest(s->path, false, &s->snapshot, &skipped,
+				     &why);
+		s->has_bad_snapshot = skipped > 0;
+	} while (s->has_bad_snapshot && ++attempts < SOURCE_ATTEMPTS);
 	if (!rc || rc == RK_ABSENT || rc == RK_CORRUPT)
 		return RK_OK; /* Damage is reported by rk_check(), not here. */
 	*err = why;
@@ -76,8 +82,8 @@ source_open_history(struct source *s, struct rk_error *err)
 	if (begin.index == 0)
 		begin.index = 1;
 	rc = history_files_find(s->path, &begin, &parts, &where, &why);
-	/* The member may just have moved its file. */
-	if (rc == RK_ABSENT)
+	/* The member may just have moved its file, or removed the newest. */
+	if (rc == RK_ABSENT || rc == RK_CORRUPT)
 		rc = history_files_find(s->path, &begin, &parts, &where, &why);
 	if (rc) {
 		*err = why;
@@ -174,11 +180,68 @@ source_read_log(struct source *s,
 	return w.rc;
 }
 
+/* Find the first and the last entry of the snapshot that is the newest now;
+ * both are 0 if there is none. */
+static void
+find_range_now(const struct source *s, rk_index *first, rk_index *last)
+{
+	struct rk_error ignored;
+	struct source now;
+
+	*first = *last = 0;
+	source_init(&now, s->path);
+	if (source_find_snapshot(&now, &ignored) == RK_OK) {
+		*first = now.snapshot.begin.index;
+		*last = now.snapshot.meta.last.index;
+	}
+	source_close(&now);
+}
+
+enum rk_code
+source_check_begin(const struct source *s, enum rk_code rc,
+		   struct rk_error *err)
+{
+	rk_index first, last;
+
+	if (rc != RK_CORRUPT)
+		return rc;
+	find_range_now(s, &first, &last);
+	if (first <= 1 || first <= s->snapshot.begin.index)
+		return rc;
+	return error_set(err, RK_ABSENT,
+			 "%s: the entries before %" PRIu64
+			 " were forgotten during the read",
+			 s->path, first);
+}
+
+bool
+source_is_superseded(const char *path, const struct snapshot_header *h)
+{
+	struct snapshot_header now = {.bytes = 0};
+	struct rk_error ignored;
+	enum rk_code rc = snapshot_header_load(path, &now, &ignored);
+	const bool is_cut = !rc && now.begin.index > h->begin.index;
+
+	snapshot_header_close(&now);
+	return rc == RK_ABSENT || is_cut;
+}
+
 bool
 source_has_gap(const struct source *s, struct rk_error *err)
 {
+	rk_index first, last;
+
 	if (s->identity.witness || s->log.compacted.index <= s->archive.last)
 		return false;
+	find_range_now(s, &first, &last);
+	if (last > s->snapshot.meta.last.index &&
+	    last >= s->log.compacted.index) {
+		error_set(err, RK_ABSENT,
+			  "%s: the member compacted its log during the read",
+			  s->path);
+		error_hint(err, "try again, or stop the member first");
+		return true;
+	}
 	error_set(err, RK_CORRUPT,
 		  "%s: the history ends at index %" PRIu64
 		  ", but the log begins at %" PRIu64,

@@ -21,6 +21,7 @@ struct source {
 	char *path;
 	struct identity identity;        /* Of a directory; else all 0. */
 	struct snapshot_header snapshot; /* meta.last.index 0: none. */
+	bool has_bad_snapshot;           /* A newer one was skipped. */
 	struct archive archive; /* Its path is NULL if there is none. */
 	/* The results of source_read_log(); `log` is zeroed after damage. */
 	struct log_recovered log;
@@ -66,8 +67,18 @@ RK_CHECKED enum rk_code source_read_log(
 			      const struct line *line, struct rk_error *err),
 	void *context, struct rk_error *err);
 
-/* Whether entries are missing between archive and log, perhaps only because the
- * member compacted its log in between; if so, `*err` is set. */
+/* Return `rc`. But instead of RK_CORRUPT, return RK_ABSENT if the member has
+ * forgotten entries since source_find_snapshot(): it may have freed them. */
+RK_CHECKED enum rk_code source_check_begin(const struct source *s,
+					   enum rk_code rc,
+					   struct rk_error *err);
+
+/* Whether the member has removed the header `h` since it was read from `path`,
+ * or has cut forgotten entries off its snapshot. */
+bool source_is_superseded(const char *path, const struct snapshot_header *h);
+
+/* Whether entries are missing between archive and log; if so, `*err` is set.
+ * Its code is RK_ABSENT if a snapshot has them by now, and else RK_CORRUPT. */
 bool source_has_gap(const struct source *s, struct rk_error *err);
 
 /* RK_REJECTED if this is a witness's directory, which has only a log. */
