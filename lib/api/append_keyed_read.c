@@ -198,10 +198,9 @@ key_request_read(struct node *n, struct key_request *q)
 	const char *key = key_of(r);
 	/* Not without a body: older members drop it when they forward a POST.
 	 */
-	bool writes =
-		inbound_method(r) == INBOUND_PUT ||
-		(inbound_method(r) == INBOUND_POST &&
-		 inbound_body(r).len != 0 && inbound_query(r, "renew") == NULL);
+	bool writes = inbound_method(r) == INBOUND_PUT ||
+		      (inbound_method(r) == INBOUND_POST &&
+		       inbound_body(r).len != 0 && !inbound_switch(r, "renew"));
 	struct rk_error err;
 
 	if (write_options_read(r, key, &q->terms, &err) ||
@@ -225,15 +224,14 @@ key_request_read(struct node *n, struct key_request *q)
 		if (inbound_method(r) == INBOUND_DELETE) {
 			q->w->body.keys.type = RK_ENTRY_DELETE;
 			/* In a copy of a log, each line takes its number. */
-			q->terms.always = inbound_query(r, "always") != NULL;
+			q->terms.always = inbound_switch(r, "always");
 			if (!q->terms.always)
 				write_options_add(&q->terms, q->terms.key,
 						  KEY_EXISTS);
 		}
 		return true;
 	}
-	if (inbound_query(r, "renew") != NULL &&
-	    inbound_header(r, "If-Match") != NULL)
+	if (inbound_switch(r, "renew") && inbound_header(r, "If-Match") != NULL)
 		return true;
 	reply_problem(
 		n, r, PROBLEM_BAD_REQUEST,

@@ -365,7 +365,7 @@ start(struct relay *y, const char *url)
 	const char *headers[LEN(kept) + PROXY_CLIENT_HEADERS + 4] = {
 		INBOUND_SCOPE ": read"};
 	const struct inbound_request *r = y->request;
-	const bool is_followed = inbound_query(r, "follow") != NULL;
+	const bool is_followed = inbound_switch(r, "follow");
 	const struct node *n = y->node;
 	struct bytes text = {0};
 	size_t count = 1, i;
@@ -515,7 +515,7 @@ relay_to_data_member(struct node *n, struct inbound_request *r)
 		refer(n, r, "too many reads at once");
 	} else if (reply_charge(n, r, WAITING_BYTES)) {
 		y = relay_new(n, r);
-		y->can_resume = inbound_query(r, "follow") != NULL &&
+		y->can_resume = inbound_switch(r, "follow") &&
 				inbound_header(r, "Raft-Wait-Ms") != NULL;
 		if (ask_data_member(y))
 			return;

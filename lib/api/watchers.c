@@ -260,7 +260,7 @@ watchers_add(struct node *n, struct inbound_request *r,
 	n->watchers->first = f;
 	n->watchers->due_ms = 0;
 	f->marks_end = !f->reader.raw && inbound_header(r, HEADER_END) != NULL;
-	f->tells = !f->reader.raw && inbound_query(r, "positions") != NULL;
+	f->tells = !f->reader.raw && inbound_switch(r, "positions");
 	if (f->marks_end)
 		inbound_add_header(r, HEADER_END, "1");
 	reply_add_headers(n, r);

@@ -102,7 +102,7 @@ clone_tick(struct node *n)
 void
 clone_note_request(struct node *n, const struct inbound_request *r)
 {
-	n->members->clone.has_seen_request |= inbound_query(r, MARK) != NULL;
+	n->members->clone.has_seen_request |= inbound_switch(r, MARK);
 }
 
 const char *

@@ -83,14 +83,14 @@ read_wanted(struct log_salvage *s, const struct inbound_request *r,
 	rk_index from = wanted_entry(r);
 
 	*commit = log_salvage_state(s).commit;
-	if (inbound_query(r, "holes") != NULL)
+	if (inbound_switch(r, "holes"))
 		return log_salvage_read_across(s, from, LIMIT_NUMBER,
 					       LIMIT_PEER_LOG_BYTES, out, err);
 	if (unsure != NULL && strcmp(unsure, "next") == 0)
 		from = log_salvage_next(s, from);
 	if (log_salvage_read(s, from, LIMIT_PEER_LOG_BYTES, out, err))
 		return err->code;
-	if (out->len != 0 || unsure == NULL)
+	if (out->len != 0 || !inbound_switch(r, "unsure"))
 		return RK_OK;
 	*commit = 0;
 	return log_salvage_read_unsure(s, from, LIMIT_PEER_LOG_BYTES, out, err);
@@ -181,7 +181,7 @@ repair_handle_log(struct node *n, struct inbound_request *r)
 
 	/* The history may be damaged, too; and a witness has none. */
 	core_status(n->core, &s);
-	if (from != 0 && from < s.first && inbound_query(r, "holes") != NULL)
+	if (from != 0 && from < s.first && inbound_switch(r, "holes"))
 		from = s.first;
 	do {
 		len = body.len;

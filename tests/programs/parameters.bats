@@ -142,6 +142,41 @@ looked_up() {
 	[ "$(raft-dump --latest -k k --raw)" = old ]
 }
 
+@test "parameters: a switch is off with 0, and on with any other value or none" {
+	local url name target value tag
+	WITNESSED=1 cluster_start 3 "$STEADY"
+	lead_by 1
+	raft-append -k k old
+	for url in $(url_of 1) $(url_of 2) $(url_of 3); do
+		for target in 'log?' 'keys?'; do
+			# The programs send this header, and get only what they ask for.
+			[ "$(ask -H 'Raft-Wait-Ms: 60000' "$url/v1/$target")" = 200 ]
+			mv answer plain
+			for name in follow raw digest all gone authors keys; do
+				ask -m 10 -H 'Raft-Wait-Ms: 60000' "$url/v1/$target$name=0"
+				cmp plain answer
+			done
+		done
+		for value in '' = =1 =00 =false; do
+			[ "$(ask "$url/v1/log?key=k&raw$value")" = 200 ]
+			[ "$(<answer)" = old ]
+		done
+		tag=$(curl -fsS -d old "$url/v1/keys/lease?ttl=1h")
+		[ "$(ask -d new -H "If-Match: $tag" "$url/v1/keys/lease?renew=0")" = 200 ]
+		[ "$(curl -fsS "$url/v1/keys/lease")" = new ]
+		[ "$(ask -X DELETE "$url/v1/keys/absent?always=0")" = 404 ]
+		[ "$(ask -X PUT -d x "$url/v1/keys/@lock/x?reserved=0")" = \
+			"$(ask -X PUT -d x "$url/v1/keys/@lock/x")" ]
+	done
+}
+
+@test "parameters: a member tests for the mere presence of none that is a switch" {
+	# These have values, and their presence matters, too.
+	grep -rhoE --include='*.c' 'inbound_query\([^()]*\) [!=]= NULL' "$TOP/lib" | cut -d '"' -f 2 |
+		sort -u >names
+	run -1 grep -vxE 'at|by|former|if|in|kept|key|ttl|type|wait' names
+}
+
 @test "parameters: raftkit's programs and members send none that is ignored" {
 	local index
 	SAFE=1 cluster_start 3 -v "$STEADY"
