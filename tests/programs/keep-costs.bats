@@ -103,9 +103,50 @@ pages() { # KEY
 	[ "$(raft-dump -q -k orders --raw)" = newer ]
 }
 
+# Print the targets of COUNT reads, which SEED chooses. OWN is an entry of the client, and the
+# log ends soon after CUT.
+draw_reads() { # SEED COUNT OWN CUT
+	awk -v seed="$1" -v count="$2" -v own="$3" -v cut="$4" '
+	function one_of(words, list) { return list[1 + int(rand() * split(words, list, " "))] }
+	function maybe(chance, text) { return rand() < chance ? "&" text : "" }
+	function entry() { return rand() < 0.4 ? own : own - 3 + int(rand() * (cut - own + 14)) }
+	function selection() {
+		if (rand() < 0.15)
+			return maybe(0.5, "prefix=" one_of("shop/ shop/alice/ shop/bob/ zoo/ @"))
+		if (rand() < 0.1)
+			return "&key=" one_of("* */zebra shop/* @kept @*")
+		return "&key=shop/" one_of("* * * *o* *e* alice bob eve") "/" \
+			one_of("orders refunds returns ref* ret* *s *nd* * zzz*")
+	}
+	function range(from, kind) {
+		if (kind < 0.4)
+			return "&from=" from "&to=" from
+		if (kind < 0.6)
+			return "&from=" from "&to=" from + 1 + int(rand() * 3)
+		return maybe(0.7, "from=" (kind < 0.9 ? from : -from)) maybe(0.3, "to=" entry())
+	}
+	BEGIN {
+		srand(seed)
+		while (count-- > 0) {
+			both = selection() maybe(0.2, "limit=" one_of("1 2")) maybe(0.1, "all") \
+				maybe(0.1, "raw") maybe(0.1, "gone") maybe(0.1, "by=*") \
+				maybe(0.1, "type=" one_of("all delete data,delete"))
+			if (rand() < 0.1)
+				print "/v1/keys?level=leader" both maybe(0.2, "before=" entry())
+			else if (rand() < 0.05)
+				print "/v1/log/" entry()
+			else
+				print "/v1/log?keys" both range(entry(), rand()) \
+					maybe(0.2, "kept=" one_of("0 " own " " cut)) \
+					maybe(0.1, "unprotected") maybe(0.1, "since=2020-01-01T00:00:00Z")
+		}
+	}'
+}
+
 # Print what alice gets for many reads, in a cluster where bob has these keys and data.
+# $seed chooses most of the reads.
 answers_beside() { # KEY KEY DATA
-	local own pattern range index
+	local own pattern range
 	SAFE=1 cluster_start 1 "$KEEP"
 	raft-cert client -q --scope=read --keys='shop/alice/*' "$RAFT_TLS" alice >/dev/null
 	raft-append --print=none -k "$1" "$3" "$3"
@@ -126,15 +167,21 @@ answers_beside() { # KEY KEY DATA
 			ask -k "$pattern" $range | sed 's/ @kept .*/ @kept/' # A copy has a time.
 		done
 	done
-	for index in $(seq $((own - 2)) $((cut + 8))); do
-		curl -sS -o /dev/null -w "$index: %{http_code}\n" --cacert "$RAFT_TLS/ca.pem" \
-			--cert "$RAFT_TLS/alice/cert.pem" --key "$RAFT_TLS/alice/key.pem" \
-			"https://${RAFT_ENDPOINTS#*://}/v1/log/$index"
-	done
+	{
+		seq -f /v1/log/%.0f $((own - 2)) $((cut + 8))
+		echo "/v1/log?from=$own&to=$own&key=shop/*/refunds"
+		draw_reads "$seed" 2000 "$own" "$cut"
+	} | sed "s|^|url = https://${RAFT_ENDPOINTS#*://}|" >urls
+	# Times and the names of sessions differ.
+	curl -gsS -K urls -w '%{url}: %{http_code} %header{raft-first}\n' --cacert "$RAFT_TLS/ca.pem" \
+		--cert "$RAFT_TLS/alice/cert.pem" --key "$RAFT_TLS/alice/key.pem" |
+		sed -E 's/[0-9]{4}-[0-9-]{5}T[0-9:.]{12}Z|\b[0-9]{13}\b|\b[0-9a-f]{16}\b//g'
 	raft-cluster kill all
 }
 
 @test "kept costs: a client's answers do not depend on the keys that it may not read" {
+	local seed=${SEED:-$RANDOM}
+	echo "SEED=$seed"
 	(RAFT_CLUSTER_DIR+=1 && answers_beside shop/bob/refunds shop/bob/orders 100) >first
 	(RAFT_CLUSTER_DIR+=2 && answers_beside shop/eve/returns zoo/zebra 'other data') >second
 	grep -q 'shop/alice/orders 2' first
