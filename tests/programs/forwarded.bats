@@ -101,7 +101,7 @@ ask_as() { # DIR CURL-OPTION...
 		400 PUT /v1/keys/KEY?ttl=10s?
 		400 POST /v1/keys?if=KEY
 		405 PUT /v1/log
-		200 DELETE /v1/members/77?dry_run=1
+		400 DELETE /v1/members/77?dry-run=1
 	EOF
 	[ "$count" -eq 39 ]
 	entries_of l >by_leader

@@ -142,6 +142,66 @@ looked_up() {
 	[ "$(raft-dump --latest -k k --raw)" = old ]
 }
 
+# Print the method, the path and the body of a valid request for each route with a dry run.
+changes() { # INDEX
+	cat <<-EOF
+		POST forget {"erase":[$1]}
+		POST forget {"before_index":$1,"force":true,"count_from":1}
+		POST leader/transfer {"to":2}
+		POST members {"id":9,"url":"127.0.0.1:9","role":"learner"}
+		PUT members $(curl -fsS "$(url_of 1)/v1/members" | jq -c '{members: .addresses}')
+		PUT members/2 {"role":"voter"}
+		DELETE members/3 {}
+	EOF
+}
+
+@test "parameters: a route with a dry run refuses unknown parameters and fields" {
+	local id url method path body wrong index commit
+	WITNESSED=1 cluster_start 3 "$STEADY"
+	lead_by 1
+	index=$(raft-append precious)
+	commit=$(raft-append last)
+	changes "$index" >requests
+	for id in 1 2 3; do
+		while read -r method path body; do
+			echo "member $id: $method $path $body"
+			url=$(url_of "$id")/v1/$path
+			for wrong in dry-run=1 dryRun=All 'dry_run=0&dry_run=1'; do
+				[[ $(ask -X "$method" -d "$body" "$url?$wrong") == '400 dry'* ]]
+				holds '.detail | contains("parameter: dry")' <answer
+			done
+			for wrong in "$(jq -c '.dry_run = true' <<<"$body")" "$(jq -c '.t = 1' <<<"$body")" \
+				'["dry_run"]' dry_run=1; do
+				[ "$(ask -X "$method" -d "$wrong" "$url")" = 400 ]
+				holds '.detail | startswith("body: ")' <answer
+			done
+			repeat_after 22 curl -fsS -o answer -X "$method" -d "$body" "$url?dry_run=1"
+			holds .dry_run <answer
+		done <requests
+	done
+	[ "$(raft-dump -i "$index" --raw)" = precious ]
+	[ "$(raft-append next)" -eq $((commit + 1)) ]
+}
+
+@test "parameters: the other routes that write refuse a dry run, and ignore the rest" {
+	local id path method index
+	WITNESSED=1 cluster_start 3 "$STEADY"
+	lead_by 1
+	index=$(raft-append -k x old)
+	python3 "$TOP/tests/tools/routes.py" |
+		awk '$1 != "GET" && $2 !~ /query|members|forget|transfer/' | sed 's/{.*}/x/' >writes
+	[ "$(wc -l <writes)" -gt 20 ]
+	for id in 1 2 3; do
+		while read -r method path; do
+			echo "member $id: $method $path"
+			[ "$(ask -X "$method" -d new "$(url_of "$id")$path?dry_run")" = 400 ]
+			holds '.detail | endswith("has no dry run")' <answer
+		done <writes
+	done
+	[ "$(raft-append next)" -eq $((index + 1)) ]
+	[ "$(ask -d new "$(url_of 2)/v1/keys/x?dry_run=0&other")" = '200 other' ]
+}
+
 @test "parameters: a switch is off with 0, and on with any other value or none" {
 	local url name target value tag
 	WITNESSED=1 cluster_start 3 "$STEADY"

@@ -126,6 +126,13 @@ inbound_query(const struct inbound_request *r, const char *name)
 	return NULL;
 }
 
+const char *
+inbound_ignored(const struct inbound_request *r)
+{
+	(void)r;
+	return NULL;
+}
+
 void
 inbound_forget_ignored(struct inbound_request *r)
 {
