@@ -13,13 +13,17 @@ FUZZ_DIR=$(mktemp -d "${TMPDIR:-/dev/shm}/fuzz-$name.XXXXXX")
 export FUZZ_DIR
 trap 'rm -rf "$FUZZ_DIR"' EXIT
 mkdir "$FUZZ_DIR/new"
+cp "$here/words.dict" "$FUZZ_DIR/dict"
+case $name in
+head | inbound | node) python3 "$here/../../tools/routes.py" --dictionary >>"$FUZZ_DIR/dict" ;;
+esac
 
 all=0
 for tree in $FUZZ_TREES; do
 	rc=0
 	"$tree/fuzz/fuzz_$name" -seed="$SEED" -max_total_time="$seconds" \
 		-max_len=4096 -timeout=10 -rss_limit_mb=1024 \
-		-print_final_stats=1 -verbosity=0 -dict="$here/words.dict" \
+		-print_final_stats=1 -verbosity=0 -dict="$FUZZ_DIR/dict" \
 		-artifact_prefix="$tree/fuzz/" "$FUZZ_DIR/new" \
 		"$here/corpus/$name" >"$FUZZ_DIR/log" 2>&1 || rc=$?
 	executions=$(sed -n 's/^stat::number_of_executed_units: *//p' \

@@ -41,7 +41,7 @@ $B/fuzz/fuzz_inbound $B/fuzz/replay_inbound: OUR_LDFLAGS += -Wl,--wrap=clock_wal
 
 # All of them for TIME seconds; SEED= repeats.
 fuzz:
-	@sh tests/tools/deps.sh build proof
+	@sh tests/tools/deps.sh build test proof
 	@for kind in $(FUZZ_KINDS); do \
 		$(MAKE) --no-print-directory CC=clang-14 SANITIZE=$$kind \
 			fuzz-now || exit; \
