@@ -9,10 +9,10 @@ SEED ?= 1
 some = $(if $(SOME),$(shell sh tests/tools/sample.sh $(SEED) $(SOME) $1),$1)
 
 # All but whole clusters, which the simulator has in this tree, installed programs,
-# and what check-library runs.
+# and what check-library and check-sweep run.
 SANITIZED = $(UNIT_BIN) $(SCENARIOS) \
 	$(filter-out tests/programs/cluster-% tests/programs/operations% %/rows.bats \
-		%/python-pip.bats tests/programs/library/%,$(BATS))
+		%/sweep.bats %/python-pip.bats tests/programs/library/%,$(BATS))
 
 check-sanitize: sanitize
 	@$(MAKE) --no-print-directory $(SANITIZED_KIND) check-sanitize-now
@@ -30,6 +30,15 @@ sanitize-now check-sanitize-now: all $(TOOL_BIN) $B/tests/sim-run \
 check-sanitize-now:
 	@echo '# SEED=$(SEED)'
 	@$(RUN_TESTS) --jobs $(JOBS) $(SANITIZED)
+
+# Wrong values for all routes: a sample, which SEED= chooses, or with WHOLE=1 all.
+check-sweep:
+	@sh tests/tools/deps.sh build test proof
+	@$(MAKE) --no-print-directory $(SANITIZED_KIND) check-sweep-now
+
+check-sweep-now: all
+	@echo '# SEED=$(SEED)'
+	@SEED=$(SEED) $(RUN_TESTS) --jobs $(JOBS) tests/programs/sweep.bats
 
 # The memory sanitizer over the unit tests of core, store and codec that use no library
 # (what those write, it does not see); memcheck of valgrind over those that do. SOME=
@@ -81,4 +90,5 @@ check-threads-now: all $(THREAD_BIN) $(PRELOADED) $B/tests/client-use
 		rc=$$?; grep -rh '' $(RACES); rmdir $(RACES) && exit $$rc
 
 .PHONY: check-sanitize sanitize sanitize-now check-sanitize-now check-memory \
-	check-memory-now check-memcheck-now check-threads check-threads-now
+	check-memory-now check-memcheck-now check-threads check-threads-now \
+	check-sweep check-sweep-now
