@@ -36,9 +36,9 @@ matches() { # SELECTOR REGEX
 }
 
 # Write a record as one of the programs would; raft-append refuses their keys.
-put() { # KEY DATA
+put() { # KEY DATA [TTL]
 	curl -sSf -X PUT --data-raw "$2" \
-		"$(url_of 1)/v1/keys/$(jq -rn --arg key "$1" '$key | @uri')?reserved=1"
+		"$(url_of 1)/v1/keys/$(jq -rn --arg key "$1" '$key | @uri')?reserved=1${3:+&ttl=$3}"
 }
 
 screen() { # WIDTH light|dark
@@ -99,7 +99,7 @@ late=2020-01-02T04:00:00.000Z"
 	wait_for shows '#to-do' 'Job report has a record from the future'
 	is_true 'here && scrollY > 0 && getSelection().toString().startsWith("export RAFT_")'
 	in_page 'getSelection().empty()'
-	put @once/@running/report 'web2 7'
+	put @once/@running/report 'web2 7' 1h
 	put @once/report "began web2 try=1 since=2020-01-01T03:00:00.000Z \
 late=2020-01-01T10:00:00.000Z forced=2020-01-01T09:00:00.000Z"
 	wait_for shows '#to-do' 'web2 has been running it since 2020-01-01 09:00.'
