@@ -20,12 +20,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: a, name: sync}
             exp_annotations:
-              summary: Job sync of cluster a has failed, is overdue, or hangs.
+              summary: Job sync of cluster a has failed, is overdue, hangs, or has an unreadable record.
               description: >-
                 Run raft-status --work: it shows the host, the time and the exit status.
                 The job's output is in cron's mail or the journal of that host. Correct
-                the cause, then run the job with raft-once --force. Delete a job that is
-                no longer needed with raft-once --remove.
+                the cause, then run the job with raft-once --force, which also repeats a
+                run that has succeeded. Delete a job that is no longer needed with
+                raft-once --remove; a further call would run it anew.
 
   - name: a job has not run
     interval: 1m
