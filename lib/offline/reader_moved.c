@@ -43,8 +43,19 @@ has_suffix(const char *path, const char *suffix)
 	return dot != NULL && strcmp(dot, suffix) == 0;
 }
 
+static bool
+has_zero_at(int fd, uint64_t offset)
+{
+	struct rk_error ignored;
+	size_t got;
+	char byte;
+
+	return !file_read_at(fd, &byte, 1, offset, &got, &ignored) &&
+	       got == 1 && byte == '\0';
+}
+
 /* Whether the file `path` begins with zeros in place of lines that the member
- * of `home` has forgotten. */
+ * of `home` has forgotten, and of no others. */
 static bool
 is_freed(const char *path, struct source *home)
 {
@@ -53,20 +64,18 @@ is_freed(const char *path, struct source *home)
 	const struct part *part = NULL;
 	struct rk_error ignored;
 	bool is_hole;
-	size_t got;
-	char first;
 	int fd;
 
 	if (!(has_suffix(path, ".ndjson") || has_suffix(path, ".data")) ||
 	    file_open(path, FILE_READ, &fd, &ignored))
 		return false;
-	is_hole = !file_read_at(fd, &first, 1, 0, &got, &ignored) && got == 1 &&
-		  first == '\0' && !source_find_snapshot(home, &ignored) &&
+	is_hole = has_zero_at(fd, 0) && !source_find_snapshot(home, &ignored) &&
 		  begin->offset > 0;
 	if (is_hole && !history_files_open(home->path, begin, UINT64_MAX,
 					   FILE_READ, &parts, &ignored))
 		part = reader_find_part(&parts, fd);
-	if (part != NULL && part->from >= begin->offset)
+	if (part != NULL && (part->from >= begin->offset ||
+			     has_zero_at(fd, begin->offset - part->from)))
 		is_hole = false;
 	parts_close(&parts);
 	file_close(fd);

@@ -33,11 +33,11 @@ group_state_advise_removal(const struct group_state *g, const char *before,
 {
 	char word[RK_KEY_BYTES + 3];
 
-	return error_hint(
-		err,
-		"%sto start over at the first entry that is kept, and "
-		"repeat finished jobs: raft-each --remove -g %s",
-		before, rk_shell_word(g->name, word, sizeof word));
+	return error_hint(err,
+			  "%sto start over at the first entry that is kept, "
+			  "drop the jobs of --waiting, and repeat finished "
+			  "jobs: raft-each --remove -g %s",
+			  before, rk_shell_word(g->name, word, sizeof word));
 }
 
 enum rk_code

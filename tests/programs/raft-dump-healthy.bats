@@ -174,12 +174,22 @@ cut_and_free() { # INDEX
 	run -9 raft-dump "$file"
 }
 
-@test "healthy dump: an empty history file has no entries, unless a snapshot needs them" {
+@test "healthy dump: zeros that reach beyond the forgotten entries are damage" {
+	cluster_start 1
+	append 10
+	forget --before=5
+	wait_for compgen -G "$dir/history/*.ndjson"
+	raft-cluster down
+	dd if=/dev/zero of="$(compgen -G "$dir/history/*.ndjson")" bs=4096 count=20 conv=notrunc status=none
+	run -9 raft-dump "$dir"/history/*.ndjson
+}
+
+@test "healthy dump: an empty history file gives 3, and 9 if a snapshot needs its entries" {
 	cluster_start 1
 	raft-append x
 	raft-cluster kill all
 	: >"$dir/machine/history.ndjson" # As at the start of a member.
-	prints_nothing raft-dump --raw "$dir/machine/history.ndjson"
+	run -3 raft-dump "$dir/machine/history.ndjson"
 	raft-cluster restart 1
 	raft-snapshot save -q -o b.snap
 	raft-cluster down

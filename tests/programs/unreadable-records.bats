@@ -241,6 +241,15 @@ tries_scene() { # HOW
 	with_each_damage tries_scene
 }
 
+@test "unreadable: the advice for a position says how to save the jobs that a removal drops" {
+	postpone
+	spoil erased @each/g
+	run -125 each --drain -- true
+	[[ $output == *'drop the jobs of --waiting'* ]]
+	raft-status --work -J | holds '.problems[0].advice[0].purpose | contains("removal drops")'
+	eval "$(raft-status --work -J | jq -r '.problems[0].advice[0].command')" | holds '.data == "bad"'
+}
+
 waiting_scene() { # HOW
 	postpone
 	spoil "$1" "@each-retry/g/$job"
