@@ -156,6 +156,15 @@ argument_of() { # N
 	shows '#jobs' "$shown"
 	shows '#jobs' '\u202e\u00a0'
 	shows '#jobs' "failed, status 1 $tag"
+	# A date fits on one line, even in the narrowest column that can have one.
+	is_true '[...document.querySelectorAll("#jobs td:nth-child(4), #locks td:nth-child(4), .brief td:first-child")].every(td => {
+		const [text, range] = [td.textContent, document.createRange()];
+		td.textContent = "2027-12-28";
+		range.selectNodeContents(td);
+		const lines = range.getClientRects().length;
+		td.textContent = text;
+		return lines === 1;
+	})'
 	shows '#queues' "${shown//\//}"
 	shows '#locks' " $tag 12"
 	shows '#locks' 'reboot web3 held until back'
