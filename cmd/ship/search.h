@@ -58,9 +58,9 @@ void search_anew(struct search *s);
  * time. Returns whether it was called. */
 bool search_if_before(struct search *s, int64_t changed_ns);
 
-/* Print a note about `path`, unless something was said about it. */
-void search_note_once(struct search *s, const char *path, const char *format,
-		      ...) __attribute__((format(printf, 3, 4)));
+/* Say that `path` is taken for a copy, unless something was said about it. */
+void search_warn_of_copy(struct search *s, const char *path,
+			 const char *original);
 
 /* Remove the logs that have ended, or have turned out to be none. */
 void search_prune(struct search *s);

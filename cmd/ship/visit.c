@@ -75,10 +75,7 @@ ask(void *search, const char *log, const struct file *f, struct role *role)
 	inquiry_ask(s->all, &q, &a);
 	is_own = a.role.log != NULL && strcmp(a.role.log, log) == 0;
 	if (is_own && a.role.reason == REASON_SAME_LINES)
-		search_note_once(s, f->path,
-				 "%s is taken for a copy of %s, as it has the "
-				 "same lines",
-				 f->path, a.role.original);
+		search_warn_of_copy(s, f->path, a.role.original);
 	*role = a.role;
 	role->log = role->original = NULL;
 	return is_own;
@@ -90,12 +87,22 @@ search_since(void *search, int64_t changed_ns)
 	return search_if_before(search, changed_ns);
 }
 
+static bool
+is_foreign(void *search, const char *log, const struct file *f)
+{
+	const struct search *const s = search;
+	const struct log_file *const known =
+		logs_owner(s->all, &f->stamp, f->path);
+
+	return known != NULL && strcmp(known->log->path, log) != 0;
+}
+
 void
 visit_init(struct search *s)
 {
 	if (s->all->shipping->has_many)
 		s->all->shipping->others =
-			(struct match_others){ask, search_since, s};
+			(struct match_others){ask, search_since, is_foreign, s};
 }
 
 /* Whether a log without a state has been compressed or removed since the search

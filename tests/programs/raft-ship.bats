@@ -53,12 +53,63 @@ load ship
 	ship
 	echo lost >>app.log
 	rotate
-	xz app.log.1
+	pack_unreadably app.log.1
 	echo 2 >app.log
 	run -3 ship
-	[[ $output == *'lines may be missing'*app.log.1.xz*delaycompress* ]]
+	[[ $output == *'lines may be missing'*app.log.1.lzma*delaycompress* ]]
 	ship
 	has_shipped '1 2'
+}
+
+@test "raft-ship: it reads gzip, xz and bzip2, also of several streams, but not in a first run" {
+	local packer n=0
+	for packer in gzip:gz xz:xz bzip2:bz2; do
+		echo old | "${packer%:*}" >"app.log.9.${packer#*:}"
+	done
+	touch app.log
+	next_moment
+	ship_silently
+	for packer in gzip:gz xz:xz bzip2:bz2; do
+		seq $((n + 1)) $((n + 10)) >>app.log
+		ship_silently
+		next_moment
+		{
+			"${packer%:*}" <app.log
+			"${packer%:*}" </dev/null
+			seq $((n + 11)) $((n + 40000)) | "${packer%:*}"
+			head -c 8 /dev/zero
+		} >"app.log.1.${packer#*:}"
+		n=$((n + 40000))
+		rm app.log
+		touch app.log
+		ship_silently
+	done
+	raft-dump -k app --raw | cmp - <(seq "$n")
+}
+
+@test "raft-ship: an unfinished archive waits, and a damaged one is named once" {
+	local packer archive
+	for packer in gzip:gz xz:xz bzip2:bz2; do
+		cd "$(mktemp -d -p "$BATS_TEST_TMPDIR")"
+		archive=app.log.1.${packer#*:}
+		touch app.log
+		ship_silently
+		next_moment
+		seq 1000 | "${packer%:*}" >whole
+		head -c -5 whole >"$archive"
+		ship_silently
+		has_shipped ''
+		run -3 skewed 1 raft-ship -k app --state=state app.log
+		[[ $output == *"lines may be missing: "*"/$archive: it cannot be decompressed" ]]
+		ship_silently
+		next_moment
+		archive=app.log.2.${packer#*:}
+		cp whole "$archive"
+		printf XXXX | dd of="$archive" bs=1 seek=200 conv=notrunc status=none
+		run -3 skewed 1 raft-ship -k app --state=state app.log
+		[[ $output == *"/$archive: it cannot be decompressed" ]]
+		has_shipped ''
+	done
 }
 
 @test "raft-ship: it keeps no state of files that are gone" {
@@ -254,11 +305,12 @@ load ship
 }
 
 @test "raft-ship: an old file that is copied or unpacked is reported, and not shipped" {
-	echo old | xz >app.log.2.xz
+	echo old >app.log.2
+	pack_unreadably app.log.2
 	echo 1 >app.log.1
 	echo 2 >app.log
 	ship
-	unxz app.log.2.xz
+	unlzma app.log.2.lzma
 	cp app.log.1 app.log.20270101
 	run -3 ship
 	[[ $output == *'app.log.2 is not shipped'*'app.log.20270101 is not shipped'* ]]

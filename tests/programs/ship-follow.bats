@@ -85,7 +85,7 @@ holds_deleted_file() {
 	mkdir old
 	echo "$n" >app.log
 	follow
-	for way in 'mv app.log old/1' 'rm app.log' 'xz <app.log >app.log.1.xz; rm app.log' \
+	for way in 'mv app.log old/1' 'rm app.log' 'lzma <app.log >app.log.1.lzma; rm app.log' \
 		'gzip <app.log >app.log.2.gz; rm app.log'; do
 		wait_for has_shipped "$(seq -s ' ' "$n")"
 		kill -STOP "$follower"
@@ -113,14 +113,14 @@ pause_after_rotation() {
 	holds_file "app.log.$((n - 1))"
 }
 
-@test "raft-ship -f: xz of a rotated file that it still holds is no gap" {
+@test "raft-ship -f: an unreadable archive of a rotated file that it still holds is no gap" {
 	local n=1
 	echo 1 >app.log
 	follow
 	wait_for has_shipped 1
 	wait_for pause_after_rotation
 	echo late >>"app.log.$((n - 1))"
-	xz "app.log.$((n - 1))"
+	pack_unreadably "app.log.$((n - 1))"
 	kill -CONT "$follower"
 	wait_for has_shipped "$(seq -s ' ' "$n") late"
 	stop_following
@@ -272,13 +272,13 @@ lose_reply() {
 	many '*.log'
 	echo 2 >>app.log
 	mv app.log app.log.1
-	xz app.log.1
+	pack_unreadably app.log.1
 	ln -s 0m skew
 	SKEWED_MONOTONIC=yes skewed "$PWD/skew" follow_as_service --many -k host --state=state '*.log'
 	wait_for cannot_ship 1
 	grep 'lines may be missing' said
 
-	rm app.log.1.xz
+	rm app.log.1.lzma
 	ln -sfn 90m skew
 	for line in 3 4; do
 		echo $line >$line.log

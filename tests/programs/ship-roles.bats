@@ -108,31 +108,47 @@ first_run() { # [PATTERN]
 	wait_for log_has log/web 'a b'
 }
 
-@test "roles: an archive that is no readable text begins no log, and raises no alarm" {
+@test "roles: an archive that is no readable text begins no log, and is named once" {
 	first_run 'log/**/*'
 	seq 2000 >lines
 	xz <lines >log/eipp.log.xz
 	tar -czf log/backup.tar.gz lines
 	echo PK >log/report.zip
+	run -0 many -q 'log/**/*'
+	[[ $output == *'report.zip is not shipped'*'backup.tar.gz is not shipped'* && $output != *eipp* ]]
 	quietly 'log/**/*'
 	[ "$(entry_count)" = 0 ]
 	run -0 many -v 'log/**/*'
-	[[ $output == *'eipp.log.xz: it is no text that can be read; not shipped'* ]]
+	[[ $output == *"eipp.log.xz: it is apt's list of packages; not shipped"* ]]
 }
 
 @test "roles: a file that is compressed into another directory keeps its log and its rest" {
 	mkdir log/archive
-	seq 25 >log/day1.log
+	seq 2000 >log/day1.log
 	echo short >log/day2.log
 	first_run
-	echo 26 >>log/day1.log
+	echo 2001 >>log/day1.log
 	gzip log/day?.log
 	mv log/day1.log.gz log/archive/2027-01-01.log.gz
 	mv log/day2.log.gz log/archive
 	quietly
 	quietly
-	log_has log/day1.log "$(seq -s ' ' 26)"
-	[ "$(entry_count)" = 27 ]
+	log_has log/day1.log "$(seq -s ' ' 2001)"
+	[ "$(entry_count)" = 2002 ]
+}
+
+@test "roles: a short file that has grown and was compressed elsewhere is repeated, without an alarm" {
+	mkdir log/archive
+	seq 25 >log/day1.log
+	echo other >log/day2.log
+	first_run
+	echo 26 >>log/day1.log
+	gzip log/day1.log
+	mv log/day1.log.gz log/archive/2027-01-01.log.gz
+	rm log/day2.log
+	run -3 many "$PATTERN"
+	[[ $output == *'missing: '*/day2.log* && $output != *day1* ]]
+	log_has log/archive/2027-01-01.log "$(seq -s ' ' 26)"
 }
 
 @test "roles: a renamed directory and a hard link repeat nothing" {
@@ -156,7 +172,7 @@ first_run() { # [PATTERN]
 @test "roles: a file that comes back after its log has ended is shipped only from where it was" {
 	mkdir log/{a,b}
 	seq 2 >log/a/plain.log
-	seq -f '12:00:0%g' 2 >log/a/packed.log
+	seq 2000 >log/a/packed.log
 	first_run
 	mv log/a away
 	quietly
@@ -164,27 +180,28 @@ first_run() { # [PATTERN]
 	echo 3 | tee -a away/*.log
 	gzip <away/packed.log >log/b/packed.log.gz
 	mv away/plain.log log/b
-	quietly
+	run -0 many "$PATTERN"
+	[[ $output == *'/packed.log.gz is taken for a copy'* ]]
 	quietly
 	log_has log/b/plain.log 3
 	log_has log/b/packed.log 3
-	[ "$(entry_count)" = 6 ]
+	[ "$(entry_count)" = 2004 ]
 }
 
 @test "roles: a compressed copy is not shipped, neither at once nor when it has settled" {
-	seq 25 >log/b.log
+	seq 2000 >log/b.log
 	first_run
 	gzip <log/b.log >log/b-bak.log.gz
 	gzip <log/b.log >log/other.log.gz
 	next_moment
-	echo 26 >>log/b.log
+	echo 2001 >>log/b.log
 	quietly
 	ln -s 1 days
-	run -0 skewed "$PWD/days" raft-ship --many -k host --state=state "$PATTERN"
+	run -0 skewed "$PWD/days" raft-ship -q --many -k host --state=state "$PATTERN"
 	[[ $output == *"/other.log.gz is taken for a copy of $PWD/log/b.log, as it has the same lines" ]]
-	[ "${#lines[@]}" -eq 1 ]
+	[[ ${#lines[@]} == 2 && $output == *'/b-bak.log.gz is taken for a copy'* ]]
 	quietly
-	[ "$(entry_count)" = 26 ]
+	[ "$(entry_count)" = 2001 ]
 }
 
 @test "roles: the logs of jobs that write the same lines are all shipped" {

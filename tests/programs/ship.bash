@@ -50,6 +50,11 @@ copytruncate() { # [COPY]
 	: >app.log
 }
 
+# Replace FILE by FILE.lzma, whose format raft-ship does not read.
+pack_unreadably() { # FILE
+	xz --format=lzma "$1"
+}
+
 many() { # [ARG...]
 	raft-ship --many -k host --state=state "$@"
 }

@@ -7,7 +7,7 @@ set -eu
 arch=$1 dir=$2
 # shellcheck disable=SC1091 # The system's.
 . /etc/os-release
-packages=libc6-dev,libcurl4-gnutls-dev,libjansson-dev,libgnutls28-dev,libzstd-dev,zlib1g-dev,libcmocka-dev
+packages=libc6-dev,libcurl4-gnutls-dev,libjansson-dev,libgnutls28-dev,libzstd-dev,zlib1g-dev,liblzma-dev,libbz2-dev,libcmocka-dev
 # shellcheck disable=SC2016 # For apt-get.
 mirror=$(apt-get indextargets --format '$(REPO_URI)' \
 	'Label: Debian' "Codename: $VERSION_CODENAME" | head -n 1)

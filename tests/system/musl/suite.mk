@@ -3,7 +3,7 @@
 # Nothing is run: Debian has libcurl, GnuTLS and jansson only for glibc.
 MUSL = build/musl
 MUSL_HEADERS = linux asm asm-generic curl gnutls jansson.h jansson_config.h \
-	zstd.h zstd_errors.h zlib.h zconf.h
+	zstd.h zstd_errors.h zlib.h zconf.h lzma.h lzma bzlib.h
 
 check-musl:
 	@sh tests/tools/deps.sh build musl
@@ -21,7 +21,7 @@ $(MUSL)/root:
 		[ -e $$path ] || path=/usr/include/$$name; \
 		ln -s $$path $@.new || exit; \
 	done
-	@for name in curl gnutls jansson zstd z; do \
+	@for name in curl gnutls jansson zstd z lzma bz2; do \
 		ln -s "$$($(CC) -print-file-name=lib$$name.so)" $@.new || exit; \
 	done
 	@mv $@.new $@

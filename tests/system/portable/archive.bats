@@ -93,8 +93,12 @@ teardown_file() {
 
 @test "portable: clients append, ship and read with a certificate" {
 	client 'raft-append -k lines one; echo two >log; raft-ship --state=state -k lines log'
+	sleep 0.02 # The times of files advance in steps.
+	echo three | xz >"$ROOT$WORK/log.2.xz"
+	echo four | bzip2 >"$ROOT$WORK/log.1.bz2"
+	client 'raft-ship --state=state -k lines log'
 	run -0 client 'raft-dump --raw -k lines'
-	[ "$output" = $'one\ntwo' ]
+	[ "$output" = $'one\ntwo\nthree\nfour' ]
 }
 
 @test "portable: the commands of raft-lock, raft-once and raft-each see nothing of the libraries" {

@@ -46,7 +46,7 @@ load ../../programs/ship
 	log_has app-2027-01-04.log 1
 }
 
-@test "ship-many: a daily file that 0.8.0 has skipped goes on, and its olddir is not repeated" {
+@test "ship-many: a daily file that 0.8.0 has skipped goes on, and its olddir is named once" {
 	local n
 	find_both 316a2708
 	mkdir -p log/old
@@ -64,8 +64,11 @@ load ../../programs/ship
 	next_moment
 	echo 7 >log/web.log
 	echo 2 >>log/app-2027-01-04.log
-	run -0 many 'log/**/*.log'
-	[ -z "$output" ]
+	# As if the last run of 0.8.0 had come minutes after the rotations.
+	touch -d '+2 minutes' state/.roster*
+	run -3 many 'log/**/*.log'
+	[[ $output == *'web.log-20270101.gz is not shipped: it is old'* ]]
+	prints_nothing many 'log/**/*.log'
 	log_has log/app.log '1 2'
 	log_has log/web.log '1 2 3 4 5 6 7'
 	[ "$(entry_count)" = 9 ]
@@ -85,4 +88,37 @@ load ../../programs/ship
 		run -0 many -q '*.log'
 		[ -z "$output" ]
 	done
+}
+
+@test "ship-many: the states of 0.9.0 go on beside archives that it could not read, and the reverse" {
+	local packer n
+	find_both d9f18caf
+	mkdir -p {xz,bzip2}/old
+	echo ancient | xz >xz/app.log-0.xz
+	echo ancient | bzip2 >bzip2/app.log-0.bz2
+	touch {xz,bzip2}/{app,moved}.log
+	next_moment
+	PATH=$OLD:$PATH many '**/*.log'
+	next_moment
+	# Each round writes a line to three logs, and rotates with delaycompress.
+	for n in {1..9}; do
+		for packer in xz bzip2; do
+			echo "$n" | tee -a "$packer/"{app.log,"day-$n.log",moved.log} >/dev/null
+			[ "$n" = 1 ] || "$packer" "$packer/"{"app.log-$((n - 1))","day-$((n - 1)).log"}
+			[ "$n" = 1 ] || "$packer" "$packer/old/moved.log.$((n - 1))"
+			mv "$packer/app.log" "$packer/app.log-$n"
+			mv "$packer/moved.log" "$packer/old/moved.log.$n"
+			touch "$packer/"{app,moved}.log
+		done
+		next_moment
+		case $n in
+		[1-5] | 8) PATH=$OLD:$PATH many '**/*.log' || [ $? = 3 ] ;;
+		*) prints_nothing many -q '**/*.log' ;;
+		esac
+	done
+	for packer in xz bzip2; do
+		log_has "$packer/app.log" "$(seq -s ' ' 9)"
+		log_has "$packer/moved.log" "$(seq -s ' ' 9)"
+	done
+	[ "$(entry_count)" = 54 ]
 }

@@ -71,7 +71,7 @@ bad() {
 		bad '#include <jansson' "$files" '^lib/(base/json|(wire|status)/codec)'
 		bad '#include <sys/epoll' "$(git ls-files 'lib/*.[ch]')" '^lib/base/poller'
 		bad '#include <curl' "$files" '^lib/wire/lazy_curl\.h:'
-		bad '#include <zstd' "$files" '^(lib/(wire/compress|offline/unpack)|cmd/(ship/logfile|snapshot/output))\.c:'
+		bad '#include <zstd' "$files" '^(lib/(wire/compress|offline/unpack)|cmd/(ship/decoder|snapshot/output))\.c:'
 		bad '#include "wire/lazy_curl' "$files" '^lib/wire/outbound'
 		bad '#include "tls/lazy_gnutls' "$files" '^lib/tls/'
 		# The load of raft-bench has connections of its own.
