@@ -58,6 +58,52 @@ all_lines() {
 	[ "$(entry_count)" = 12 ]
 }
 
+@test "loss: a job that replaces its archive by one with the same lines is shipped each time" {
+	begin
+	for _ in 1 2 3; do
+		echo 1 >log/moved.log
+		gzip -f log/moved.log
+		echo 2 | gzip >log/overwritten.log.gz
+		quietly
+	done
+	[ "$(all_lines)" = '1 1 1 2 2 2' ]
+}
+
+@test "loss: a first run skips archives whose times are in the future" {
+	mkdir log
+	echo 1 | gzip >log/app.log.1.gz
+	echo 2 | gzip >log/gone.log.1.gz
+	touch -d '1 hour' log/*
+	echo 3 >log/app.log
+	next_moment
+	quietly
+	quietly
+	[ "$(all_lines)" = 3 ]
+}
+
+@test "loss: without --many, an old file that is restored beside a skipped one is only named" {
+	echo 1 | gzip >app.log.2.gz
+	echo 2 >app.log
+	next_moment
+	ship_silently
+	echo 3 >app.log.5
+	touch -d '9 days ago' app.log.5
+	run -3 ship
+	has_shipped 2
+}
+
+@test "loss: without --many, a short log that comes back as a copy is not repeated" {
+	echo 1 >app.log
+	ship_silently
+	mkdir away
+	mv app.log away
+	run -3 ship
+	next_moment
+	cat away/app.log - <<<2 >app.log
+	ship_silently
+	has_shipped '1 2'
+}
+
 @test "loss: a day that is compressed with xz or bzip2 before any run is shipped" {
 	begin
 	echo 1 >log/day1.log
