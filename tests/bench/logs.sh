@@ -53,6 +53,13 @@ logs_ask() { # NAME LINES COMMAND [ARG...]
 	[ "$(wc -l <"$work/output")" -eq "$count" ]
 }
 
+# A time that no entry has.
+logs_moment() {
+	sleep 0.01
+	date -u +%FT%T.%3NZ
+	sleep 0.01
+}
+
 # A restart, and its scrub. raft-lock fails if it loses the lock meanwhile.
 logs_restart() {
 	raft-cluster kill 1
@@ -119,7 +126,12 @@ logs_kept() { # TIMES COUNT
 	old-*) PATH=$OLD:$PATH ;;
 	esac
 	logs_input
-	log_lines "$2" | raft-append -k orders -t 60s --print=none
+	log_lines "$2" >"$work/orders"
+	head -n $(($2 / 2)) "$work/orders" | raft-append -k orders -t 60s --print=none
+	since=$(logs_moment)
+	sed -n "$(($2 / 2 + 1)),$(($2 * 51 / 100))p" "$work/orders" | raft-append -k orders --print=none
+	until=$(logs_moment)
+	tail -n +$(($2 * 51 / 100 + 1)) "$work/orders" | raft-append -k orders -t 60s --print=none
 	middle=$(($(applied "$(url_of 1)") / 2))
 	cut=$(raft-append -k logs/cut here)
 	seq 50 | raft-append -k "$quiet_log" --print=none
@@ -138,8 +150,13 @@ logs_kept() { # TIMES COUNT
 	logs_ask sparse $((50 * $1)) raft-dump -q -k "$sparse_log" --raw
 	logs_ask single 1 raft-dump -i "$middle" -J
 	logs_ask last 10 raft-dump -q -k orders -n 10 -J
-	# 0.8.0 would read all copies for each page.
-	[ "$row" != "${row#old-}" ] || logs_ask pages "$2" kept_pages orders "$cut"
+	logs_ask since 0 raft-dump -q --since="$(logs_moment)"
+	logs_ask since-key 0 raft-dump -q --since="$(logs_moment)" -k orders
+	logs_ask until 0 raft-dump -q --until=2020-01-01T00:00:00Z
+	logs_ask until-key 0 raft-dump -q --until=2020-01-01T00:00:00Z -k orders
+	logs_ask span $(($2 / 100)) raft-dump -q --since="$since" --until="$until" --raw
+	logs_ask forget 1 raft-forget -q --before="$cut"
+	logs_ask pages "$2" kept_pages orders "$cut"
 	history=$(raft-dump --all -J | wc -c)
 	print_memory memory
 }

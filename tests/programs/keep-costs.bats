@@ -25,6 +25,13 @@ costs() { # PERCENT LINES COMMAND [ARG...]
 	[ "$(wc -l <got)" -eq "$2" ] && [ $((100 * cost)) -le $(($1 * copies)) ]
 }
 
+# A time that no entry has.
+moment() {
+	sleep 0.01
+	date -u +%FT%T.%3NZ
+	sleep 0.01
+}
+
 pages() { # KEY
 	local from=1
 	while [ "$from" -lt "$cut" ] && curl -fsS -o page \
@@ -50,6 +57,28 @@ pages() { # KEY
 	seq -f %0200.0f 49991 50000 | cmp - got
 	costs 150 50000 pages orders
 	jq -r .data got | cmp - <(seq -f %0200.0f 50000)
+}
+
+@test "kept costs: a span of time, and raft-forget, take only the copies that they need" {
+	local copies first since until
+	[ -r /proc/self/io ] || skip 'the kernel counts no reads'
+	cluster_start 1 "$KEEP"
+	first=$(raft-append -k orders first)
+	seq -f %0200.0f 25000 | raft-append --print=none -t 60s -k orders
+	since=$(moment)
+	seq -f %0200.0f 500 | raft-append --print=none -k orders
+	until=$(moment)
+	seq -f %0200.0f 25000 | raft-append --print=none -t 60s -k orders
+	cut_here
+	copies=$(raft-dump -q --all -J -k @kept | wc -c)
+	costs 6 500 raft-dump -q --raw --since="$since" --until="$until"
+	costs 6 500 raft-dump -q --raw --since="$since" --until="$until" -k orders
+	costs 2 0 raft-dump -q --raw --since="$(moment)"
+	costs 2 0 raft-dump -q --raw --since="$(moment)" -k orders
+	costs 2 0 raft-dump -q --raw --until=2020-01-01T00:00:00Z
+	costs 2 0 raft-dump -q --raw --until=2020-01-01T00:00:00Z -k orders
+	costs 1 1 raft-forget -q --before="$first"
+	costs 1 1 raft-forget -q --before="$cut"
 }
 
 @test "kept costs: the last entries of a key that was long quiet are found without the others" {

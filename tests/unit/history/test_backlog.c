@@ -30,6 +30,7 @@ struct fixture {
 		char by[KEY_BYTES];  /* Likewise. */
 		/* Of the copy of a forgotten entry: its original. */
 		rk_index was;
+		uint64_t original_ms;
 		char original_key[KEY_BYTES];
 		bool is_set_aside;
 		bool is_job; /* It has data, and is no repeat or copy. */
@@ -87,7 +88,8 @@ pick(struct fixture *f, uint64_t count)
 	return prng_range(&f->prng, 0, count);
 }
 
-/* Make `k` the copy of an entry with its key. Most originals are in order. */
+/* Make `k` the copy of an entry with its key. Most originals are in order.
+ * Their clock goes back now and then. */
 static void
 add_copy(struct fixture *f, struct known *k, struct bytes *lines)
 {
@@ -98,6 +100,8 @@ add_copy(struct fixture *f, struct known *k, struct bytes *lines)
 
 	k->was = entry.index = pick(f, 200) == 0 ? 1 + pick(f, f->last - 1)
 						 : (f->last + 1) / 2;
+	k->original_ms = entry.time_ms =
+		pick(f, 100) == 0 ? 1 + pick(f, k->was) : 1 + k->was % 5000;
 	memcpy(k->original_key, k->key, KEY_BYTES);
 	snprintf(k->key, sizeof k->key, RK_KEPT_KEY);
 	line_encode_keyed(
@@ -373,11 +377,30 @@ search(struct fixture *f, const char *key, const char *by, size_t *bytes)
 	return read;
 }
 
-/* Likewise for the copies of the `wanted` entries. */
-static uint64_t
-search_copies(struct fixture *f, const char *key, struct originals wanted)
+/* See struct wanted_copies. Only the key `user` is wanted. */
+static bool
+may_be_key(void *user, struct slice key, bool is_prefix)
 {
-	struct search s = {.originals = &wanted, .to = f->last + 1};
+	return (is_prefix || key.len == strlen(user)) &&
+	       strncmp(user, (const char *)key.data, key.len) == 0;
+}
+
+static bool
+is_wanted_copy(const struct known *k, const struct wanted_copies *w)
+{
+	return k->was >= w->from && k->was <= w->to &&
+	       (k->was <= w->unfiltered_to ||
+		(k->original_ms >= w->times.first_ms &&
+		 k->original_ms <= w->times.last_ms &&
+		 (w->may_want == NULL ||
+		  strcmp(w->user, k->original_key) == 0)));
+}
+
+/* Likewise for the `wanted` copies. */
+static uint64_t
+search_copies(struct fixture *f, const char *key, struct wanted_copies wanted)
+{
+	struct search s = {.copies = &wanted, .to = f->last + 1};
 	rk_index at = history_first(f->history), next;
 	struct key_pattern pattern;
 	struct rk_error err;
@@ -394,7 +417,7 @@ search_copies(struct fixture *f, const char *key, struct originals wanted)
 			const struct known *const k = &f->known[at];
 			const size_t len = strlen(k->original_key);
 
-			if (k->was >= wanted.low && k->was <= wanted.high &&
+			if (is_wanted_copy(k, &wanted) &&
 			    (key == NULL ||
 			     (len > 0 &&
 			      key_pattern_has(&pattern, k->original_key, len))))
@@ -423,9 +446,36 @@ pick_pattern(struct fixture *f, const char *name, char text[KEY_BYTES + 1])
 	return text;
 }
 
+/* A selection of copies near that of `k`: by index, time or key, or by several.
+ */
+static struct wanted_copies
+pick_copies(struct fixture *f, const struct known *k)
+{
+	struct wanted_copies w = {
+		.from = 1, .to = ENTRIES, .times = {0, UINT64_MAX}};
+
+	if (pick(f, 2) == 0) {
+		w.from = k->was;
+		w.to = k->was + pick(f, 3) * pick(f, 500);
+	}
+	if (pick(f, 3) == 0)
+		w.unfiltered_to = k->was;
+	if (pick(f, 3) != 0)
+		w.times.first_ms = k->original_ms + pick(f, 2);
+	if (pick(f, 3) != 0)
+		w.times.last_ms = k->original_ms + pick(f, 2) * pick(f, 100);
+	if (pick(f, 3) == 0) {
+		w.may_want = may_be_key;
+		w.user = f->known[k - f->known].original_key;
+	}
+	return w;
+}
+
 static void
 search_skips_no_entry_of_any_type(void **state)
 {
+	struct wanted_copies all = {
+		.from = 1, .to = ENTRIES, .times = {0, UINT64_MAX}};
 	char key[KEY_BYTES + 1], by[KEY_BYTES + 1];
 	struct fixture *f = *state;
 	const struct known *k;
@@ -457,13 +507,43 @@ search_skips_no_entry_of_any_type(void **state)
 				round % 2 != 0
 					? pick_pattern(f, k->original_key, key)
 					: NULL,
-				(struct originals){
-					k->was,
-					k->was + round % 3 * pick(f, 500)});
+				pick_copies(f, k));
 	}
-	assert_in_range(
-		search_copies(f, "nothing", (struct originals){1, ENTRIES}), 0,
-		63);
+	assert_in_range(search_copies(f, "nothing", all), 0, 63);
+	all.times.first_ms = ENTRIES;
+	assert_in_range(search_copies(f, NULL, all), 0, 63);
+}
+
+static void
+search_for_no_repeats_skips_only_those(void **state)
+{
+	struct fixture *f = *state;
+	struct search s = {.skips_repeats = true};
+	struct bytes lines = {0};
+	struct rk_error err;
+	uint64_t read = 0;
+
+	append(f, 1000, 10);
+	while (f->last < ENTRIES) {
+		if (f->last % 5000 == 0)
+			add_line(f, 10, &lines);
+		else
+			add_copy(f, &f->known[++f->last], &lines);
+	}
+	assert_int_equal(machine_apply(f->machine,
+				       (struct slice){lines.data, lines.len},
+				       ENTRIES - 1000, NULL, &err),
+			 RK_OK);
+	bytes_close(&lines);
+	s.to = f->last + 1;
+	for (rk_index at = 1; at < s.to;) {
+		const rk_index next = search_skip(&s, f->history, at);
+
+		read += next == at;
+		for (at += next == at; at < next; at++)
+			assert_false(f->known[at].is_job);
+	}
+	assert_in_range(read, 1000, ENTRIES / 10);
 }
 
 static void
@@ -555,6 +635,7 @@ main(void)
 		TEST(count_is_right_without_memory_for_summaries),
 		TEST(jobs_are_found_exactly_in_long_runs_of_one_key),
 		TEST(search_skips_no_entry_of_any_type),
+		TEST(search_for_no_repeats_skips_only_those),
 		TEST(search_reads_nothing_twice_after_a_start),
 	};
 
