@@ -32,6 +32,19 @@ posts() { # PATH
 	[ "$(posts /v1/claims)" -lt $((10 * 16)) ]
 }
 
+@test "idle workers: after a rest, a worker's first claim has one job" {
+	local first
+	start_worker -- sh -c 'read -r job; [ "$job" = quick ] || { touch busy; '"$WAIT"'; }'
+	yes quick | head -n 300 | add
+	wait_for queue '.left == 0'
+	sleep 2.5 # A poll lasts for a second.
+	raft-append -k jobs slow slow slow slow slow slow >indexes
+	wait_for test -e busy
+	first=$(head -n 1 indexes)
+	run -0 raft-dump -k @each/g -i "$first:" --raw
+	[[ ${lines[0]} == *" $first:$first@"* ]]
+}
+
 @test "idle workers: frozen and killed ones cost a job no try and no lost run" {
 	local job pids=()
 	for job in $(seq 16); do
