@@ -20,7 +20,7 @@ static const struct hint {
 	 "there are no shared locks, but --slots=N allows N holders"},
 	{"raft-each", " -I -i --replace {} ",
 	 "the job is on standard input; to get it as an argument: raft-each "
-	 "... -- xargs -0 COMMAND"},
+	 "... -- xargs -0r COMMAND --"},
 	{"raft-each", " -n -L --max-args ",
 	 "each command gets one job; --batch=N gives it N"},
 	{"raft-dump", " -r --reverse ",

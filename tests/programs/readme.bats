@@ -106,7 +106,7 @@ ran_the_same() {
 	sessions README.md | sed "s/127.0.0.1:7400/127.0.0.1:$(free_port)/g" >session
 	grep -q 'raft-cluster kill leader' session
 	PATH=${PATH#*:} print_session
-	gzip -dc backup.snap.gz | raft-snapshot extract - | grep -c '"data":"1000"'
+	raft-snapshot extract backup.snap | grep -c '"data":"1000"'
 
 	# A busy machine may also add an election, whose entry shifts the later indexes.
 	cluster_start 3
@@ -117,7 +117,8 @@ ran_the_same() {
 		with_indexes indexes <session >shifted
 		mv shifted session
 	fi
-	diff <(grep -v '^\$ ' session) printed.log
+	# On a terminal, jq adds colours.
+	sed 's/\x1b\[[0-9;]*m//g' printed.log | diff <(grep -v '^\$ ' session) -
 }
 
 @test "guide: the sessions print what they show, one after the other in one shell" {

@@ -233,7 +233,7 @@ count_calls() { # ARG...
 
 @test "search: a volume that comes back goes on; the manual's command removes only old states" {
 	local command
-	command=$(sed -n '\|^find /var/lib/ship|,/^done/p' "$BATS_TEST_DIRNAME/../../man/raft-ship.1.md")
+	command=$(sed -n '\|^find /var/lib/ship|,/rm -r/p' "$BATS_TEST_DIRNAME/../../man/raft-ship.1.md")
 	mkdir -p log/{volume,pod}
 	echo 1 | tee log/{volume/a,pod/gone,'quiet one'}.log
 	many 'log/**/*.log'
