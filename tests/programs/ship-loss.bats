@@ -69,6 +69,19 @@ all_lines() {
 	[ "$(all_lines)" = '1 1 1 2 2 2' ]
 }
 
+@test "loss: a new archive is shipped at once after a run that has only noted it" {
+	begin
+	cp -p state/.roster.* roster
+	echo 1 | gzip >log/job.log.gz
+	raft-cluster kill all
+	run -4 many -t 100ms "$PATTERN"
+	# As by an overlapping run that has not seen the archive.
+	cp -p roster state/.roster.*
+	raft-cluster restart all
+	quietly
+	[ "$(all_lines)" = 1 ]
+}
+
 @test "loss: a first run skips archives whose times are in the future" {
 	mkdir log
 	echo 1 | gzip >log/app.log.1.gz
