@@ -116,6 +116,20 @@ reads_with() { # STATUS DATA SOURCE [OPTIONS...]
 	[[ $stderr = *"index $index differs from the log"* ]]
 }
 
+@test "damage in a dump: a history file needs no log for what a snapshot covers" {
+	needs_strace
+	export ASAN_OPTIONS=detect_leaks=0 # It does not work beside strace.
+	cluster_start 1
+	index=$(raft-append -k k/15000 'pay 100')
+	raft-snapshot take -q
+	raft-cluster kill all
+	strace -o calls -e trace=openat raft-dump -n 1 --raw "$dir/machine/history.ndjson" >got
+	[ "$(<got)" = 'pay 100' ]
+	run -1 grep '\.seg"' calls
+	damage "$dir/machine/history.ndjson"
+	reads_with 9 'pay 900' "$dir/machine/history.ndjson"
+}
+
 @test "damage in a dump: the last line of a history file is compared with the log" {
 	local file=$dir/machine/history.ndjson
 	cluster_start 1
