@@ -89,6 +89,13 @@ json_read(struct slice text, size_t max, json_t **root, struct rk_error *err)
 	return parse(text, max, SIZE_MAX, 0, root, err);
 }
 
+enum rk_code
+json_read_with_nul(struct slice text, size_t max, json_t **root,
+		   struct rk_error *err)
+{
+	return parse(text, max, SIZE_MAX, JSON_ALLOW_NUL, root, err);
+}
+
 /* Whether the text begins with a byte order mark of UTF-16, or with an ASCII
  * character in UTF-16, of which one byte is 0. JSON never has that byte. */
 static bool

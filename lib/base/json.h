@@ -18,6 +18,10 @@
 RK_CHECKED enum rk_code json_read(struct slice text, size_t max, json_t **root,
 				  struct rk_error *err);
 
+/* Like json_read(), but strings may hold NULs (see json_get_data()). */
+RK_CHECKED enum rk_code json_read_with_nul(struct slice text, size_t max,
+					   json_t **root, struct rk_error *err);
+
 /* Like json_read(), for JSON from users' programs. It may have at most `values`
  * values, because the parser needs seconds for millions of them. A byte order
  * mark is skipped, and strings may hold NULs (see json_get_data()). Numbers may

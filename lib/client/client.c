@@ -235,7 +235,7 @@ client_parse(struct client *c, struct slice text, size_t max,
 {
 	json_decref(c->reply.json);
 	c->reply.json = NULL;
-	return json_read(text, max, &c->reply.json, err);
+	return json_read_with_nul(text, max, &c->reply.json, err);
 }
 
 enum rk_code
