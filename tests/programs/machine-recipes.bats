@@ -3,6 +3,7 @@
 # The machines that users find in share/doc/raftkit/examples/machine.
 
 load helpers
+load awkward
 
 setup() {
 	recipes=$(cd "$BATS_TEST_DIRNAME/../../cmd/files/share/doc/raftkit/examples/machine" && pwd)
@@ -88,6 +89,106 @@ answers() {
 	[[ $output == [1-9]*' '* ]]
 	for id in 1 2 3; do
 		wait_for holds '.port == 80' "$RAFT_CLUSTER_DIR/$id/program/app.json"
+	done
+}
+
+# Each awkward entry comes back unchanged. The cluster refuses one that has a newline.
+stores_awkward() { # [NAME-TO-LEAVE-OUT]
+	local file
+	awkward_entries set
+	for file in set/*; do
+		[ "$file" != "set/${1-}" ] || continue
+		if [ "$(wc -l <"$file")" != 0 ]; then
+			fails raft-append -1 < <(printf 'set x ' && cat "$file")
+			continue
+		fi
+		raft-append --one <"$file" | grep -x 'unknown command'
+		cat <(printf 'set x ') "$file" | raft-append -1
+		raft-append 'get x' | cmp - <(cat "$file" && echo)
+	done
+	prints_nothing find . -name ran
+}
+
+@test "machine-recipes: kv.pl returns any line, also one with a NUL" {
+	cluster_start_with perl "$recipes/kv.pl"
+	stores_awkward
+}
+
+@test "machine-recipes: kv.awk returns any line without a NUL" {
+	cluster_start_with awk -W interactive -f "$recipes/kv.awk"
+	stores_awkward nul
+}
+
+@test "machine-recipes: counter.awk answers any line without a NUL" {
+	cluster_start_with awk -W interactive -f "$recipes/counter.awk"
+	awkward_entries set
+	rm set/{nul,two-lines,crlf}
+	for file in set/*; do
+		raft-append --one <"$file" | grep -x '[01]'
+	done
+	prints_nothing find . -name ran
+}
+
+# Run the rest of the test with SHELL as sh.
+use_shell() { # SHELL
+	mkdir -p bin
+	ln -sf "$(command -v "$1")" bin/sh
+	PATH=$PWD/bin:$PATH
+}
+
+answers_errors() { # SHELL
+	local file error='Runtime error: UNIQUE constraint failed: t.a'
+	use_shell "$1"
+	awkward_entries set
+	members_start sh "$recipes/database.sh" --snapshot-logs-since-last=20
+	prints_nothing raft-append 'create table t(a unique);' 'begin; insert into t values(1);' VACUUM\; ''
+	[[ $(raft-append 'insert into t values(1);') == "$error"* ]]
+	run -0 raft-append 'insert into t values(1)'
+	[[ ${#lines[@]} = 1 && $output == "$error"* ]]
+	[[ $(raft-append 'begin; insert into t values(2); select 7; selec; commit;') == $'7\nParse error: '* ]]
+	rm set/{empty,two-lines,crlf}
+	for file in set/*; do
+		[[ $(raft-append --one <"$file") == 'Parse error: '* ]]
+	done
+	[[ $(printf 'delete from t\0 where 0;' | raft-append) == 'Parse error: '* ]]
+	prints_nothing find . -name ran
+
+	# A member that has loaded its state gives the same answers as the others.
+	seq 30 | sed 's/.*/select &;/' | raft-append --print=none
+	wait_for test -e 1/state
+	rm -f 2/state 3/state
+	members_kill
+	members_start sh "$recipes/database.sh"
+	[[ $(raft-append 'insert into t values(2);') == "$error"* ]]
+	wait_for have_same_answers "$(raft-dump -n 1 --format=%i)"
+}
+
+have_same_answers() { # INDEX
+	local address
+	for address in "${addresses[@]}"; do
+		curl -sS "$address/v1/peer/answers?at=$1" | jq -r "select(.at == $1).sum"
+	done | uniq -c | grep '^ *3 [0-9a-f]\{16\}$'
+}
+
+@test "machine-recipes: database.sh answers with the error, under dash" {
+	answers_errors dash
+}
+
+@test "machine-recipes: database.sh answers with the error, under bash" {
+	answers_errors bash
+}
+
+@test "machine-recipes: config.sh installs one JSON text unchanged, and nothing else" {
+	local shell file
+	awkward_entries set
+	echo '1 2' >set/two-texts
+	echo '{"id":12345678901234567890}' >good
+	for shell in dash bash; do
+		"$shell" "$recipes/config.sh" app.json <good
+		for file in set/*; do
+			fails "$shell" "$recipes/config.sh" app.json <"$file"
+		done
+		cmp good app.json
 	done
 }
 

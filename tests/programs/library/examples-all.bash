@@ -3,6 +3,7 @@
 # All languages pass the same ones. Each has a file, so that they wait side by side.
 
 load examples
+load ../awkward
 
 NAMES='never-twice table only-one store'
 
@@ -162,6 +163,25 @@ store() {
 	finish 7
 }
 
+# Each line of the awkward entries comes back unchanged, as does one with a CR inside.
+awkward_lines() {
+	local file
+	awkward_entries set
+	printf 'a\rb' >set/cr
+	rm set/{two-lines,crlf}
+	for file in set/*; do
+		cat "$file" <(echo) >>wanted
+		raft-append --one -k "config/$file" --print=none <"$file"
+		cat <(printf '%s=' "$file") "$file" <(echo) >>writes
+	done
+	printf 'config/%s\n' set/* | ./table | cmp - wanted
+	[ "$(printf 'config/color\0x\n%0300d\n' 0 | ./table)" = $'(none)\n(none)' ]
+	./store awkward <writes
+	printf '%s\n' set/* | ./store awkward | cmp - wanted
+	./only-one <wanted
+	raft-dump -k report --raw | tail -n "$(wc -l <wanted)" | cmp - wanted
+}
+
 all_work() { # EXTENSION
 	local name
 	build "$1"
@@ -174,4 +194,5 @@ all_work() { # EXTENSION
 	table
 	only_one
 	only_one_hangs store
+	awkward_lines
 }

@@ -12,11 +12,10 @@
 #include <string.h>
 
 static enum rk_code
-set(struct rk_queue *queue, const char *key, const char *value,
+set(struct rk_queue *queue, const char *key, const char *value, size_t len,
     struct rk_error *err)
 {
-	struct rk_queue_entry entry = {
-		.key = key, .data = value, .len = strlen(value)};
+	struct rk_queue_entry entry = {.key = key, .data = value, .len = len};
 	enum rk_code rc = rk_queue_append(queue, &entry, NULL, NULL, err);
 
 	if (rc == RK_OK)
@@ -31,8 +30,10 @@ get(struct rk_client *client, const char *key, struct rk_error *err)
 	enum rk_code rc = rk_client_key_get(client, key, RK_LINEARIZABLE, 0, 0,
 					    &value, err);
 
-	if (rc == RK_OK)
-		printf("%.*s\n", (int)value.len, (const char *)value.data);
+	if (rc == RK_OK) {
+		fwrite(value.data, 1, value.len, stdout);
+		putchar('\n');
+	}
 	if (rc != RK_ABSENT)
 		return rc;
 	puts("(none)");
@@ -48,17 +49,23 @@ run(const char *url, struct rk_error *err)
 	struct rk_queue *queue = NULL;
 	char *line = NULL;
 	size_t size = 0;
+	ssize_t len;
 	enum rk_code rc = rk_client_open(&options, &client, err);
 
 	if (rc == RK_OK)
 		rc = rk_queue_open(client, NULL, &queue, err);
-	while (rc == RK_OK && getline(&line, &size, stdin) > 0) {
-		char *value = line, *key;
+	while (rc == RK_OK && (len = getline(&line, &size, stdin)) > 0) {
+		char *end = line + len, *value = line, *key;
 
-		line[strcspn(line, "\r\n")] = '\0';
+		while (end > line && (end[-1] == '\n' || end[-1] == '\r'))
+			*--end = '\0';
 		key = strsep(&value, "=");
-		rc = value != NULL ? set(queue, key, value, err)
-				   : get(client, key, err);
+		if (value != NULL)
+			rc = set(queue, key, value, end - value, err);
+		else if (key + strlen(key) == end)
+			rc = get(client, key, err);
+		else
+			puts("(none)"); /* No key contains a NUL. */
 		fflush(stdout);
 	}
 	free(line);

@@ -48,11 +48,13 @@ run(const char *url)
 		rk::open(rk_queue_open, rk_queue_close, client.get(), nullptr);
 
 	for (std::string line; std::getline(std::cin, line);) {
-		line = line.substr(0, line.find('\r'));
+		line.erase(line.find_last_not_of('\r') + 1);
 		auto at = line.find('=');
 		auto key = line.substr(0, at);
 
-		if (at != line.npos)
+		if (key.find('\0') != key.npos)
+			std::cout << "(none)"; // No key contains a NUL.
+		else if (at != line.npos)
 			std::cout << set(queue.get(), key, line.substr(at + 1));
 		else
 			std::cout << get(client.get(), key);

@@ -10,8 +10,9 @@ import raftkit
 
 
 def serve(client: raftkit.Client) -> None:
-    for line in sys.stdin:
-        key, equals, value = line.rstrip("\r\n").partition("=")
+    for line in sys.stdin.buffer:
+        name, equals, value = line.rstrip(b"\r\n").partition(b"=")
+        key = name.decode(errors="surrogateescape")
         if equals:
             client.append(value, key=key)
             answer = b"ok"

@@ -15,6 +15,7 @@
 
 struct row {
 	char key[RK_KEY_BYTES + 1]; /* First, so that a row compares as text. */
+	size_t len;
 	char value[];
 };
 
@@ -44,10 +45,11 @@ update(const char *key, const struct rk_entry *entry)
 	free(row);
 	if (entry->type != RK_ENTRY_DATA)
 		return;
-	row = calloc(1, sizeof *row + entry->len + 1);
+	row = calloc(1, sizeof *row + entry->len);
 	if (row == NULL)
 		abort();
 	strcpy(row->key, key);
+	row->len = entry->len;
 	memcpy(row->value, entry->data, entry->len);
 	if (tsearch(row, &table, compare) == NULL)
 		abort();
@@ -83,15 +85,23 @@ take_events(struct rk_follower *follower, struct rk_error *err)
 static bool
 answer(void)
 {
-	char key[RK_KEY_BYTES + 3];
+	char *key = NULL;
+	size_t size = 0;
+	ssize_t len = getline(&key, &size, stdin);
 	struct row *row;
 
-	if (fgets(key, sizeof key, stdin) == NULL)
+	if (len < 0) {
+		free(key);
 		return false;
-	key[strcspn(key, "\r\n")] = '\0';
-	row = find(key);
-	puts(row != NULL ? row->value : "(none)");
+	}
+	while (len > 0 && (key[len - 1] == '\n' || key[len - 1] == '\r'))
+		key[--len] = '\0';
+	row = strlen(key) == (size_t)len ? find(key) : NULL;
+	if (row != NULL)
+		fwrite(row->value, 1, row->len, stdout);
+	puts(row != NULL ? "" : "(none)");
 	fflush(stdout);
+	free(key);
 	return true;
 }
 

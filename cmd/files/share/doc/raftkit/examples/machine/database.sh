@@ -4,17 +4,33 @@
 # It has the options of raft-node serve. Each entry is one line of SQL, and what it
 # selects or returns is the answer. Do not use the clock, random(), temporary tables
 # or changes(): the members' answers would differ.
+#
+# If a statement fails, the answer has sqlite3's message, which begins with `Parse error'
+# or `Runtime error'. The entry's earlier statements take effect, even after BEGIN.
+#
+# Those messages depend on the versions of sqlite3 and of this script. After you have
+# upgraded either on all hosts, restart each member whose machine differs in raft-status.
+#
+# An entry that is only VACUUM is ignored. Any other VACUUM, ATTACH, and functions that
+# use files, such as readfile() and load_extension(), stop the service until you skip
+# their entry with raft-node skip.
 set -eu
 # What only the member knows: commands of sqlite3 itself begin with this word, and
 # those of clients are no commands.
 word=$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')
 # First end the string, comment, trigger and transaction that an entry has left open:
 # in an open transaction .backup would fail.
-marker="/*'*/;/*\"*/;/*\`*/;/*]*/;begin;
+marker="/*'*/;/*\"*/;/*\`*/;/*]*/;
+savepoint s;
 end;
 $word.print %m"
+# sqlite3 would cut an entry at a NUL, so make that entry a syntax error.
+entries="s/^[.#]/ &/; s/^$word//; s/^ *vacuum[ ;]*\$//I; s/.*\\x00.*/NUL;/"
+# Line numbers count from the start of sqlite3, so they differ between members.
+answers='s/^(Parse error|Runtime error|Error:) near line [0-9]+/\1/'
 exec raft-node serve --marker="$marker" \
 	--save="$word.nonce $word
 $word.backup '%f'" --load="$word.nonce $word
 $word.restore '%f'" "$@" -- \
-	sh -c "sed -u 's/^[.#]/ &/; s/^$word//' | sqlite3 -safe -nonce $word"
+	sh -c "LC_ALL=C sed -u '$entries' |
+		stdbuf -oL sqlite3 -safe -nonce $word 2>&1 | stdbuf -oL sed -E '$answers'"

@@ -1,6 +1,7 @@
 # kv.awk - a key-value store: set KEY VALUE, get KEY, cas KEY OLD NEW
 #
 # Run it with awk -W interactive -f kv.awk: else mawk waits until it has more.
+# With mawk, an entry that contains a NUL stops the service, until you skip that entry.
 BEGIN { FS = "[ ]" }
 $1 == "set" && NF >= 3 {
 	value[$2] = substr($0, length($1 $2) + 3)
