@@ -26,7 +26,7 @@ is_forgotten() { # TEXT
 	put_file /etc/cron.d/audit host{1,2,3}
 	follow 'keep = '
 	client_user host2 alice
-	[[ $(follow 'release 1.4') == *"Z [root@$(name_of host1)] release 1.4" ]]
+	follow 'release 1.4' | grep '^{' | holds ".by == \"root@$(name_of host1)\" and .data == \"release 1.4\""
 	echo "root@$(name_of host1): release 1.4" >"$MNT/expected"
 	record first{1..20} 'Köln "quoted" \ %s'
 	on host2 'raft-append -k other "no record"'

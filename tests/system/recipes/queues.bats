@@ -89,9 +89,9 @@ with_tasks() { # HOST COMMAND
 @test "queues: functions run as jobs, also later, and within their time limit" {
 	export RECIPE='Functions as jobs'
 	put_file /srv/tasks/tasks.py host1 host2
-	on host2 "sed -i 's/^FUNCTIONS = {/&\"sleep\": time.sleep, \"sh\": os.system, /; s/^import json/&, os/; s/backoff=10/backoff=0.01/' /srv/tasks/tasks.py"
+	on host2 "sed -i 's/^FUNCTIONS = {/&\"sleep\": time.sleep, \"sh\": os.system, /' /srv/tasks/tasks.py"
 	put_file /etc/systemd/system/tasks.service host2
-	on host2 "sed -i '/^.Service/a Environment=PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$SOURCES/lib/python \
+	on host2 "sed -i 's/backoff=10s/backoff=10ms/; /^.Service/a Environment=PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$SOURCES/lib/python \
 		LD_LIBRARY_PATH=$RAFTKIT_BIN/../lib' /etc/systemd/system/tasks.service && systemctl start tasks"
 	[ "$(block uuid4 | with_tasks host1 /usr/bin/python3)" = 42 ]
 	with_tasks host1 /usr/bin/python3 <<-'END'
@@ -101,12 +101,11 @@ with_tasks() { # HOST COMMAND
 		tasks.submit("hangs", "sleep", 3600, limit=0.5)
 		assert tasks.result("later") == "abab"
 		try:
-		    tasks.result("hangs", wait=0.1)
+		    tasks.result("hangs")
 		    exit("it has a result")
-		except TimeoutError:
-		    pass
+		except RuntimeError as error:
+		    assert error.args[0] == "signal 14"
 	END
-	wait_for on host1 'raft-each -g tasks --failed | grep TimeoutError'
 	with_tasks host1 '/usr/bin/python3 -c "import raftkit; exit(raftkit.queues()[\"tasks\"].failed != 1)"'
 	has_results 0
 	# A stop lets the running job finish.
