@@ -281,7 +281,7 @@ copies() {
 	raft-snapshot save -q backup.snap
 	block_with raftkit-troubleshooting.7 saved.ndjson | sed s/SOURCE/backup.snap/ | paste_in
 	command_with raftkit-operations.7 7:506 |
-		sed "s|7:506 [^ ]*|:$(<../index/two-lines) backup.snap|; s|/srv/||g" | paste_in
+		sed "s|7:506|:$(<../index/two-lines)|; s|/var/lib[^ ]*|backup.snap|; s|/srv/||g" | paste_in
 	raft-dump -k jobs --format='%b\n' | cmp - <(for _ in {1..5}; do encoded; done)
 }
 

@@ -178,18 +178,30 @@ have_same_answers() { # INDEX
 	answers_errors bash
 }
 
-@test "machine-recipes: config.sh installs one JSON text unchanged, and nothing else" {
+@test "machine-recipes: config.sh installs one JSON text, and nothing that jq would lose" {
 	local shell file
 	awkward_entries set
 	echo '1 2' >set/two-texts
-	echo '{"id":12345678901234567890}' >good
+	echo '{"id":12345678901234567890}' >set/long-number
+	printf '{\n  "id": 9007199254740991\n}\n' >good
 	for shell in dash bash; do
 		"$shell" "$recipes/config.sh" app.json <good
 		for file in set/*; do
 			fails "$shell" "$recipes/config.sh" app.json <"$file"
 		done
 		cmp good app.json
+		# jq accepts this, which other programs do not.
+		"$shell" "$recipes/config.sh" app.json <<<'[.5]'
+		[ "$(xargs <app.json)" = '[ 0.5 ]' ]
 	done
+}
+
+@test "machine-recipes: database.sh rolls back an entry that violates a deferred constraint" {
+	members_start sh "$recipes/database.sh"
+	raft-append 'pragma foreign_keys = on; create table p(id primary key);' \
+		'create table c(id references p deferrable initially deferred);'
+	[[ $(raft-append 'begin; insert into c values(1); commit;') == 'Runtime error: FOREIGN KEY'* ]]
+	[ "$(raft-append 'select count(*) from c;')" = 0 ]
 }
 
 @test "machine-recipes: the manual shows what the files have" {

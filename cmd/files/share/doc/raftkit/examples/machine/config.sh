@@ -4,7 +4,7 @@
 # For raft-node serve --one-shot ... -- sh config.sh FILE. The answer to
 # raft-append -1 <new.json is 0, or another number if all hosts have refused it.
 set -eu
-cat >"$1.new"
-# jq alone accepts empty input, and would round long numbers in its output.
-jq -es 'length == 1' <"$1.new" >/dev/null 2>&1
+# Refuse all but one JSON text, and numbers from 2^53 on, which jq may round.
+jq -s 'if length == 1 and all(.. | numbers; fabs < 9007199254740992)
+	then .[0] else error end' >"$1.new" 2>&1
 mv "$1.new" "$1"

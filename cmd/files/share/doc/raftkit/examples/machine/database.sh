@@ -8,8 +8,8 @@
 # If a statement fails, the answer has sqlite3's message, which begins with `Parse error'
 # or `Runtime error'. The entry's earlier statements take effect, even after BEGIN.
 #
-# Those messages depend on the versions of sqlite3 and of this script. After you have
-# upgraded either on all hosts, restart each member whose machine differs in raft-status.
+# Those messages depend on the versions of sqlite3 and of this script. To upgrade either,
+# stop all members, upgrade, and start them again. Otherwise their machines may differ.
 #
 # An entry that is only VACUUM is ignored. Any other VACUUM, ATTACH, and functions that
 # use files, such as readfile() and load_extension(), stop the service until you skip
@@ -19,10 +19,13 @@ set -eu
 # those of clients are no commands.
 word=$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')
 # First end the string, comment, trigger and transaction that an entry has left open:
-# in an open transaction .backup would fail.
+# in an open transaction .backup would fail. A transaction stays open if it violates a
+# deferred constraint, so roll that one back.
 marker="/*'*/;/*\"*/;/*\`*/;/*]*/;
 savepoint s;
 end;
+savepoint s;
+rollback;
 $word.print %m"
 # sqlite3 would cut an entry at a NUL, so make that entry a syntax error.
 entries="s/^[.#]/ &/; s/^$word//; s/^ *vacuum[ ;]*\$//I; s/.*\\x00.*/NUL;/"
