@@ -1,116 +1,18 @@
 /* raft-node.c - run one member of a cluster. */
 
 #include <assert.h>
-#include <errno.h>
-#include <inttypes.h>
-#include <poll.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
-#include "base/path.h"
 #include "node/check.h"
-#include "node/program.h"
-#include "node/ready.h"
-#include "node/scratch.h"
-#include "raftkit_keys.h"
-#include "shared/cmd.h"
-#include "shared/progress.h"
-
-/* The value of a setting; NULL if there is none of that name. */
-static const char *
-setting_value(const struct rk_settings *settings, const char *name)
-{
-	struct rk_setting s;
-	size_t i;
-
-	for (i = 0; rk_settings_get(settings, i, &s); i++) {
-		if (strcmp(s.name, name) == 0)
-			return s.value;
-	}
-	return NULL;
-}
-
-/* Whether standard error has room for a message. A member must start and exit
- * even if nobody reads it, so only the first call that finds it full waits. */
-static bool
-can_print(void)
-{
-	static int wait_ms = 1000;
-	struct pollfd ready = {.fd = STDERR_FILENO, .events = POLLOUT};
-
-	if (poll(&ready, 1, wait_ms) != 0)
-		return true;
-	wait_ms = 0;
-	return false;
-}
-
-static int
-fail(const struct cmd *c, const struct rk_error *err)
-{
-	return can_print() ? cmd_fail(c, err) : (int)err->code;
-}
-
-/* ---- the service manager ---- */
-
-/* On a terminal there is no service manager, so raft-node receives the member's
- * notifications itself and shows them as progress; see sd_notify(3). */
-struct manager {
-	const struct cmd *cmd;
-	int fd;
-};
-
-static void
-read_status(void *user)
-{
-	static const char name[] = "STATUS=";
-	const struct manager *m = user;
-	char text[1024], *status;
-	ssize_t n;
-
-	while ((n = recv(m->fd, text, sizeof text - 1, MSG_DONTWAIT)) > 0) {
-		text[n] = '\0';
-		status = strstr(text, name);
-		if (status == NULL)
-			continue;
-		status += strlen(name);
-		status[strcspn(status, "\n")] = '\0';
-		if (strstr(text, "X_RAFTKIT_SERVING=1\n") != NULL)
-			status = "";
-		cmd_progress(m->cmd, "%s", status);
-	}
-}
-
-/* Show the progress of slow steps of the member that this process will run. */
-static void
-show_startup(const struct cmd *c)
-{
-	static struct manager manager;
-	struct sockaddr_un at = {.sun_family = AF_UNIX};
-	socklen_t len = sizeof at;
-	char name[sizeof at.sun_path + 1];
-
-	if (getenv("NOTIFY_SOCKET") != NULL || !cmd_progress(c, "Starting"))
-		return;
-	manager.cmd = c;
-	manager.fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	/* Without a name the kernel chooses one, which begins with a NUL. */
-	if (manager.fd < 0 ||
-	    bind(manager.fd, (const struct sockaddr *)&at,
-		 offsetof(struct sockaddr_un, sun_path)) < 0 ||
-	    getsockname(manager.fd, (struct sockaddr *)&at, &len) < 0)
-		return;
-	snprintf(name, sizeof name, "@%.*s",
-		 (int)(len - offsetof(struct sockaddr_un, sun_path) - 1),
-		 at.sun_path + 1);
-	setenv("NOTIFY_SOCKET", name, 1);
-	cmd_progress_look(read_status, &manager);
-}
+#include "node/config.h"
+#include "node/say.h"
+#include "node/serve.h"
+#include "node/skip.h"
 
 /* ---- raft-node skip ---- */
 
@@ -129,71 +31,10 @@ static const struct cmd_spec skip_spec = {
 	.args = "INDEX",
 };
 
-/* A program that has processed the entry would have to start over without it.
- * So an entry is skipped only if no program could process it. */
-static enum rk_code
-check_has_failed(const struct cmd *c, struct rk_client *client, rk_index index,
-		 struct rk_error *err)
-{
-	struct rk_cluster_status *status;
-	enum rk_code rc = RK_OK;
-	bool has_failed = false;
-	size_t i;
-
-	if (cmd_status(c, client, &status, err))
-		return err->code;
-	for (i = 0; i < status->count && !rc; i++) {
-		const struct rk_member_status *m = &status->members[i];
-
-		if (!m->reachable)
-			continue;
-		if (cmd_member_number(m, "machine_failed", 0) == index)
-			has_failed = true;
-		else if (cmd_member_number(m, "machine_done", 0) >= index)
-			rc = cmd_error(err, RK_REJECTED,
-				       "restart the members that have failed",
-				       "member %" PRIu64 " has done entry "
-				       "%" PRIu64,
-				       m->id, index);
-	}
-	rk_cluster_status_free(status);
-	if (!rc && !has_failed)
-		rc = cmd_error(err, RK_ABSENT, "see raft-status",
-			       "no program has failed at entry %" PRIu64,
-			       index);
-	return rc;
-}
-
-static enum rk_code
-skip(struct rk_client *client, rk_index index, struct rk_error *err)
-{
-	char key[64], session[17];
-	struct rk_data data = {"", 0};
-	/* Without a session, it could not turn to another member. */
-	struct rk_batch batch = {.entries = &data,
-				 .count = 1,
-				 .session = session,
-				 .first_seq = 1};
-	/* Saved states refer to the key's entry; a newer one would invalidate
-	 * them. */
-	struct rk_keyed keyed = {.key = key, .only_if = "0", .reserved = true};
-	struct rk_appended done;
-	enum rk_code rc;
-	rk_index there;
-
-	rk_session_new(session);
-	snprintf(key, sizeof key, "@machine/skip/%" PRIu64, index);
-	rc = rk_client_append_keyed(client, &batch, &keyed, &done, &there, err);
-	if (rc == RK_REJECTED && there != 0 && there != RK_KEY_NO_INDEX)
-		return RK_OK; /* Another client was first. */
-	return rc;
-}
-
 /* The command's main(). */
 static int
 skip_main(int argc, char **argv)
 {
-	struct rk_client *client;
 	struct rk_error err;
 	struct cmd cmd;
 	enum rk_code rc;
@@ -206,165 +47,8 @@ skip_main(int argc, char **argv)
 		cmd_usage(&cmd, "the INDEX of one entry is needed");
 	index = cmd_number(&cmd, "INDEX", argv[optind], 1, CMD_NUMBER_MAX);
 	cmd_configure(&cmd);
-	client = cmd_client(&cmd);
-	rc = check_has_failed(&cmd, client, index, &err);
-	if (!rc)
-		rc = skip(client, index, &err);
-	rk_client_close(client);
+	rc = skip_entry(&cmd, index, &err);
 	return cmd_finish(&cmd, !rc ? RK_OK : cmd_fail(&cmd, &err));
-}
-
-/* ---- --replace: taking the place of a lost member ---- */
-
-#define TIMEOUT_MS 10000
-
-/* A member that has answered the leader within this time may be up, though this
- * machine cannot reach it. */
-#define SILENT_MS 2000
-#define POLLS     6
-#define POLL_MS   500
-
-/* If the lost member led, the others need some time to elect another. */
-#define ELECTION_POLLS (TIMEOUT_MS / POLL_MS)
-
-/* What polling the cluster has shown. */
-struct watch {
-	rk_term term;      /* Of the last poll. */
-	uint64_t since_ms; /* When `term` was first seen. */
-	/* The member to replace may have answered the leader just now. */
-	bool was_heard;
-};
-
-/* Whether the directory has a member already: then the replacement is done. */
-static bool
-has_member(const char *dir)
-{
-	char path[4096];
-
-	return (size_t)snprintf(path, sizeof path, "%s/identity.json", dir) <
-		       sizeof path &&
-	       (path_exists(path) || errno != ENOENT);
-}
-
-/* RK_REJECTED if the member answers, here or to the leader; RK_ABSENT if there
- * is none; RK_NO_LEADER if the leader does not answer, as only the leader
- * knows. */
-static enum rk_code
-poll_member(struct rk_client *client, rk_id id, struct watch *w,
-	    struct rk_error *err)
-{
-	struct rk_cluster_status *status;
-	const struct rk_member_status *m = NULL;
-	bool has_leader = false;
-	enum rk_code rc = RK_OK;
-	size_t i;
-
-	if (rk_client_status(client, &status, err))
-		return err->code;
-	if (status->term != w->term)
-		*w = (struct watch){status->term, cmd_now_ms(), false};
-	for (i = 0; i < status->count; i++) {
-		if (status->members[i].id == id)
-			m = &status->members[i];
-		has_leader |= status->members[i].id == status->leader &&
-			      status->members[i].reachable &&
-			      !status->members[i].indirect;
-	}
-	if (m == NULL)
-		rc = cmd_error(err, RK_ABSENT, NULL, "no member %" PRIu64, id);
-	else if (m->reachable && !m->indirect)
-		rc = cmd_error(err, RK_REJECTED, "stop it first",
-			       "--replace: member %" PRIu64 " is up, at %s", id,
-			       m->address);
-	else if (!has_leader || status->leader == id)
-		rc = cmd_error(err, RK_NO_LEADER,
-			       "this machine must reach all members, on their "
-			       "ports",
-			       "--replace: the leader does not answer here, so "
-			       "whether member %" PRIu64 " is up is not known",
-			       id);
-	else if (m->indirect)
-		w->was_heard = true;
-	else if (m->has_stream && m->stream.contact_ms_ago != UINT64_MAX)
-		w->was_heard = m->stream.contact_ms_ago < SILENT_MS;
-	else /* A new leader has had no reply yet. */
-		w->was_heard = cmd_now_ms() < w->since_ms + SILENT_MS;
-	rk_cluster_status_free(status);
-	return rc;
-}
-
-static enum rk_code
-check_is_lost(struct rk_client *client, rk_id id, struct rk_error *err)
-{
-	struct watch w = {.since_ms = cmd_now_ms()};
-	enum rk_code rc;
-	int polls;
-
-	rc = poll_member(client, id, &w, err);
-	for (polls = 1; rc == RK_NO_LEADER && polls < ELECTION_POLLS; polls++) {
-		cmd_nap(POLL_MS);
-		rc = poll_member(client, id, &w, err);
-	}
-	/* It may have been stopped a moment ago. */
-	for (polls = 1; !rc && w.was_heard; polls++) {
-		if (polls == POLLS)
-			return cmd_error(err, RK_REJECTED, "stop it first",
-					 "--replace: member %" PRIu64
-					 " is up: the leader reaches it, "
-					 "though this machine does not",
-					 id);
-		cmd_nap(POLL_MS);
-		rc = poll_member(client, id, &w, err);
-	}
-	return rc;
-}
-
-/* Before `member`, which is new, joins: remove the member whose id is `old`,
- * and which must be down. If the directory is not new, or `old` is NULL,
- * nothing happens. */
-static enum rk_code
-replace(const struct cmd *c, const struct rk_member *member, const char *old,
-	struct rk_error *err)
-{
-	const struct rk_client_options options = {.endpoints = member->join,
-						  .timeout_ms = TIMEOUT_MS};
-	const struct rk_tls tls = {
-		.dir = setting_value(member->settings, "tls"),
-		.cacert = setting_value(member->settings, "cacert"),
-		.cert = setting_value(member->settings, "cert"),
-		.key = setting_value(member->settings, "key"),
-	};
-	struct rk_member_change change;
-	struct rk_client *client;
-	enum rk_code rc;
-	rk_id id;
-
-	if (old == NULL)
-		return RK_OK;
-	if (member->join == NULL)
-		cmd_usage(c, "--replace is for a member with --join");
-	id = cmd_number(c, "--replace", old, 1, CMD_NUMBER_MAX);
-	if (has_member(member->dir))
-		return RK_OK;
-	if (cmd_open_client(&options, &tls, &client, err))
-		return err->code;
-	cmd_progress(c, "checking whether member %" PRIu64 " is lost", id);
-	rc = check_is_lost(client, id, err);
-	if (!rc)
-		rc = rk_client_member_remove(client, id, false, &change, err);
-	if (!rc && can_print())
-		cmd_note(c,
-			 "member %" PRIu64 " is removed; %" PRIu64
-			 " takes its place",
-			 id, member->id);
-	if (!rc && id != member->id && cmd_is_encrypted(&tls) && can_print())
-		cmd_note(c,
-			 "the certificate of member %" PRIu64 " keeps all its "
-			 "rights; run: raft-cert revoke DIR 'member %" PRIu64
-			 "'",
-			 id, id);
-	rk_client_close(client);
-	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
 /* ---- the command line ---- */
@@ -398,24 +82,6 @@ static const struct cmd_command commands[] = {
 	{"check", "PROGRAM...", "test whether PROGRAM can be served", NULL},
 	{"skip", "INDEX", "skip the entry at which PROGRAM has failed", NULL},
 	{NULL, NULL, NULL, NULL},
-};
-
-#define OWN_MAX      24
-#define SETTINGS_MAX 40
-
-/* All values of command line, environment and configuration file. */
-struct config {
-	struct cmd cmd;
-	struct rk_settings *settings;
-	const char *dir, *id, *listen, *cluster, *join, *replace;
-	const char *file, *record, *ready_fd;
-	struct program_options program;
-	bool new_cluster, insecure, dev, print;
-	bool has_key;             /* The command line names the private key. */
-	char *from_file[OWN_MAX]; /* For each of own[]; NULL: not used. */
-	struct cmd_option options[OWN_MAX + SETTINGS_MAX + 2];
-	size_t option_count;
-	char texts[SETTINGS_MAX][192];
 };
 
 #define AT(field) offsetof(struct config, field)
@@ -549,7 +215,7 @@ add_options(struct config *c)
 static void
 print_warning(void *user, const char *text)
 {
-	if (can_print())
+	if (say_has_room())
 		cmd_warn(user, "%s", text);
 }
 
@@ -559,7 +225,7 @@ warn_ignored(const struct config *c, const char *origin, const char *name,
 	     const char *lost, const char *won)
 {
 	if (lost != NULL && lost[0] != '\0' && strcmp(lost, won) != 0 &&
-	    can_print())
+	    say_has_room())
 		cmd_warn(&c->cmd, "%s: `%s = %s' is ignored; `%s' applies",
 			 origin, name, lost, won);
 }
@@ -617,8 +283,8 @@ load_option(void *user, const char *name, const char *value)
 	if (strcmp(name, "tls-key") == 0) {
 		if (c->has_key)
 			warn_ignored(c, c->file, name, value,
-				     setting_value(c->settings, "key"));
-		return setting_value(c->settings, "key")[0] != '\0' ||
+				     config_setting(c->settings, "key"));
+		return config_setting(c->settings, "key")[0] != '\0' ||
 		       rk_settings_set(c->settings, "key", value, c->file,
 				       &ignored) == RK_OK;
 	}
@@ -652,8 +318,8 @@ load_environment(struct rk_settings *settings, struct rk_error *err)
 {
 	const char *dir = getenv("RAFT_TLS");
 
-	if (dir == NULL || setting_value(settings, "tls")[0] != '\0' ||
-	    setting_value(settings, "cert")[0] != '\0')
+	if (dir == NULL || config_setting(settings, "tls")[0] != '\0' ||
+	    config_setting(settings, "cert")[0] != '\0')
 		return RK_OK;
 	return rk_settings_set(settings, "tls", dir, "RAFT_TLS", err);
 }
@@ -662,7 +328,7 @@ load_environment(struct rk_settings *settings, struct rk_error *err)
 static enum rk_code
 load(struct config *c, struct rk_error *err)
 {
-	c->has_key = setting_value(c->settings, "key")[0] != '\0';
+	c->has_key = config_setting(c->settings, "key")[0] != '\0';
 	if ((c->file != NULL &&
 	     rk_settings_load(c->settings, c->file, load_option, c, err)) ||
 	    load_environment(c->settings, err))
@@ -730,63 +396,6 @@ is_witness(const struct config *c)
 	       strcasecmp(s.value, "on") == 0 || strcmp(s.value, "1") == 0;
 }
 
-static int
-serve(struct config *c, struct rk_program program)
-{
-	char temporary[SCRATCH_BYTES], dev_dir[SCRATCH_BYTES + sizeof "/data"];
-	char program_dir[PATH_MAX + sizeof "/program"];
-	struct rk_member member = {.dir = c->dir,
-				   .listen = c->listen,
-				   .cluster = c->cluster,
-				   .join = c->join,
-				   .insecure = c->insecure,
-				   .verbose = c->cmd.verbose,
-				   .ready_fd = -1,
-				   .program = "raft-node",
-				   .settings = c->settings,
-				   .record = c->record};
-	struct rk_machine *machine = NULL;
-	struct ready ready;
-	struct rk_error err;
-	enum rk_code rc;
-
-	if (c->join != NULL && (c->cluster != NULL || c->dev))
-		cmd_usage(&c->cmd,
-			  "--join cannot be used with --members or --dev");
-	if (c->dev) {
-		scratch_create(&c->cmd, temporary);
-		snprintf(dev_dir, sizeof dev_dir, "%s/data", temporary);
-		member.dir = dev_dir;
-		/* The sockets of this host are for its real cluster. */
-		setenv("RAFT_SOCKET_DIR", "", 1);
-	}
-	if (member.dir == NULL)
-		cmd_usage(&c->cmd, "-D DIR is missing (or use --dev)");
-	if (c->id == NULL && !c->dev)
-		cmd_usage(&c->cmd, "--id=N is missing");
-	member.id = cmd_number(&c->cmd, "--id", c->id != NULL ? c->id : "1", 1,
-			       CMD_NUMBER_MAX);
-	if (c->ready_fd != NULL)
-		member.ready_fd = (int)cmd_number(&c->cmd, "--ready-fd",
-						  c->ready_fd, 3, 65535);
-	if (replace(&c->cmd, &member, c->replace, &err))
-		return fail(&c->cmd, &err);
-	member.ready_fd = ready_begin(&ready, member.ready_fd);
-	show_startup(&c->cmd);
-	snprintf(program_dir, sizeof program_dir, "%s/program", member.dir);
-	program.dir = program_dir;
-	if (program.command[0] != NULL)
-		machine = rk_program_new(&program);
-	rc = c->new_cluster || (c->dev && c->cluster == NULL)
-		     ? rk_serve_machine_new_cluster(&member, machine, &err)
-		     : rk_serve_machine(&member, machine, &err);
-	ready_end(&ready);
-	rk_program_free(machine);
-	if (c->dev)
-		scratch_remove(temporary);
-	return rc ? fail(&c->cmd, &err) : RK_OK;
-}
-
 int
 main(int argc, char **argv)
 {
@@ -826,7 +435,7 @@ main(int argc, char **argv)
 		    is_witness(&c))
 			c.program = (struct program_options){.reply = NULL};
 		program = program_parse(&c.cmd, &c.program, argv + optind);
-		status = command == commands ? serve(&c, program)
+		status = command == commands ? serve_run(&c, program)
 					     : check_run(&c.cmd, &program);
 	}
 	for (i = 0; i < FILE_OPTIONS; i++)

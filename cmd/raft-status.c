@@ -12,7 +12,7 @@
 #include "status/plugin.h"
 #include "status/table.h"
 #include "status/watch.h"
-#include "status/work.h"
+#include "status/work_show.h"
 
 /* ---- --wait ---- */
 

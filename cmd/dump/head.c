@@ -9,22 +9,52 @@
 
 #include "shared/progress.h"
 
-enum rk_code
-head_print(const struct cmd *c, const struct rk_entry *entry,
-	   struct rk_error *err)
+struct printer {
+	bool is_json;
+	struct rk_error error;
+};
+
+static bool
+print_head(void *user, const struct rk_entry *entry)
 {
+	struct printer *const p = user;
 	char line[RK_HEAD_LINE_BYTES], time[CMD_TIME_BYTES];
 
-	if (rk_head_line(entry->data, entry->len, line, err))
-		return err->code;
+	if (rk_head_line(entry->data, entry->len, line, &p->error))
+		return false;
 	cmd_format_time(time, entry->time_ms);
-	if (c->json)
+	if (p->is_json)
 		printf("{\"head\":\"%s\",\"index\":%" PRIu64
 		       ",\"time\":\"%s\"}\n",
 		       line, entry->index, time);
 	else
 		printf("%s # %.10s\n", line, time);
-	return RK_OK;
+	return true;
+}
+
+enum rk_code
+head_print_newest(struct dump *d, const char *source, struct rk_error *err)
+{
+	struct printer printer = {.is_json = d->cmd.json};
+	enum rk_code rc;
+
+	d->what = (struct rk_read){.level = d->what.level,
+				   .types = 1U << RK_ENTRY_DATA};
+	d->keys = (struct rk_key_read){.key = RK_HEAD_KEY, .latest = true};
+	d->print = print_head;
+	d->user = &printer;
+	rc = entries_read(d, source, err);
+	d->print = NULL;
+	d->user = NULL;
+	if (rc)
+		return rc;
+	if (d->count == 0)
+		return cmd_error(err, RK_ABSENT,
+				 "members sign heads with the setting "
+				 "sign-head; see raftkit-audit(7)",
+				 "there is no head");
+	*err = printer.error;
+	return err->code;
 }
 
 static void

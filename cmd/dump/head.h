@@ -3,13 +3,12 @@
 #ifndef DUMP_HEAD_H
 #define DUMP_HEAD_H
 
+#include "dump/entries.h"
 #include "raftkit_head.h"
-#include "shared/cmd.h"
 
-/* Print the head in this entry as its line for paper. */
-RK_CHECKED enum rk_code head_print(const struct cmd *c,
-				   const struct rk_entry *entry,
-				   struct rk_error *err);
+/* Print the newest head of `source` as its line for paper. */
+RK_CHECKED enum rk_code head_print_newest(struct dump *d, const char *source,
+					  struct rk_error *err);
 
 /* Compare `source` with the head in `file`, and print the result. */
 RK_CHECKED enum rk_code head_check(const struct cmd *c, const char *source,

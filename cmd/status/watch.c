@@ -22,7 +22,7 @@
 #include "shared/table.h"
 #include "status/table.h"
 #include "status/watch.h"
-#include "status/work.h"
+#include "status/work_show.h"
 
 /* ---- the screen ---- */
 

@@ -11,6 +11,7 @@
 #include "raftkit_recent.h"
 #include "status/census.h"
 #include "status/codec_status.h"
+#include "status/verdict.h"
 
 /* ---- all members in parallel ---- */
 

@@ -11,6 +11,7 @@
 #include "page/markup.h"
 #include "records/problem_field.h"
 #include "status/codec_status.h"
+#include "status/signers.h"
 #include "status/witness_copies.h"
 #include "tls/secret.h"
 

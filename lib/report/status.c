@@ -24,6 +24,7 @@
 #include "snapshots/reclaim.h"
 #include "snapshots/transfers.h"
 #include "status/codec_status.h"
+#include "status/verdict.h"
 #include "status/witness_copies.h"
 #include "wire/problem.h"
 

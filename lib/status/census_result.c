@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "status/codec_status.h"
+#include "status/verdict.h"
 
 /* ---- which answers count ---- */
 

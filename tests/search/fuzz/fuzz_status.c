@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "fuzz.h"
 #include "status/codec_status.h"
+#include "status/verdict.h"
 
 #define MEMBERS_MOST 4
 

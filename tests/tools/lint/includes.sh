@@ -20,7 +20,7 @@ machine raftkit_machine core/(types|message) history entry base
 client status raftkit_[a-z]+ wire tls entry base records
 worker raftkit_[a-z]+ client entry base records
 offline raftkit_(keys|authors|head) store wire machine history tls/secret core/types entry base records/disk_margin
-page status/(codec_status|witness_copies) tls/secret entry base records/problem_field
+page status/(codec_status|signers|witness_copies) tls/secret entry base records/problem_field
 node $below_node
 certs node $below_node
 feed raftkit_machine node $below_node

@@ -7,7 +7,7 @@
 
 #include "base/json.h"
 #include "page/view.h"
-#include "status/codec_status.h"
+#include "status/verdict.h"
 
 #define NOW_MS UINT64_C(1795608000000)
 

@@ -15,6 +15,7 @@
 #include "report/status.h"
 #include "services/signing.h"
 #include "status/codec_status.h"
+#include "status/verdict.h"
 
 #define MESSAGE "something is wrong"
 

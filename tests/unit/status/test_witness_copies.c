@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "page/view.h"
-#include "status/codec_status.h"
+#include "status/verdict.h"
 
 /* Member 1 leads and has 9000 entries; member 3 is the witness. */
 struct fixture {

@@ -1,0 +1,34 @@
+/* commands.h - the commands of raft-snapshot. */
+
+#ifndef SNAPSHOT_COMMANDS_H
+#define SNAPSHOT_COMMANDS_H
+
+#include "shared/cmd.h"
+
+struct snapshot_cmd {
+	struct cmd cmd;
+	struct rk_restore restore;
+	bool verify;
+	const char *continues; /* An older file; or NULL. */
+	/* The first member that answers is enough, even if it is cut off. */
+	bool stale;
+	/* NULL: a file named after the snapshot; "-": standard output. */
+	const char *output;
+};
+
+/* Each is the `run` of a struct cmd_command, and `program` is a struct
+ * snapshot_cmd. */
+RK_CHECKED enum rk_code command_take(void *program, char **args,
+				     struct rk_error *err);
+RK_CHECKED enum rk_code command_list(void *program, char **args,
+				     struct rk_error *err);
+RK_CHECKED enum rk_code command_save(void *program, char **args,
+				     struct rk_error *err);
+RK_CHECKED enum rk_code command_inspect(void *program, char **args,
+					struct rk_error *err);
+RK_CHECKED enum rk_code command_extract(void *program, char **args,
+					struct rk_error *err);
+RK_CHECKED enum rk_code command_restore(void *program, char **args,
+					struct rk_error *err);
+
+#endif /* SNAPSHOT_COMMANDS_H */
