@@ -11,7 +11,7 @@
 
 #include "core/state.h"
 
-/* Before the streams send: set `is_witness`, `is_spared` and `skip_to`. */
+/* Before the streams send: set `is_target`, `is_spared` and `skip_to`. */
 void spare_pump(struct core *c);
 
 /* When a data member will be late, unless it replies; UINT64_MAX: never. */
