@@ -6,7 +6,7 @@ PRELOADED = $B/tests/unwatched.so $B/tests/skewed.so $B/tests/metered.so $B/test
 TOOL_SRC := $(filter-out $(PRELOADED:$B/tests/%.so=tests/tools/%.c),$(wildcard tests/tools/*.c))
 TOOL_BIN := $(TOOL_SRC:tests/tools/%.c=$B/tests/%) $(PRELOADED)
 DRIVE_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/tools/drive/*.c))
-UNIT_SRC := $(wildcard tests/unit/*/test_*.c)
+UNIT_SRC := $(wildcard tests/unit/*/test_*.c tests/unit/*/*/test_*.c)
 UNIT_BIN := $(addprefix $B/tests/,$(basename $(notdir $(UNIT_SRC))))
 UNIT_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/unit/support/*.c))
 SCENARIOS := $(wildcard tests/scenario/*.txt)
@@ -70,7 +70,7 @@ WRAP_64 = $(foreach f,$(CALLS_64),\
 	$(if $(filter --wrap=$f,$(subst $(comma), ,$(WRAP_$(@F)))),-Wl$(comma)--wrap=$f64))
 
 # A test replaces functions at link time if the wrap.mk beside it has a WRAP_test_NAME.
-include $(wildcard tests/unit/*/wrap.mk)
+include $(wildcard tests/unit/*/wrap.mk tests/unit/*/*/wrap.mk)
 
 $B/tests/%: $B/tests/tools/%.o $(LIB_A)
 	$(call begin,LINK)

@@ -2,8 +2,8 @@
  *
  * A compressed file is a series of zstd frames. Each but the first follows a
  * skippable frame that holds its compressed size, as in the files of pzstd(1).
- * So lib/offline/unpack.c reaches any offset without decompressing all that
- * precedes it, and raft-backup compares its files in little time. */
+ * So lib/disk/offline/unpack.c reaches any offset without decompressing all
+ * that precedes it, and raft-backup compares its files in little time. */
 
 #ifndef SNAPSHOT_OUTPUT_H
 #define SNAPSHOT_OUTPUT_H

@@ -5,7 +5,7 @@
  *
  * io_uring would save system calls, but no time: that goes into TCP.
  *
- * Most other calls that only Linux has are in base/clock.c, store/file.c,
+ * Most other calls that only Linux has are in base/clock.c, base/file.c,
  * node/{writer,janitor}.c, history/history_sync.c, machine/program*.c,
  * server/{serve,reactor,embedded,notify}.c, tls/trust.c and
  * http/{conn,inbound_listen}.c. */

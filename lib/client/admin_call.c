@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "tls/lists.h"
+#include "net/tls/lists.h"
 
 /* How long to look for a change whose reply was lost, and the pause between two
  * looks. An election, and the commit after it, take much less. */

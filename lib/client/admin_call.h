@@ -12,7 +12,7 @@
 #define CLIENT_ADMIN_CALL_H
 
 #include "client/client.h"
-#include "wire/codec_members.h"
+#include "net/wire/codec_members.h"
 
 /* A request with a small JSON reply. */
 struct admin_call {

@@ -13,11 +13,11 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "entry/line.h"
+#include "net/status/codec_status.h"
+#include "net/wire/codec_members.h"
+#include "net/wire/problem.h"
 #include "raftkit_config.h"
 #include "raftkit_tls.h"
-#include "status/codec_status.h"
-#include "wire/codec_members.h"
-#include "wire/problem.h"
 
 static bool
 is_set(const char *text)

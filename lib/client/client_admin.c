@@ -13,11 +13,11 @@
 #include "base/quantity.h"
 #include "client/admin_call.h"
 #include "entry/line.h"
+#include "net/tls/cert_dir.h"
+#include "net/tls/pasted.h"
+#include "net/wire/codec_members.h"
+#include "net/wire/problem.h"
 #include "raftkit_tls.h"
-#include "tls/cert_dir.h"
-#include "tls/pasted.h"
-#include "wire/codec_members.h"
-#include "wire/problem.h"
 
 /* Add a field, unless the number is 0. */
 static void

@@ -15,8 +15,8 @@
 #include "base/mem.h"
 #include "base/socket_dir.h"
 #include "client/client.h"
+#include "net/wire/codec_members.h"
 #include "raftkit_config.h"
-#include "wire/codec_members.h"
 
 #define FILE_DEFAULT       "/etc/raftkit/client.conf"
 #define FILE_OWN           "raftkit/client.conf"

@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "base/socket_dir.h"
 #include "client/side_call.h"
-#include "wire/codec_members.h"
+#include "net/wire/codec_members.h"
 
 #define ENDPOINT_DEFAULT "http://127.0.0.1:7400"
 

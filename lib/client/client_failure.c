@@ -8,8 +8,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "status/codec_status.h"
-#include "wire/codec_members.h"
+#include "net/status/codec_status.h"
+#include "net/wire/codec_members.h"
 
 const char *
 failure_nothing_done(const struct client_request *q)

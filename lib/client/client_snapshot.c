@@ -12,8 +12,8 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "status/codec_status.h"
-#include "wire/snapshot_check.h"
+#include "net/status/codec_status.h"
+#include "net/wire/snapshot_check.h"
 
 #define SAVE_IDLE_MS 30000
 

@@ -8,10 +8,10 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "client/client.h"
+#include "net/status/census.h"
+#include "net/status/codec_status.h"
+#include "net/status/verdict.h"
 #include "raftkit_recent.h"
-#include "status/census.h"
-#include "status/codec_status.h"
-#include "status/verdict.h"
 
 /* ---- all members in parallel ---- */
 

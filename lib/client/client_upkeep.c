@@ -8,9 +8,9 @@
 #include "base/clock.h"
 #include "base/own_file.h"
 #include "client/client.h"
+#include "net/tls/renewal.h"
+#include "net/wire/codec_members.h"
 #include "raftkit_config.h"
-#include "tls/renewal.h"
-#include "wire/codec_members.h"
 
 #define MEMBERS_BYTES (CLIENT_ENDPOINTS * LIMIT_URL_BYTES)
 #define MEMBERS_MS    2000

@@ -8,8 +8,8 @@
 #include "base/error.h"
 #include "base/lazy.h"
 #include "base/mem.h"
-#include "status/census.h"
-#include "tls/cert_dir.h"
+#include "net/status/census.h"
+#include "net/tls/cert_dir.h"
 
 /* A member that the leader has not heard from for this long is not in touch
  * with it. */

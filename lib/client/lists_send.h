@@ -8,8 +8,8 @@
 #define CLIENT_LISTS_SEND_H
 
 #include "client/side_call.h"
+#include "net/tls/lists.h"
 #include "raftkit_config.h"
-#include "tls/lists.h"
 
 #define SENDING_POLL_MS 200
 

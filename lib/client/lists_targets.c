@@ -5,9 +5,9 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "client/lists_send.h"
-#include "status/census.h"
-#include "status/codec_status.h"
-#include "tls/cert_dir.h"
+#include "net/status/census.h"
+#include "net/status/codec_status.h"
+#include "net/tls/cert_dir.h"
 
 static bool
 begins_with(const char *text, const char *prefix)

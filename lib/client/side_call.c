@@ -8,8 +8,8 @@
 #include <strings.h>
 
 #include "base/error.h"
-#include "tls/lists.h"
-#include "wire/problem.h"
+#include "net/tls/lists.h"
+#include "net/wire/problem.h"
 
 static void
 on_reply(void *user, struct outbound_call *call,

@@ -2,7 +2,7 @@
  *
  * A worker says what becomes of its range, and how many jobs it wants next. The
  * leader applies the steps of all workers that wait, and writes the position
- * once, so no step fails because of another (services/dispatch.h). If the
+ * once, so no step fails because of another (queue/dispatch.h). If the
  * leader does not, the worker applies its step itself.
  *
  * A step may arrive twice, or late. It then changes nothing: the range that it

@@ -213,7 +213,7 @@ try() { # ID NAME PROVES SCOPE LIMITED REFUSED
 routes() {
 	local route
 	sed -n '/^static const struct route routes/,/^};/s/^	{"\([^"]*\)".*/\1/p' \
-		"$BATS_TEST_DIRNAME/../../lib/api/api.c" >paths
+		"$BATS_TEST_DIRNAME/../../lib/member/api/api.c" >paths
 	while read -r route; do
 		printf 'url = %s\noutput = /dev/null\n' "$leader${route/\{*/x}"
 	done <paths >config

@@ -6,10 +6,10 @@ load helpers
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
-	mkdir -p tree/{cmd/{each,shared},lib/{store,worker},man,tests/{programs,unit/store,search/sim}}
+	mkdir -p tree/{cmd/{each,shared},lib/{disk/store,client/worker},man,tests/{programs,unit/disk/store,search/sim}}
 	cd tree || return
-	touch cmd/{raft-each.c,each/{table,work}.c,shared/cmd.c} lib/{store/log.c,worker/worker.c} \
-		man/raft-each.1.md tests/unit/store/test_{log,file}.c tests/search/sim/run.c \
+	touch cmd/{raft-each.c,each/{table,work}.c,shared/cmd.c} lib/{disk/store/log.c,client/worker/worker.c} \
+		man/raft-each.1.md tests/unit/disk/store/test_{log,file}.c tests/search/sim/run.c \
 		tests/programs/{raft-each{,-table},raft-lock,completion,manual}.bats
 	echo 'load each' >tests/programs/raft-each.bats
 	git init -q
@@ -33,8 +33,8 @@ chosen_for() { # FILE
 	[ "$(chosen_for cmd/each/work.c)" = 'raft-each-table.bats raft-each.bats' ]
 	[ "$(chosen_for cmd/each/table.c)" = 'raft-each-table.bats raft-each.bats' ]
 	[ "$(<../said)" = 'cmd/each/table.c: raft-each.bats raft-each-table.bats' ]
-	[ "$(chosen_for lib/store/log.c)" = 'test_file.c test_log.c' ]
-	[ "$(chosen_for lib/worker/worker.c)" = 'raft-each-table.bats raft-each.bats' ]
+	[ "$(chosen_for lib/disk/store/log.c)" = 'test_file.c test_log.c' ]
+	[ "$(chosen_for lib/client/worker/worker.c)" = 'raft-each-table.bats raft-each.bats' ]
 	[ "$(chosen_for man/raft-each.1.md)" = 'completion.bats manual.bats' ]
 }
 
@@ -68,7 +68,7 @@ chosen_for() { # FILE
 }
 
 @test "check-changed: committed changes count from an earlier commit, and an unknown one fails" {
-	echo change >lib/store/log.c
+	echo change >lib/disk/store/log.c
 	commit
 	run -0 --separate-stderr sh "$BATS_TEST_DIRNAME/../tools/changed.sh" HEAD
 	[ "$output" = '' ]

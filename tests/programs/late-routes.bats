@@ -118,7 +118,7 @@ compare() { # [MODE...]
 changing_routes() {
 	local path
 	sed -n '/^static const struct route routes/,/^};/s/^\t{"\?\([^",]*\).*/\1/p' \
-		"$BATS_TEST_DIRNAME/../../lib/api/api.c" | while read -r path; do
+		"$BATS_TEST_DIRNAME/../../lib/member/api/api.c" | while read -r path; do
 		curl -sS -X OPTIONS -o /dev/null -D - "$RAFT_ENDPOINTS${path/\{*\}/1}" | tr -d , |
 			awk -v path="$path" '$1 == "Allow:" { sub(/\r/, ""); n = NF
 				for (i = 2; i <= NF; i++) if ($i !~ /^(GET|HEAD)$/) print $i, path }

@@ -27,7 +27,7 @@ documented() {
 }
 
 table() {
-	sed -n '/^#define SELECTION/,/^};/p' "$TOP/lib/api/api.c"
+	sed -n '/^#define SELECTION/,/^};/p' "$TOP/lib/member/api/api.c"
 }
 
 # Print each name that the source of a member looks up in a query: any word in lower case

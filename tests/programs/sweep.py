@@ -191,9 +191,10 @@ def tls_context(directory: str) -> ssl.SSLContext:
 
 ONLY: dict[Optional[str], Callable[[routes.Route], bool]] = {
     None: lambda route: True,
-    "certificates": lambda route: route.source.startswith("certs/"),
+    "certificates": lambda route: route.source.startswith("member/certs/"),
     "limited": lambda route: route.is_for_limited,
-    "machine": lambda route: route.source.startswith(("api/query", "feed/", "snapshots/")),
+    "machine": lambda route: route.source.startswith(
+        ("member/api/query", "member/feed/", "member/snapshots/")),
 }
 
 

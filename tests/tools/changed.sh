@@ -66,8 +66,9 @@ users_of() { # MODULE
 	python) programs 'library/python*' ;;
 	repair) programs 'log-repair*' ;;
 	report) programs metrics ;;
-	services) programs forget 'keep-*' later ;;
-	worker) programs 'raft-each*' ;;
+	retention) programs forget 'keep-*' ;;
+	services) programs later ;;
+	queue | worker) programs 'raft-each*' ;;
 	esac
 }
 
@@ -88,7 +89,8 @@ tests_of() { # FILE
 	cmd/*/*) of_part "$directory" "$stem" ;;
 	lib/python/*) users_of python ;;
 	lib/*/*)
-		existing "tests/unit/$directory"/test_*.c
+		module=${1#lib/}
+		existing "tests/unit/${module%/*}"/test_*.c
 		users_of "$directory"
 		;;
 	tests/unit/*/test_*.c | tests/scenario/*.txt | tests/programs/*.bats) existing "$1" ;;

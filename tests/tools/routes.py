@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""routes.py - the table of routes in lib/api/api.c, for the tests that must cover all of it.
+"""routes.py - the table of routes in lib/member/api/api.c, for the tests that must cover all of it.
 
 Usage: routes.py [--dictionary]
 
@@ -28,8 +28,8 @@ class Route(NamedTuple):
 # The table has the fields only of routes with a dry run. The others take those that the file of
 # their handler reads, or one of these files.
 DECODERS = {"/v1/log": ["entry/json_lines.c"], "/v1/later": ["entry/json_lines.c"],
-            "/v1/keys": ["entry/json_lines.c", "api/key_lock.c"],
-            "/v1/peer/": ["wire/codec_peer.c", "wire/codec_peer_header.c"]}
+            "/v1/keys": ["entry/json_lines.c", "member/api/key_lock.c"],
+            "/v1/peer/": ["net/wire/codec_peer.c", "net/wire/codec_peer_header.c"]}
 
 
 def expand(text: str, macros: dict[str, str]) -> str:
@@ -58,11 +58,11 @@ def fields_read_by(path: str, source: str) -> list[str]:
 
 
 def read() -> Iterator[Route]:
-    text = (LIB / "api/api.c").read_text().replace("\\\n", "")
+    text = (LIB / "member/api/api.c").read_text().replace("\\\n", "")
     macros = dict(re.findall(r'^#define (\w+)\s+(".*)', text, re.M))
     macros.update(re.findall(r"^\t(ACCESS_\w+) = (.*),", text, re.M))
     table = text.partition("routes[] = {")[2].partition("\n};")[0]
-    sources = {name: str(file.relative_to(LIB)) for file in LIB.glob("*/*.c")
+    sources = {name: str(file.relative_to(LIB)) for file in LIB.rglob("*.c")
                for name in re.findall(r"^(\w+)\(struct node \*\w+, struct inbound_request \*\w+\)",
                                       file.read_text(), re.M)}
     for row in re.split(r"^\t\{", expand(table, macros), flags=re.M)[1:]:

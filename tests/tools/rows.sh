@@ -32,7 +32,7 @@ rows=${1:-tests/rows.txt}
 		sub(/^@test "([a-z-]*: )?/, "") && sub(/" \{$/, "") {
 			gsub(/[^A-Za-z0-9]+/, "_")
 			print place, tolower($0)
-		}' tests/unit/*/test_*.c tests/programs/*.bats
+		}' tests/unit/*/test_*.c tests/unit/*/*/test_*.c tests/programs/*.bats
 } | awk '
 	# The id that the name begins with, or nothing.
 	function id_of(name) {

@@ -36,7 +36,8 @@ fails() { # SECONDS COMMAND...
 unit() { # TEST NAME
 	ONLY=$2 "$BUG_TREE/tests/$1" | grep -qx "ok 1 - $2" ||
 		no 'no such test passes without it'
-	link "$dir/$1" "$1" -lcmocka "$BUG_TREE"/tests/unit/*/"$1.o" \
+	source=$(find tests/unit -name "$1.c")
+	link "$dir/$1" "$1" -lcmocka "$BUG_TREE/${source%.c}.o" \
 		"$BUG_TREE/tests/unit/all.a" $BUG_LIB_OBJ
 	ONLY=$2 fails 60 "$dir/$1" || no 'it passes'
 	printf 'fails'

@@ -56,6 +56,9 @@ while read -r check; do
 	*' seeds fail,'*) seeds=$(echo "$how" | sed 's/.* of \([0-9]*\) .*/\1/') ;;
 	esac
 done <"$dir/checks"
-layer=${file#lib/}
-printf 'bug %s %d %d\n' "${layer%%/*}" $((caught && !failed)) "$seeds"
+case $file in
+lib/*) layer=$(basename "${file%/*}") ;;
+*) layer=${file%%/*} ;;
+esac
+printf 'bug %s %d %d\n' "$layer" $((caught && !failed)) "$seeds"
 [ "$failed" -eq 1 ] || rm -rf "$dir"

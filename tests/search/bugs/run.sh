@@ -17,7 +17,7 @@
 #
 # There is one caught-by for each check that must fail on it:
 #
-#   unit TEST NAME           that test of tests/unit/*/TEST.c
+#   unit TEST NAME           that test of TEST.c, below tests/unit
 #   scenario NAME            what tests/scenario/NAME.txt expects
 #   spec SCENARIO            the rules of Raft, applied to the steps of that
 #                            scenario: see tests/search/spec

@@ -7,18 +7,18 @@
 
 #include "base/crc32c.h"
 #include "base/error.h"
+#include "base/file.h"
 #include "base/mem.h"
+#include "disk/offline/saved.h"
+#include "disk/store/erasing.h"
 #include "entry/line.h"
-#include "offline/saved.h"
-#include "snapshots/erase.h"
-#include "store/erasing.h"
-#include "store/file.h"
+#include "member/snapshots/erase.h"
 
 #define TIME_MS UINT64_C(1795417200000)
 
 /* ---- erasing ---- */
 
-/* In the order of lib/snapshots/erase.c. */
+/* In the order of lib/member/snapshots/erase.c. */
 static enum rk_code
 erase(struct work *w, const struct erased_list *todo, rk_index since)
 {

@@ -16,7 +16,7 @@
 #include <time.h>
 
 #include "calls.h"
-#include "store/segment.h"
+#include "disk/store/segment.h"
 #include "work.h"
 
 /* Each bit of files that are not longer. */

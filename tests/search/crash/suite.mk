@@ -9,7 +9,7 @@ CRASH_CALLS = open close read pread pwrite pwritev fsync fdatasync posix_fadvise
 	fstat statx stat ftruncate fallocate rename link unlink unlinkat mkdir opendir \
 	readdir closedir dirfd fcntl readlink getrandom sync_file_range
 # Small limits, so that a short history comes to them.
-CRASH_LIMITED = lib/history/sums lib/history/checked
+CRASH_LIMITED = lib/disk/history/sums lib/disk/history/checked
 CRASH_LIB_OBJ := $(filter-out $(CRASH_LIMITED:%=$B/%.o),$(LIB_OBJ)) \
 	$(CRASH_LIMITED:%=$B/tests/search/sim/%.o)
 CRASH_MEMORY = alloc resize grow dup strdup free

@@ -8,13 +8,13 @@
 
 #include "base/crc32c.h"
 #include "base/error.h"
+#include "base/file.h"
 #include "base/mem.h"
 #include "care.h"
-#include "node/from_snapshot.h"
-#include "store/erasing.h"
-#include "store/file.h"
-#include "store/history_files.h"
-#include "store/log_writer.h"
+#include "disk/store/erasing.h"
+#include "disk/store/history_files.h"
+#include "disk/store/log_writer.h"
+#include "member/node/from_snapshot.h"
 
 /* Snapshots kept, as a member keeps them. */
 #define KEEP 2
@@ -506,7 +506,7 @@ do_install(struct work *w, const struct step *s, const struct model *next)
 	return rc;
 }
 
-/* As lib/snapshots/erase.c does behind the history. */
+/* As lib/member/snapshots/erase.c does behind the history. */
 static enum rk_code
 do_clean(struct work *w, const struct step *s, const struct model *next)
 {

@@ -10,10 +10,10 @@
 #define CRASH_WORK_H
 
 #include "base/prng.h"
+#include "disk/machine/machine.h"
+#include "disk/store/log.h"
+#include "disk/store/snapshot.h"
 #include "entry/erased.h"
-#include "machine/machine.h"
-#include "store/log.h"
-#include "store/snapshot.h"
 
 /* Entries of a work at most. */
 #define WORK_ENTRIES 512

@@ -8,7 +8,7 @@
 #define DAMAGE_LIMITS_H
 
 #include "base/limits.h"
-#include "store/segment.h"
+#include "disk/store/segment.h"
 
 #undef SEGMENT_BYTES_DEFAULT
 #undef LIMIT_SUMS_BLOCK_BYTES

@@ -2,8 +2,8 @@
 #
 # The programs are those of users. Only their library has smaller limits, and
 # comes first in LD_LIBRARY_PATH.
-DAMAGE_LIMITED = lib/history/sums lib/history/checked lib/members/bootstrap \
-	lib/node/key_table lib/server/server
+DAMAGE_LIMITED = lib/disk/history/sums lib/disk/history/checked lib/member/cluster/bootstrap \
+	lib/member/node/key_table lib/member/server/server
 DAMAGE_LIB = $B/tests/search/damage/libraftkit.so.0
 DAMAGE_LIB_OBJ := $(filter-out $(DAMAGE_LIMITED:%=$B/%.o),$(LIB_OBJ)) \
 	$(DAMAGE_LIMITED:%=$B/tests/search/damage/%.o)
@@ -32,6 +32,6 @@ check-damage-now: damage
 	@$(RUN_TESTS) --comments tests/search/damage/run.sh \
 		$(if $(ONLY),,tests/search/damage/alone.bats)
 
--include $(wildcard $B/tests/search/damage/lib/*/*.d)
+-include $(wildcard $B/tests/search/damage/lib/*/*.d $B/tests/search/damage/lib/*/*/*.d)
 
 .PHONY: damage check-damage check-damage-now

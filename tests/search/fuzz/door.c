@@ -6,10 +6,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "api/api.h"
 #include "base/mem.h"
 #include "fuzz.h"
-#include "node/node.h"
+#include "member/api/api.h"
+#include "member/node/node.h"
 
 #define PAIRS_MOST 16
 

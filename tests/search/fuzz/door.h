@@ -6,7 +6,7 @@
 #ifndef FUZZ_DOOR_H
 #define FUZZ_DOOR_H
 
-#include "http/inbound.h"
+#include "net/http/inbound.h"
 
 /* A door to the node. The caller closes it with inbound_close(), as the node
  * does at its end. */

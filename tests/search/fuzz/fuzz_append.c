@@ -9,7 +9,7 @@
 #include "base/crc32c.h"
 #include "entry/line.h"
 #include "fuzz.h"
-#include "wire/codec_peer.h"
+#include "net/wire/codec_peer.h"
 
 static const struct peer_identity two = {
 	.cluster = "0123456789abcdef",

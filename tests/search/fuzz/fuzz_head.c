@@ -7,7 +7,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "fuzz.h"
-#include "http/head.h"
+#include "net/http/head.h"
 
 #define BODY_MOST 2000
 

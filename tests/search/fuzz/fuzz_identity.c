@@ -6,10 +6,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/mem.h"
+#include "disk/store/identity.h"
 #include "fuzz.h"
-#include "store/file.h"
-#include "store/identity.h"
 
 static bool
 is_id(const char *text)

@@ -17,7 +17,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "fuzz.h"
-#include "http/inbound_parts.h"
+#include "net/http/inbound_parts.h"
 #include "raftkit_tls.h"
 
 /* A handshake takes as long as twenty inputs without one. */

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "core/configuration.h"
 #include "fuzz.h"
-#include "wire/codec_members.h"
+#include "net/wire/codec_members.h"
 
 static void
 check(const struct configuration *c, const struct addresses *a)

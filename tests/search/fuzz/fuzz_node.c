@@ -15,8 +15,8 @@
 #include "base/mem.h"
 #include "door.h"
 #include "fuzz.h"
-#include "node/node.h"
-#include "server/server.h"
+#include "member/node/node.h"
+#include "member/server/server.h"
 
 #define SEGMENT_BYTES (64U << 10)
 

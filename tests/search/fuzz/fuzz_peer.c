@@ -6,8 +6,8 @@
 #include <assert.h>
 
 #include "fuzz.h"
-#include "node/event_text.h"
-#include "wire/codec_peer.h"
+#include "member/node/event_text.h"
+#include "net/wire/codec_peer.h"
 
 static const struct peer_identity two = {
 	.cluster = "0123456789abcdef",

@@ -9,7 +9,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "fuzz.h"
-#include "wire/problem.h"
+#include "net/wire/problem.h"
 
 /* Whether it says nothing but text. A hint may have several lines. */
 static bool

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "wire/outbound_parts.h"
+#include "net/wire/outbound_parts.h"
 
 /* Read the reply as a client does, in pieces of `step` bytes. */
 static void

@@ -10,9 +10,9 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "disk/store/log_files.h"
 #include "entry/line.h"
 #include "fuzz.h"
-#include "store/log_files.h"
 
 struct sum {
 	uint64_t count;

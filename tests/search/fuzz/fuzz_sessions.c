@@ -6,8 +6,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "disk/machine/session.h"
 #include "fuzz.h"
-#include "machine/session.h"
 
 static void
 use(struct sessions *s, struct slice in)

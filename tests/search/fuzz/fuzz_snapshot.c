@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "disk/store/snapshot.h"
 #include "fuzz.h"
-#include "store/snapshot.h"
 
 static void
 check(struct slice line)

@@ -7,8 +7,8 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "fuzz.h"
-#include "status/codec_status.h"
-#include "status/verdict.h"
+#include "net/status/codec_status.h"
+#include "net/status/verdict.h"
 
 #define MEMBERS_MOST 4
 

@@ -4,8 +4,8 @@
 #include <assert.h>
 
 #include "base/mem.h"
-#include "node/janitor.h"
-#include "node/writer.h"
+#include "member/node/janitor.h"
+#include "member/node/writer.h"
 
 struct writer {
 	struct log *log;

@@ -1,7 +1,7 @@
 /* nowhere.c - outbound.h of one whose calls nobody ever answers. */
 
 #include "base/mem.h"
-#include "wire/outbound.h"
+#include "net/wire/outbound.h"
 
 struct outbound_call {
 	struct outbound *out;

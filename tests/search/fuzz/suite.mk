@@ -33,7 +33,7 @@ $B/fuzz/fuzz_node $B/fuzz/replay_node: $B/tests/search/fuzz/door.o \
 # A table of sessions for ten thousand takes most of the time; and one for four
 # comes to its limits.
 $B/fuzz/fuzz_node $B/fuzz/replay_node $B/fuzz/fuzz_sessions \
-	$B/fuzz/replay_sessions: $B/tests/search/sim/lib/machine/session.o
+	$B/fuzz/replay_sessions: $B/tests/search/sim/lib/disk/machine/session.o
 $B/fuzz/fuzz_node $B/fuzz/replay_node: OUR_LDFLAGS += \
 	-Wl,--wrap=clock_now_ms,--wrap=clock_now_us \
 	-Wl,--wrap=clock_wall_ms,--wrap=prng_entropy

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "choices.h"
 #include "client/client.h"
-#include "wire/problem.h"
+#include "net/wire/problem.h"
 
 #pragma GCC diagnostic ignored "-Wmissing-prototypes" /* Of __wrap_NAME(). */
 #pragma GCC diagnostic ignored "-Wunused-parameter"

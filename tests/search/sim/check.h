@@ -9,7 +9,7 @@
 #include "entry/erased.h"
 #include "entry/line.h"
 #include "entry/older_copy.h"
-#include "wire/codec_members.h"
+#include "net/wire/codec_members.h"
 
 #define CLIENTS_MOST 16
 

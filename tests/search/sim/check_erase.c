@@ -13,10 +13,10 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "check.h"
-#include "history/history_parts.h"
+#include "disk/history/history_parts.h"
 #include "marks.h"
+#include "member/snapshots/erase_parts.h"
 #include "platter.h"
-#include "snapshots/erase_parts.h"
 
 #define ERASING "/data/raft/erasing"
 

@@ -7,13 +7,13 @@
 
 #include "base/crc32c.h"
 #include "check.h"
-#include "history/history_parts.h"
+#include "disk/history/history_parts.h"
+#include "disk/store/snapshot.h"
 #include "machines.h"
+#include "member/retention/forget_parts.h"
+#include "member/snapshots/erase_parts.h"
 #include "network.h"
 #include "platter.h"
-#include "services/forget_parts.h"
-#include "snapshots/erase_parts.h"
-#include "store/snapshot.h"
 
 #define SNAPSHOTS "/data/raft/snapshot"
 #define HISTORY   "/data/raft/history"

@@ -7,9 +7,9 @@
 #include "base/crc32c.h"
 #include "check.h"
 #include "core/configuration.h"
+#include "disk/history/history_parts.h"
 #include "entry/line.h"
-#include "history/history_parts.h"
-#include "node/scrub.h"
+#include "member/node/scrub.h"
 #include "platter.h"
 
 /* To read at a time. */

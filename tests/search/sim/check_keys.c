@@ -12,7 +12,7 @@
 
 #include "check.h"
 #include "limits.h"
-#include "node/key_table.h"
+#include "member/node/key_table.h"
 #include "records/group_key.h"
 
 /* Half of the seeds have the first few alone, and so many writes of each. The

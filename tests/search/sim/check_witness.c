@@ -6,9 +6,9 @@
 
 #include "check.h"
 #include "core/configuration.h"
-#include "node/witness.h"
+#include "member/node/witness.h"
+#include "member/snapshots/erase_parts.h"
 #include "platter.h"
-#include "snapshots/erase_parts.h"
 
 #define LOG "/data/raft/log"
 

@@ -12,8 +12,8 @@
 #include "base/mem.h"
 #include "check.h"
 #include "core/configuration.h"
-#include "node/key_table.h"
-#include "snapshots/reclaim.h"
+#include "member/node/key_table.h"
+#include "member/snapshots/reclaim.h"
 
 static const char *const texts[CHECK_COUNT] = {
 	[CHECK_ONE_LEADER] = "a term has one leader",

@@ -12,13 +12,13 @@
 #include "core/configuration.h"
 #include "faults.h"
 #include "machines.h"
-#include "members/peers.h"
+#include "member/cluster/peers.h"
+#include "member/repair/repair.h"
+#include "member/repair/repair_parts.h"
+#include "member/server/server.h"
 #include "network.h"
 #include "places.h"
 #include "platter.h"
-#include "repair/repair.h"
-#include "repair/repair_parts.h"
-#include "server/server.h"
 #include "world.h"
 
 /* About how long a repair waits before its operator reads the status. */

@@ -6,17 +6,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/api.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "checks.h"
 #include "in_parts.h"
-#include "members/members.h"
-#include "members/peers.h"
+#include "member/api/api.h"
+#include "member/cluster/members.h"
+#include "member/cluster/peers.h"
+#include "member/repair/repair.h"
+#include "member/server/server.h"
 #include "network.h"
-#include "repair/repair.h"
-#include "server/server.h"
 
 /* An answer that is pulled; the client gets it whole. */
 struct inbound_stream {

@@ -3,7 +3,7 @@
 #ifndef SIM_IN_PARTS_H
 #define SIM_IN_PARTS_H
 
-#include "http/inbound.h"
+#include "net/http/inbound.h"
 #include "network.h"
 
 #define PARAMETERS_MOST 8

@@ -16,7 +16,7 @@
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "check.h"
-#include "feed/feed.h"
+#include "member/feed/feed.h"
 
 /* To begin again, perhaps with the state of another member. */
 #define END_US UINT64_C(60000000)

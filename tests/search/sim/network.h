@@ -10,8 +10,8 @@
 #ifndef SIM_NETWORK_H
 #define SIM_NETWORK_H
 
-#include "tls/who.h"
-#include "wire/outbound.h"
+#include "net/tls/who.h"
+#include "net/wire/outbound.h"
 #include "world.h"
 
 /* Who of the clients is the operator. */

@@ -7,8 +7,8 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "checks.h"
+#include "net/wire/outbound.h"
 #include "network.h"
-#include "wire/outbound.h"
 
 /* As in base/flow.c: a longer request shows that a link is narrow, and that is
  * remembered for so long. */

@@ -1,4 +1,4 @@
-/* record.c - record the cores of a world; in place of lib/node/record.c.
+/* record.c - record the cores of a world; in place of lib/member/node/record.c.
  *
  * All hosts write to one file, and each line at once. So the lines are in the
  * order of the steps, and a host that is killed loses none. A host that has
@@ -9,8 +9,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "node/event_text.h"
-#include "node/record.h"
+#include "member/node/event_text.h"
+#include "member/node/record.h"
 
 void
 recording_begin(struct world *w, const char *path)

@@ -17,8 +17,8 @@
 #include "care.h"
 #include "checks.h"
 #include "faults.h"
-#include "members/bootstrap.h"
-#include "members/peers.h"
+#include "member/cluster/bootstrap.h"
+#include "member/cluster/peers.h"
 #include "network.h"
 #include "platter.h"
 

@@ -5,9 +5,9 @@
 
 #include "check.h"
 #include "faults.h"
+#include "member/snapshots/erase_parts.h"
 #include "places.h"
 #include "platter.h"
-#include "snapshots/erase_parts.h"
 
 #define BEGUN "/data/raft/log.begun"
 

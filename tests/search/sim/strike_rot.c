@@ -12,11 +12,11 @@
 
 #include "care.h"
 #include "check.h"
+#include "disk/history/history_parts.h"
 #include "faults.h"
-#include "history/history_parts.h"
+#include "member/snapshots/erase_parts.h"
 #include "operator.h"
 #include "platter.h"
-#include "snapshots/erase_parts.h"
 
 #define SNAPSHOTS "/data/raft/snapshot"
 

@@ -4,17 +4,17 @@
 # own. The system calls in the rest are its own, too.
 SIM_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/search/sim/*.c)) \
 	$B/tests/search/disk/names.o
-SIM_LIMITED = lib/machine/session lib/history/checked \
-	lib/history/sums lib/node/key_table lib/leader/key_room lib/node/keep_rules
-SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/node/record lib/node/writer \
-	lib/node/janitor \
-	lib/server/serve lib/server/notify lib/server/reactor lib/server/embedded \
-	lib/server/server_local lib/base/socket_dir \
-	lib/base/conf_file lib/node/settings_file lib/node/settings_changed \
-	lib/offline/reader% lib/offline/check lib/offline/diff lib/offline/audit \
-	lib/client/% lib/worker/% lib/http/% lib/wire/outbound%
+SIM_LIMITED = lib/disk/machine/session lib/disk/history/checked \
+	lib/disk/history/sums lib/member/node/key_table lib/member/leader/key_room lib/member/node/keep_rules
+SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/member/node/record lib/member/node/writer \
+	lib/member/node/janitor \
+	lib/member/server/serve lib/member/server/notify lib/member/server/reactor lib/member/server/embedded \
+	lib/member/server/server_local lib/base/socket_dir \
+	lib/base/conf_file lib/member/node/settings_file lib/member/node/settings_changed \
+	lib/disk/offline/reader% lib/disk/offline/check lib/disk/offline/diff lib/disk/offline/audit \
+	lib/client/% lib/net/http/% lib/net/wire/outbound%
 SIM_LIB_OBJ := $(filter-out $(addprefix $B/,$(addsuffix .o,$(SIM_OWN))),$(LIB_OBJ)) \
-	$B/lib/worker/job_record_text.o
+	$B/lib/client/worker/job_record_text.o
 SIM_CALLS = open close pread pwrite pwritev fsync fdatasync posix_fadvise \
 	fstat statx ftruncate fallocate sync_file_range rename link unlink unlinkat \
 	mkdir opendir readdir closedir dirfd fcntl readlink read write lseek \
@@ -41,6 +41,6 @@ check-sim-hash: $B/tests/sim-run
 	@sh tests/search/sim/hash.sh $B/tests/sim-run \
 		build/clang-14-$(SANITIZERS)/tests/sim-run
 
--include $(wildcard $B/tests/search/sim/lib/*/*.d)
+-include $(wildcard $B/tests/search/sim/lib/*/*.d $B/tests/search/sim/lib/*/*/*.d)
 
 .PHONY: check-sim check-sim-hash

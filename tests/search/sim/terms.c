@@ -5,9 +5,9 @@
 
 #include <inttypes.h>
 
+#include "disk/store/log.h"
 #include "faults.h"
-#include "members/bootstrap.h"
-#include "store/log.h"
+#include "member/cluster/bootstrap.h"
 
 /* Of so many seeds two begin high up, two near the end of all numbers, and one
  * goes beyond that. */

@@ -16,8 +16,8 @@
 
 #include "base/bytes.h"
 #include "base/prng.h"
-#include "node/node.h"
-#include "repair/repair.h"
+#include "member/node/node.h"
+#include "member/repair/repair.h"
 
 #define HOSTS_MOST  7
 #define FAULTS_MOST 112

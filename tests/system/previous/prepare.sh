@@ -45,5 +45,5 @@ cp "$build/tests/core-drive" "$there/tests" # It contains the core.
 echo 'for-bats: $(TOOL_BIN) $(LIBRARY_BIN) $(HTTP_BIN)' |
 	env -i PATH="$PATH" make -s -j"$(nproc)" -C "$tree" -f Makefile -f - for-bats \
 		-o build/plain/lib/libraftkit.so.0 -o build/plain/tests/core-drive \
-		LIB_OBJ="\$(wildcard ${released%/bin}/lib/*/*.o)" CFLAGS=-w
+		LIB_OBJ="\$(wildcard ${released%/bin}/lib/*/*.o ${released%/bin}/lib/*/*/*.o)" CFLAGS=-w
 cmp "$build/lib/libraftkit.so.0" "$there/lib/libraftkit.so.0"

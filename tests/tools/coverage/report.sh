@@ -12,7 +12,8 @@ set -eu
 here=$(dirname "$0")
 B=${B:-build/coverage}
 
-for file in lib/core/*.c lib/store/*.c lib/*/codec*.c lib/entry/line*.c; do
+for file in lib/core/*.c lib/disk/store/*.c lib/base/file*.c \
+	lib/net/*/codec*.c lib/entry/line*.c; do
 	[ -e "$B/${file%.c}.gcda" ] || {
 		printf '%s: never run\n' "$file"
 		continue
@@ -22,13 +23,13 @@ for file in lib/core/*.c lib/store/*.c lib/*/codec*.c lib/entry/line*.c; do
 done | awk '
 	!/^=/ { print; next }
 	{
-		split($2, path, "/")
+		depth = split($2, path, "/")
 		for (i = 3; i <= 8; i++) {
-			sum[path[2], i] += $i
+			sum[path[depth - 1], i] += $i
 			all[i] += $i
 		}
 		show($2, $3, $4, $5, $6)
-		kinds[path[2]]
+		kinds[path[depth - 1]]
 	}
 	function show(name, lines, reached, branches, taken) {
 		printf "%-34s %5d lines %6.2f %%  %5d branches %6.2f %%\n",

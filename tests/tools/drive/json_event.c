@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "node/event_text.h"
+#include "member/node/event_text.h"
 
 const char *
 json_event_name(enum event_type type)

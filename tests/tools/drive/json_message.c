@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "node/event_text.h"
+#include "member/node/event_text.h"
 
 /* A plain field of one type of message. Those that are required have no value
  * that would be harmless to assume. */

@@ -5,7 +5,7 @@
 # hides the warnings if it tracks that they come from a macro of a system header.
 set -eu
 
-for file in lib/wire/outbound*.c; do
+for file in lib/net/wire/outbound*.c; do
 	grep -qE 'curl_[a-z]*_(setopt|getinfo)' "$file" || continue
 	# shellcheck disable=SC2046 # Words.
 	gcc -std=c11 -O1 -Werror -ftrack-macro-expansion=0 -D_GNU_SOURCE \

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "fake_server.h"
+#include "net/wire/codec_members.h"
 #include "raftkit_keys.h"
-#include "wire/codec_members.h"
 
 #define APPENDED                                                               \
 	"{\"index\":7,\"count\":1,\"term\":2,\"runs\":[[7,1]],"                \

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "fake_server.h"
+#include "net/wire/problem.h"
 #include "raftkit_keys.h"
-#include "wire/problem.h"
 
 #define LINE(index)                                                            \
 	"{\"index\":" #index ",\"term\":1,\"type\":\"data\","                  \

@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "disk/store/snapshot_files.h"
 #include "fake_server.h"
 #include "raftkit.h"
-#include "store/snapshot_files.h"
 
 #define PAYLOAD_BYTES 1000
 #define PIECE_BYTES   400

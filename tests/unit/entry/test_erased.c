@@ -8,9 +8,9 @@
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "base/prng.h"
+#include "disk/history/history.h"
 #include "entry/erased.h"
 #include "entry/line.h"
-#include "history/history.h"
 #include "sample.h"
 
 #define HISTORIES 12

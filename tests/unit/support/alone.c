@@ -6,13 +6,13 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "api/api.h"
 #include "base/clock.h"
 #include "base/mem.h"
-#include "members/read_index.h"
-#include "node/key_table.h"
+#include "member/api/api.h"
+#include "member/cluster/read_index.h"
+#include "member/node/key_table.h"
+#include "member/server/server.h"
 #include "sample.h"
-#include "server/server.h"
 #include "unit.h"
 
 uint64_t alone_now_ms = 1000000;

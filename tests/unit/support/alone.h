@@ -7,7 +7,7 @@
 #define UNIT_ALONE_H
 
 #include "http.h"
-#include "node/node.h"
+#include "member/node/node.h"
 #include "raftkit_machine.h"
 
 /* No reply needs more passes. */

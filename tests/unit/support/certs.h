@@ -7,7 +7,7 @@
 #ifndef UNIT_CERTS_H
 #define UNIT_CERTS_H
 
-#include "tls/trust.h"
+#include "net/tls/trust.h"
 
 struct certs {
 	char dir[32];

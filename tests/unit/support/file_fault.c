@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "store.h"
-#include "store/file.h"
 
 struct file_fault fault;
 uint64_t fault_free_bytes;

@@ -1,7 +1,7 @@
 /* file_fault.h - calls to the file system that fail when a test says so.
  *
  * The linker puts the functions of file_fault.c in place of those of
- * store/file.c (-Wl,--wrap), in the tests that tests.mk names for it. */
+ * base/file.c (-Wl,--wrap), in the tests that tests.mk names for it. */
 
 #ifndef UNIT_FILE_FAULT_H
 #define UNIT_FILE_FAULT_H

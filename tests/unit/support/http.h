@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "base/bytes.h"
-#include "http/inbound.h"
+#include "net/http/inbound.h"
 #include "tls_client.h"
 
 #define HTTP_STEP_MS  10

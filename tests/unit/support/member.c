@@ -4,11 +4,11 @@
 
 #include <string.h>
 
+#include "base/file.h"
+#include "disk/store/snapshot.h"
 #include "entry/line.h"
+#include "net/wire/codec_members.h"
 #include "sample.h"
-#include "store/file.h"
-#include "store/snapshot.h"
-#include "wire/codec_members.h"
 
 void
 member_init(struct member *m)

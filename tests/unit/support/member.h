@@ -3,9 +3,9 @@
 #ifndef UNIT_MEMBER_H
 #define UNIT_MEMBER_H
 
-#include "machine/machine.h"
-#include "store/identity.h"
-#include "store/log.h"
+#include "disk/machine/machine.h"
+#include "disk/store/identity.h"
+#include "disk/store/log.h"
 #include "unit.h"
 
 struct member {

@@ -4,7 +4,7 @@
 #define UNIT_PEERS_H
 
 #include "base/json.h"
-#include "wire/codec_peer.h"
+#include "net/wire/codec_peer.h"
 
 /* Members of one cluster; messages here go from one to two. */
 extern const struct peer_identity peers_one;

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "disk/store/history_files.h"
 #include "entry/line.h"
-#include "store/history_files.h"
 
 char *
 sample_path(const char *dir, const char *name)

@@ -4,7 +4,7 @@
 #define UNIT_SAMPLE_H
 
 #include "base/bytes.h"
-#include "machine/machine.h"
+#include "disk/machine/machine.h"
 #include "raftkit.h"
 
 /* An empty directory under $TMPDIR; removed, with all in it, by

@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "store/file.h"
-#include "store/log_writer.h"
+#include "base/file.h"
+#include "disk/store/log_writer.h"
 
 void
 store_init(struct store_fixture *f)

@@ -3,7 +3,7 @@
 #ifndef UNIT_STORE_H
 #define UNIT_STORE_H
 
-#include "store/log.h"
+#include "disk/store/log.h"
 #include "unit.h"
 
 /* A data directory of its own, and the log in it while it is open. */

@@ -9,9 +9,9 @@
 #define UNIT_TAKER_H
 
 #include "member.h"
-#include "server/server.h"
-#include "snapshots/installs.h"
-#include "snapshots/snapshots.h"
+#include "member/server/server.h"
+#include "member/snapshots/installs.h"
+#include "member/snapshots/snapshots.h"
 
 #define TAKER_PATIENCE_MS 20000
 

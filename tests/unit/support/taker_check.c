@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "store/snapshot_files.h"
+#include "disk/store/snapshot_files.h"
 #include "taker.h"
 
 /* Whether `text` begins with the log up to `last`, which has so many bytes and

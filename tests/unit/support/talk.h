@@ -8,7 +8,7 @@
 
 #include "certs.h"
 #include "http.h"
-#include "wire/outbound.h"
+#include "net/wire/outbound.h"
 
 struct talk {
 	struct certs certs;

@@ -1,0 +1,575 @@
+/* append_request.c - parse an append request: its entries, keys and
+ * conditions. */
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/error.h"
+#include "base/mem.h"
+#include "entry/key.h"
+#include "entry/later.h"
+#include "entry/line.h"
+#include "member/api/append_request.h"
+#include "member/api/parsing.h"
+#include "member/api/request_authors.h"
+#include "member/api/rights.h"
+#include "member/feed/feed.h"
+#include "member/node/reply.h"
+#include "net/wire/fields.h"
+#include "records/date.h"
+
+/* ---- the entries in the body ---- */
+
+/* The memory for an entry besides its data: its row in the lists of entries,
+ * keys and claims, and its line in the reply. */
+#define ENTRY_BYTES 96
+
+/* The state while a request's body is split into entries. */
+struct splitter {
+	struct node *node;
+	struct inbound_request *request;
+	struct append_body *body;
+	size_t cap;
+	/* Only one media type for JSON Lines is unambiguous: with the others,
+	 * programs also send their own lines, without `data`. */
+	bool may_be_other;
+	bool is_other;
+};
+
+/* Add an entry. If it is too large, or there are too many, answer the request
+ * and return false. */
+static bool
+add_entry(struct splitter *c, const uint8_t *data, size_t len)
+{
+	struct append_body *b = c->body;
+	struct node *n = c->node;
+
+	if (len > n->settings.max_entry_bytes) {
+		reply_problem(n, c->request, PROBLEM_TOO_LARGE,
+			      "split it, or start the members with a larger "
+			      "--max-entry-bytes",
+			      "entry %zu of the request has %zu bytes; "
+			      "at most %" PRIu64,
+			      b->count + 1, len, n->settings.max_entry_bytes);
+		return false;
+	}
+	if (b->count == LIMIT_REQUEST_ENTRIES) {
+		reply_problem(n, c->request, PROBLEM_TOO_LARGE,
+			      "send several requests",
+			      "more than %d entries in one request",
+			      LIMIT_REQUEST_ENTRIES);
+		return false;
+	}
+	b->entries =
+		mem_grow(b->entries, &c->cap, b->count + 1, sizeof *b->entries);
+	b->entries[b->count++] = (struct slice){data, len};
+	return true;
+}
+
+/* Read entries that end with the byte `end`; it may be missing after the last
+ * one. */
+static bool
+split_at(struct splitter *c, struct slice text, char end)
+{
+	const uint8_t *p = text.data, *stop = text.data + text.len;
+	const uint8_t *next;
+
+	while (p < stop) {
+		next = memchr(p, end, (size_t)(stop - p));
+		if (next == NULL)
+			next = stop;
+		if (!add_entry(c, p, (size_t)(next - p)))
+			return false;
+		p = next + 1;
+	}
+	return true;
+}
+
+/* Add the decoded entries, which point into `j`. */
+static bool
+add_json_entries(struct splitter *c, const struct json_lines *j)
+{
+	struct body_keys *k = &c->body->keys;
+	size_t at = 0, key_at = 0, i;
+
+	if (j->has_keys)
+		k->each = mem_alloc(j->count, sizeof *k->each);
+	for (i = 0; i < j->count; i++) {
+		const struct json_entry *e = &j->entries[i];
+
+		if (!add_entry(c, j->data.data + at, e->len))
+			return false;
+		if (e->key_len > 0)
+			k->each[i] = (struct slice){j->keys.data + key_at,
+						    e->key_len};
+		if (e->deletes && k->deletes == NULL)
+			k->deletes = mem_alloc(j->count, sizeof *k->deletes);
+		if (e->deletes)
+			k->deletes[i] = true;
+		at += e->len;
+		key_at += e->key_len;
+	}
+	c->is_other = c->may_be_other && (j->error.code || j->count == 0);
+	if (!j->error.code || c->is_other)
+		return !c->is_other;
+	/* This may free `j`. */
+	reply_problem(c->node, c->request, PROBLEM_BAD_REQUEST,
+		      j->error.hint[0] != '\0'
+			      ? j->error.hint
+			      : "each line needs data or data_base64",
+		      "line %" PRIu64 ": %s", j->number, j->error.text);
+	return false;
+}
+
+static bool
+split_json(struct splitter *c, struct slice text)
+{
+	const struct json_lines *large = parsing_result(c->node, c->request);
+	struct json_lines j = {.rest = text,
+			       .has_keys = c->body->keys.is_used,
+			       .max_entry_bytes =
+				       c->node->settings.max_entry_bytes};
+	bool ok;
+
+	if (large != NULL)
+		return add_json_entries(c, large);
+	json_lines_read(&j, text.len);
+	ok = add_json_entries(c, &j);
+	bytes_take(&c->body->decoded, &j.data);
+	bytes_take(&c->body->keys.decoded, &j.keys);
+	json_lines_close(&j);
+	return ok;
+}
+
+/* Read `SESSION/SEQ`, which may be in quotes. */
+static bool
+split_key(const char *key, char session[LIMIT_SESSION_ID + 1], uint64_t *seq)
+{
+	const char *slash, *end = key + strlen(key);
+	size_t len;
+
+	if (end - key > 1 && *key == '"' && end[-1] == '"') {
+		key++;
+		end--;
+	}
+	slash = memrchr(key, '/', (size_t)(end - key));
+	len = slash != NULL ? (size_t)(slash - key) : 0;
+	if (slash == NULL || !line_session_is_valid(key, len) ||
+	    !bytes_parse_u64(slash + 1, (size_t)(end - slash - 1), LIMIT_NUMBER,
+			     seq) ||
+	    *seq == 0 || *seq + LIMIT_REQUEST_ENTRIES > LIMIT_NUMBER)
+		return false;
+	memcpy(session, key, len);
+	session[len] = '\0';
+	return true;
+}
+
+const char *
+append_key_for_leader(const struct inbound_request *r, const char *value,
+		      char text[APPEND_KEY_BYTES])
+{
+	char session[LIMIT_SESSION_ID + 1];
+	uint64_t seq;
+
+	if (!split_key(value, session, &seq))
+		return value;
+	rights_map_session(r, session);
+	snprintf(text, APPEND_KEY_BYTES, "%s/%" PRIu64, session, seq);
+	return text;
+}
+
+static bool
+parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
+{
+	const char *key = inbound_header(r, "Idempotency-Key");
+
+	if (key == NULL)
+		return true;
+	if (!split_key(key, b->session, &b->seq)) {
+		reply_problem(
+			n, r, PROBLEM_BAD_REQUEST,
+			"for example Idempotency-Key: load-1/17",
+			"Idempotency-Key is SESSION/NUMBER: a session of "
+			"up to 64 of A-Z a-z 0-9 . _ - and a number from 1");
+		return false;
+	}
+	if (later_is_session(b->session, strlen(b->session))) {
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+			      "sessions that begin with " LATER_SESSION
+			      " are reserved for delayed entries");
+		return false;
+	}
+	return true;
+}
+
+/* Refuse compressed bodies: they have no lines, but some of their bytes may
+ * look like newlines. */
+static bool
+check_encoding(struct splitter *c)
+{
+	const char *encoding = inbound_header(c->request, "Content-Encoding");
+
+	if (encoding == NULL || strcasecmp(encoding, "identity") == 0)
+		return true;
+	inbound_add_header(c->request, "Accept-Encoding", "identity");
+	reply_problem(c->node, c->request, PROBLEM_ENCODING,
+		      "send the entries as they are",
+		      "Content-Encoding: %.40s cannot be split into entries",
+		      encoding);
+	return false;
+}
+
+static bool
+split_body(struct splitter *c)
+{
+	const char *type = inbound_header(c->request, "Content-Type");
+	const char *split = inbound_query(c->request, "split");
+	struct slice text = inbound_body(c->request);
+	bool is_json = field_is_json_lines(type);
+
+	if ((split != NULL || is_json) && !check_encoding(c))
+		return false;
+	if (is_json) {
+		c->may_be_other =
+			!c->body->keys.is_used && !field_is_ndjson(type);
+		if (split_json(c, text))
+			return true;
+		if (!c->is_other)
+			return false;
+		c->body->count = c->body->decoded.len = 0;
+	}
+	if (split == NULL)
+		return add_entry(c, text.data, text.len);
+	if (strcmp(split, "lines") == 0)
+		return split_at(c, text, '\n');
+	if (strcmp(split, "null") == 0)
+		return split_at(c, text, '\0');
+	reply_problem(c->node, c->request, PROBLEM_BAD_REQUEST, NULL,
+		      "split=%.20s: lines or null", split);
+	return false;
+}
+
+bool
+append_body_check_lines(struct node *n, struct inbound_request *r,
+			const struct append_body *b)
+{
+	size_t i;
+
+	for (i = 0; n->feed != NULL && i < b->count; i++) {
+		if (append_body_key(b, i).len > 0 ||
+		    !feed_refuses(n, b->entries[i]))
+			continue;
+		reply_problem(n, r, PROBLEM_BAD_REQUEST,
+			      "the machine accepts only one line per entry",
+			      "entry %zu of the request has a newline", i + 1);
+		return false;
+	}
+	return true;
+}
+
+bool
+append_body_parse(struct node *n, struct inbound_request *r,
+		  enum append_form form, struct append_body *b)
+{
+	struct splitter c = {.node = n, .request = r, .body = b};
+	struct slice all = inbound_body(r);
+
+	memset(b, 0, sizeof *b);
+	b->keys.is_used = form != APPEND_ENTRIES;
+	if (!parse_key(n, r, b) ||
+	    !(form == APPEND_ONE ? add_entry(&c, all.data, all.len)
+				 : split_body(&c)))
+		return false;
+	authors_find(n, r, b->by);
+	if (b->count == 0)
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+			      "no entries in the request");
+	else if (!authors_find_each(n, r, b->count, &b->each_by))
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+			      AUTHORS_HEADER ": not one name for each entry");
+	else
+		return reply_charge(n, r, b->count * ENTRY_BYTES);
+	return false;
+}
+
+/* ---- delays ---- */
+
+static enum rk_code
+read_at(const char *text, uint64_t *at_ms, struct rk_error *err)
+{
+	if (date_read_zoned(text, at_ms))
+		return RK_OK;
+	return error_set(err, RK_USAGE,
+			 "at=%.40s: not a time like 2026-11-23T07:12:13Z",
+			 text);
+}
+
+static enum rk_code
+read_in(const char *text, uint64_t *in_ms, struct rk_error *err)
+{
+	if (rk_quantity_read(RK_DURATION, text, in_ms, err))
+		return error_wrap(err, "in");
+	if (*in_ms <= LIMIT_LATER_MS)
+		return RK_OK;
+	return error_set(err, RK_USAGE, "in=%.40s: at most %" PRIu64 "d", text,
+			 LIMIT_LATER_MS / 86400000);
+}
+
+enum rk_code
+append_body_read_delay(const struct inbound_request *r, struct append_body *b,
+		       struct rk_error *err)
+{
+	const char *at = inbound_query(r, "at"), *in = inbound_query(r, "in");
+	struct body_keys *k = &b->keys;
+	uint64_t i;
+
+	k->is_delayed = strcmp(inbound_path(r), "/v1/later") == 0;
+	if (!k->is_delayed)
+		return RK_OK;
+	if ((at == NULL) == (in == NULL))
+		return error_set(err, RK_USAGE,
+				 "give either at=TIME or in=DURATION");
+	if (k->ttl_ms != 0)
+		return error_set(err, RK_USAGE,
+				 "ttl: a delayed entry cannot have a lease");
+	if (k->deletes != NULL)
+		return error_set(err, RK_USAGE, "a deletion cannot be delayed");
+	for (i = 0; i < b->count; i++) {
+		if (append_body_key(b, i).len > LIMIT_LATER_KEY_BYTES)
+			return error_set(err, RK_USAGE,
+					 "entry %" PRIu64
+					 ": the key of a delayed entry has at "
+					 "most %d bytes",
+					 i + 1, LIMIT_LATER_KEY_BYTES);
+	}
+	return at != NULL ? read_at(at, &k->at_ms, err)
+			  : read_in(in, &k->in_ms, err);
+}
+
+/* ---- which key, under which conditions, for how long ---- */
+
+void
+write_options_close(struct write_options *t)
+{
+	size_t i;
+
+	for (i = 0; i < t->count; i++)
+		mem_free(t->conditions[i].wanted.list);
+	mem_free(t->conditions);
+	*t = (struct write_options){.count = 0};
+}
+
+void
+write_options_add(struct write_options *t, const char *key, rk_index index)
+{
+	struct key_condition *c;
+
+	t->conditions = mem_grow(t->conditions, &t->cap, t->count + 1,
+				 sizeof t->conditions[0]);
+	c = &t->conditions[t->count++];
+	*c = (struct key_condition){.wanted.index = index};
+	memcpy(c->key, key, strlen(key) + 1);
+}
+
+/* Read `*` or a single index. Clients may rely on `17` and `W/"17"` for `"17"`,
+ * also in If-Match: an index names exactly one entry. */
+static bool
+read_index(const char *text, rk_index *index)
+{
+	size_t len = strlen(text);
+
+	if (strcmp(text, "*") == 0) {
+		*index = KEY_EXISTS;
+		return true;
+	}
+	if (strncmp(text, "W/", 2) == 0) {
+		text += 2;
+		len -= 2;
+	}
+	if (len >= 2 && text[0] == '"' && text[len - 1] == '"') {
+		text++;
+		len -= 2;
+	}
+	return bytes_parse_u64(text, len, LIMIT_NUMBER, index);
+}
+
+enum rk_code
+key_tags_read(const struct inbound_request *r, const char *name,
+	      struct key_tags *tags, struct rk_error *err)
+{
+	const char *text = inbound_header(r, name);
+
+	if (text == NULL || read_index(text, &tags->index))
+		return RK_OK;
+	if (!field_is_tag_list(text))
+		return error_set(
+			err, RK_USAGE,
+			"%s: %.40s: not * or a list of tags like \"17\"", name,
+			text);
+	*tags = (struct key_tags){.list = mem_strdup(text)};
+	return RK_OK;
+}
+
+bool
+key_tags_have(const struct key_tags *tags, rk_index index,
+	      enum field_comparison how)
+{
+	char tag[24];
+
+	if (tags->list == NULL)
+		return tags->index == KEY_EXISTS ? index != 0
+						 : index == tags->index;
+	snprintf(tag, sizeof tag, "\"%" PRIu64 "\"", index);
+	return field_has_tag(tags->list, tag, how);
+}
+
+/* Read a line of `if`: `KEY=INDEX`, or `INDEX` alone. */
+static enum rk_code
+read_condition(struct write_options *t, const char *text, size_t len,
+	       struct rk_error *err)
+{
+	const char *equals = memrchr(text, '=', len);
+	const char *number = equals != NULL ? equals + 1 : text;
+	char key[LIMIT_KEY_BYTES + 1];
+	rk_index index;
+
+	if (!bytes_parse_u64(number, (size_t)(text + len - number),
+			     LIMIT_NUMBER, &index))
+		return error_set(err, RK_USAGE,
+				 "if=%.*s: not KEY=INDEX, or an index",
+				 (int)(len < 60 ? len : 60), text);
+	if (equals == NULL && t->key[0] == '\0')
+		return error_set(err, RK_USAGE,
+				 "if=%.*s: of which key? Say KEY=INDEX",
+				 (int)len, text);
+	if (equals == NULL) {
+		write_options_add(t, t->key, index);
+		return RK_OK;
+	}
+	len = (size_t)(equals - text);
+	if (key_check(text, len, err))
+		return error_wrap(err, "if");
+	memcpy(key, text, len);
+	key[len] = '\0';
+	write_options_add(t, key, index);
+	return RK_OK;
+}
+
+static enum rk_code
+read_conditions(struct write_options *t, const struct inbound_request *r,
+		struct rk_error *err)
+{
+	struct bytes lines = {0};
+	enum rk_code rc = RK_OK;
+	const char *text;
+	size_t at, len;
+
+	inbound_query_all(r, "if", &lines);
+	for (at = 0; !rc && at < lines.len; at += len + 1) {
+		text = (const char *)lines.data + at;
+		len = strcspn(text, "\n");
+		rc = read_condition(t, text, len, err);
+	}
+	bytes_close(&lines);
+	return rc;
+}
+
+/* If-Match names the entries that may be the key's newest, If-None-Match those
+ * that may not. */
+static enum rk_code
+read_headers(struct write_options *t, const struct inbound_request *r,
+	     struct rk_error *err)
+{
+	const char *match = inbound_header(r, "If-Match");
+	const char *none = inbound_header(r, "If-None-Match");
+
+	if ((match != NULL || none != NULL) && t->key[0] == '\0')
+		return error_set(err, RK_USAGE,
+				 "If-Match and If-None-Match are for one key");
+	if (match != NULL) {
+		write_options_add(t, t->key, 0);
+		if (key_tags_read(r, "If-Match",
+				  &t->conditions[t->count - 1].wanted, err))
+			return err->code;
+	}
+	if (none == NULL)
+		return RK_OK;
+	write_options_add(t, t->key, 0);
+	if (strcmp(none, "*") == 0)
+		return RK_OK;
+	t->conditions[t->count - 1].is_negated = true;
+	return key_tags_read(r, "If-None-Match",
+			     &t->conditions[t->count - 1].wanted, err);
+}
+
+static enum rk_code
+read_ttl(struct write_options *t, const char *text, struct rk_error *err)
+{
+	if (text == NULL)
+		return RK_OK;
+	if (rk_quantity_read(RK_DURATION, text, &t->ttl_ms, err))
+		return error_wrap(err, "ttl");
+	if (t->ttl_ms >= LIMIT_LEASE_MIN_MS && t->ttl_ms <= LIMIT_LEASE_MAX_MS)
+		return RK_OK;
+	return error_set(err, RK_USAGE,
+			 "ttl=%.40s: a lease lasts from 3s to 1h", text);
+}
+
+static enum rk_code
+read_key(struct write_options *t, const char *key, struct rk_error *err)
+{
+	size_t len = key != NULL ? strlen(key) : 0;
+
+	if (len == 0)
+		return RK_OK;
+	if (key_check(key, len, err))
+		return err->code;
+	memcpy(t->key, key, len + 1);
+	return write_options_allow(t, slice_of(key), t->deletes, err);
+}
+
+enum rk_code
+write_options_read(const struct inbound_request *r, const char *key,
+		   struct write_options *t, struct rk_error *err)
+{
+	*t = (struct write_options){
+		.is_reserved = inbound_switch(r, "reserved"),
+		.deletes = inbound_method(r) == INBOUND_DELETE};
+	if (read_key(t, key, err) ||
+	    read_ttl(t, inbound_query(r, "ttl"), err) ||
+	    read_conditions(t, r, err))
+		return err->code;
+	if (t->ttl_ms != 0 && t->key[0] != '\0' &&
+	    write_options_allow(t, slice_of(t->key), t->deletes, err))
+		return err->code;
+	return read_headers(t, r, err);
+}
+
+enum rk_code
+write_options_allow(const struct write_options *t, struct slice key,
+		    bool deletes, struct rk_error *err)
+{
+	if (key_is_of_members(key.data, key.len))
+		return error_set(err, RK_USAGE,
+				 "%.*s: only members write this key",
+				 (int)key.len, key.data);
+	if (later_has_prefix(key))
+		return deletes ? RK_OK
+			       : error_set(err, RK_USAGE,
+					   "keys below " LATER_PREFIX
+					   " can only be deleted");
+	/* Readers see from this key that there may be copies. */
+	if ((deletes || t->ttl_ms != 0) && key.len == strlen(RK_KEPT_KEY) &&
+	    memcmp(key.data, RK_KEPT_KEY, key.len) == 0)
+		return error_set(err, RK_USAGE,
+				 RK_KEPT_KEY " cannot be deleted or get a "
+					     "lease: reads need it to find "
+					     "the entries that --keep keeps");
+	if (t->is_reserved || key.data[0] != KEY_RESERVED)
+		return RK_OK;
+	error_set(err, RK_USAGE,
+		  "%.*s: keys that begin with @ belong to raftkit's programs",
+		  (int)key.len, key.data);
+	return error_hint(err, "reserved=1 writes them anyway");
+}

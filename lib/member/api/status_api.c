@@ -1,0 +1,65 @@
+/* status_api.c - the routes that show the state of members. */
+
+#include "member/api/status_api.h"
+
+#include <string.h>
+
+#include "member/api/proxy.h"
+#include "member/cluster/clone.h"
+#include "member/cluster/standing.h"
+#include "member/node/reply.h"
+#include "member/report/status.h"
+
+void
+status_handle(struct node *n, struct inbound_request *r)
+{
+	clone_note_request(n, r);
+	reply_json(n, r, status_object(n));
+}
+
+void
+status_leader_handle(struct node *n, struct inbound_request *r)
+{
+	if (node_reported_leader(n) == 0)
+		reply_problem(n, r, PROBLEM_NO_LEADER, NULL,
+			      "no leader is known");
+	else
+		reply_json(n, r, status_of_leader(n));
+}
+
+void
+status_cluster_handle(struct node *n, struct inbound_request *r)
+{
+	status_of_cluster(n, r, reply_json);
+}
+
+static void
+reply_recent(struct node *n, struct inbound_request *r)
+{
+	reply_json(n, r, recent_object(n));
+}
+
+void
+recent_handle(struct node *n, struct inbound_request *r)
+{
+	const char *level = inbound_query(r, "level");
+	bool is_of_leader = level != NULL && strcmp(level, "leader") == 0;
+
+	if (level != NULL && !is_of_leader && strcmp(level, "stale") != 0)
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+			      "level=%.40s: leader or stale", level);
+	else if (is_of_leader && (!node_is_leader(n) || members_is_outside(n)))
+		proxy_handle(n, r, reply_recent);
+	else
+		reply_recent(n, r);
+}
+
+void
+metrics_handle(struct node *n, struct inbound_request *r)
+{
+	struct bytes body = {0};
+
+	metrics_write(n, &body);
+	reply_send(n, r, 200, "text/plain; version=0.0.4; charset=utf-8",
+		   &body);
+}

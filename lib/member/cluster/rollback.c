@@ -1,0 +1,101 @@
+/* rollback.c - keep a leader that was rolled back from forking the log. */
+
+#include "member/cluster/rollback.h"
+
+#include "entry/line.h"
+#include "member/cluster/diverged.h"
+
+static bool
+is_of_this_term(const struct node *n, rk_index index)
+{
+	return core_term_at(n->core, index) == core_term(n->core);
+}
+
+uint64_t
+rollback_prev_time_ms(struct node *n, const struct message *m)
+{
+	const struct message_append *a = &m->as.append;
+
+	if (m->type != MESSAGE_APPEND || a->prev.index <= a->commit ||
+	    a->prev.term != m->term)
+		return 0;
+	return node_entry_time_ms(n, a->prev.index);
+}
+
+bool
+rollback_is_fork(struct node *n, const struct peer_message *pm)
+{
+	const struct message_append *a = &pm->message.as.append;
+	struct slice rest = pm->body;
+	struct line line = {.index = 0};
+	rk_index at = a->prev.index;
+	uint64_t time_ms = pm->prev_time_ms;
+
+	if (pm->message.type != MESSAGE_APPEND ||
+	    pm->message.term != core_term(n->core))
+		return false;
+	/* If two logs have forked, the last entry that both have differs. */
+	while (at < core_last(n->core).index && rest.len != 0 &&
+	       line_step(rest.data, rest.len, &line)) {
+		at = line.index;
+		time_ms = line.term == pm->message.term ? line.time_ms : 0;
+		rest = (struct slice){rest.data + line.len,
+				      rest.len - line.len};
+	}
+	return time_ms != 0 && is_of_this_term(n, at) &&
+	       diverged_has_other_time(n, at, time_ms);
+}
+
+rk_index
+rollback_recall(struct node *n, const struct peer_message *pm)
+{
+	const struct message *m = &pm->message;
+	const rk_index own = core_commit(n->core);
+	struct log_end *told = &n->most_told;
+	rk_index said = pm->committed;
+
+	if (m->term != core_term(n->core) ||
+	    (m->from != core_leader(n->core) && core_leader(n->core) != 0) ||
+	    (m->type != MESSAGE_APPEND && m->type != MESSAGE_HEARTBEAT))
+		return 0;
+	if (said == 0)
+		said = m->type == MESSAGE_APPEND ? m->as.append.commit
+						 : m->as.heartbeat.commit;
+	if (told->term != m->term)
+		*told = (struct log_end){0, m->term};
+	/* Only this leader can have committed an entry of this term. */
+	if (own > told->index && is_of_this_term(n, own))
+		told->index = own;
+	if (told->index > said)
+		return told->index;
+	told->index = said;
+	return 0;
+}
+
+void
+rollback_describe(struct node *n, struct message *reply)
+{
+	const struct message_heartbeat_reply *h = &reply->as.heartbeat_reply;
+
+	if (reply->type != MESSAGE_HEARTBEAT_REPLY || !h->is_of_term ||
+	    !is_of_this_term(n, h->last))
+		return;
+	reply->held.index = h->last;
+	reply->held.time_ms = node_entry_time_ms(n, h->last);
+}
+
+void
+rollback_compare(struct node *n, struct peer_message *pm)
+{
+	struct message *reply = &pm->message;
+	const struct message_heartbeat_reply *h = &reply->as.heartbeat_reply;
+
+	if (reply->term != core_term(n->core))
+		return;
+	if (pm->committed > core_commit(n->core))
+		reply->forgotten = pm->committed;
+	if (reply->type == MESSAGE_HEARTBEAT_REPLY && h->is_of_term &&
+	    h->last > reply->forgotten && is_of_this_term(n, h->last) &&
+	    diverged_has_other_time(n, h->last, reply->held.time_ms))
+		reply->forgotten = h->last;
+}

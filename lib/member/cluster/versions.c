@@ -1,0 +1,266 @@
+/* versions.c - which version of the cluster's format all members support.
+ *
+ * The version that a member has reported in the leader's own term applies.
+ * While the member is silent, the version in the configuration applies. So any
+ * majority can begin to use a new version, once each member has answered at
+ * least once. A member that was added but has never answered is ignored.
+ *
+ * If a member is downgraded, others may follow while an old member leads, which
+ * records nothing. So from then on the configuration has no newer version of
+ * any member, until this one is upgraded again.
+ *
+ * A silent member may still have been downgraded meanwhile, or be started for
+ * the first time with an older program. That does no harm: after the entry that
+ * sets the version in use, no member accepts its messages (versions_accept()).
+ * So it has no vote and confirms nothing, as if it were down, until a newer
+ * program runs there. */
+
+#include <assert.h>
+
+#include "base/error.h"
+#include "base/mem.h"
+#include "core/configuration.h"
+#include "member/cluster/members_parts.h"
+#include "member/cluster/versions.h"
+
+static enum rk_code
+refuse(rk_id id, uint64_t known, uint64_t used, struct rk_error *err)
+{
+	error_set(err, RK_REJECTED,
+		  "the cluster uses version %" PRIu64 ", and member %" PRIu64
+		  " only knows version %" PRIu64,
+		  used, id, known);
+	return error_hint(err, "run a newer program there");
+}
+
+void
+versions_note(struct node *n, rk_id from, uint64_t known)
+{
+	struct versions *v = &n->members->versions;
+	struct rk_error err;
+	size_t i = 0;
+
+	/* A late answer of a removed member says nothing about the next member
+	 * with its id. */
+	if (addresses_member(&n->addresses, from) == NULL)
+		return;
+	if (v->term != core_term(n->core))
+		*v = (struct versions){.term = core_term(n->core)};
+	while (i < v->count && v->ids[i] != from)
+		i++;
+	assert(i < LEN(v->ids));
+	if (i == v->count)
+		v->count++;
+	if ((v->ids[i] != from || v->known[i] != known) &&
+	    versions_accept(n, from, known, &err))
+		trace_line(n->trace, TRACE_WARNING, "%s: %s", err.text,
+			   err.hint);
+	v->ids[i] = from;
+	v->known[i] = known;
+}
+
+void
+versions_left(struct node *n, rk_id id)
+{
+	struct versions *v = &n->members->versions;
+	size_t i = 0;
+
+	while (i < v->count && v->ids[i] != id)
+		i++;
+	if (i == v->count)
+		return;
+	v->count--;
+	v->ids[i] = v->ids[v->count];
+	v->known[i] = v->known[v->count];
+}
+
+uint64_t
+versions_reported(const struct node *n, rk_id id)
+{
+	const struct versions *v = &n->members->versions;
+	size_t i;
+
+	if (id == n->self.id)
+		return CLUSTER_VERSION;
+	for (i = 0; i < v->count && v->term == core_term(n->core); i++) {
+		if (v->ids[i] == id)
+			return v->known[i];
+	}
+	return 0;
+}
+
+/* The oldest version that `a` records for any member; UINT64_MAX: none. */
+static uint64_t
+least_recorded(const struct addresses *a)
+{
+	uint64_t least = UINT64_MAX;
+	size_t i;
+
+	for (i = 0; i < a->count; i++) {
+		if (a->members[i].knows != 0 && a->members[i].knows < least)
+			least = a->members[i].knows;
+	}
+	return least;
+}
+
+void
+versions_record(const struct node *n, struct addresses *a)
+{
+	bool went_back = false;
+	uint64_t said, least;
+	size_t i;
+
+	for (i = 0; i < a->count; i++) {
+		said = versions_reported(n, a->members[i].id);
+		went_back |= said != 0 && said < a->members[i].knows;
+		if (said != 0 && a->members[i].knows != 0)
+			a->members[i].knows = said;
+	}
+	least = least_recorded(a);
+	for (i = 0; i < a->count; i++) {
+		said = versions_reported(n, a->members[i].id);
+		if (went_back && a->members[i].knows > least)
+			a->members[i].knows = 0;
+		else if (a->members[i].knows == 0 && said <= least)
+			a->members[i].knows = said;
+	}
+}
+
+static bool
+all_reported(const struct node *n, const struct addresses *a, uint64_t version)
+{
+	size_t i;
+
+	for (i = 0; i < a->count; i++) {
+		if (versions_reported(n, a->members[i].id) < version)
+			return false;
+	}
+	return true;
+}
+
+bool
+versions_want_authors(const struct node *n)
+{
+	if (n->trust == NULL || n->settings.authors == 0)
+		return false;
+	return n->settings.authors != SETTING_AUTO || n->origin.began_empty;
+}
+
+void
+versions_allow_authors(const struct node *n, struct addresses *a)
+{
+	if (versions_want_authors(n) && a->version < VERSION_AUTHORS &&
+	    all_reported(n, &n->addresses, VERSION_AUTHORS) &&
+	    all_reported(n, a, VERSION_AUTHORS))
+		a->version = VERSION_AUTHORS;
+}
+
+/* The newest version that the member knows, as far as this leader can tell. */
+static uint64_t
+known_of(const struct node *n, rk_id id)
+{
+	const struct member_address *a = addresses_member(&n->addresses, id);
+	uint64_t known = versions_reported(n, id);
+
+	if (known == 0 && a != NULL)
+		known = a->knows;
+	if (known != 0)
+		return known;
+	/* Either it has never answered, or only to a leader too old to record
+	 * versions. */
+	return a != NULL && a->incarnation[0] == '\0' ? CLUSTER_VERSION : 1;
+}
+
+uint64_t
+versions_usable(const struct node *n, rk_id *oldest)
+{
+	const struct configuration *c =
+		&core_configuration(n->core)->configuration;
+	uint64_t usable = CLUSTER_VERSION, known;
+	struct id_set members;
+	size_t i;
+
+	*oldest = 0;
+	configuration_members(c, &members);
+	for (i = 0; i < members.count; i++) {
+		known = known_of(n, members.ids[i]);
+		if (known >= usable)
+			continue;
+		usable = known;
+		*oldest = members.ids[i];
+	}
+	return usable;
+}
+
+/* Whether a member is silent in this term. */
+static bool
+some_silent(const struct node *n)
+{
+	size_t i;
+
+	for (i = 0; i < n->addresses.count; i++) {
+		if (versions_reported(n, n->addresses.members[i].id) == 0)
+			return true;
+	}
+	return false;
+}
+
+enum rk_code
+versions_need(const struct node *n, uint64_t version, const char *cannot,
+	      bool *may_come, struct rk_error *err)
+{
+	const struct member_address *a;
+	rk_id oldest;
+
+	*may_come = false;
+	if (n->addresses.version >= version)
+		return RK_OK;
+	if (versions_usable(n, &oldest) >= version) {
+		*may_come = some_silent(n);
+		return RK_OK;
+	}
+	*may_come = versions_reported(n, oldest) == 0;
+	a = addresses_member(&n->addresses, oldest);
+	if (*may_come && !(a != NULL && a->knows != 0)) {
+		error_set(err, RK_REJECTED,
+			  "member %" PRIu64 " has not answered yet; it may be "
+			  "too old to %s",
+			  oldest, cannot);
+		return error_hint(err, "start it, or remove it");
+	}
+	error_set(err, RK_REJECTED,
+		  "member %" PRIu64 " has an older version, which cannot %s",
+		  oldest, cannot);
+	return error_hint(err, "upgrade it first");
+}
+
+enum rk_code
+versions_accept(const struct node *n, rk_id from, uint64_t known,
+		struct rk_error *err)
+{
+	return known >= n->addresses.version
+		       ? RK_OK
+		       : refuse(from, known, n->addresses.version, err);
+}
+
+enum rk_code
+versions_check(const struct node *n, const struct change_spec *w,
+	       const struct membership *before, const struct membership *after,
+	       struct rk_error *err)
+{
+	const struct id_set *voters = &after->sets.voters;
+	uint64_t used = after->addresses.version, known;
+	size_t i;
+
+	/* Only a member that asks for itself sends its incarnation. */
+	if (w->type == CHANGE_ADD && w->incarnation[0] != '\0' &&
+	    w->version < used)
+		return refuse(w->id, w->version, used, err);
+	for (i = 0; i < voters->count; i++) {
+		known = versions_reported(n, voters->ids[i]);
+		if (known != 0 && known < used &&
+		    !id_set_contains(&before->sets.voters, voters->ids[i]))
+			return refuse(voters->ids[i], known, used, err);
+	}
+	return RK_OK;
+}

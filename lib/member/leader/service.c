@@ -1,0 +1,139 @@
+/* service.c - what a service may ask of the leader. */
+
+#include "member/leader/service.h"
+
+#include "base/mem.h"
+#include "member/leader/proposals_parts.h"
+
+bool
+leader_is_up_to_date(const struct node *n)
+{
+	return core_term_at(n->core, machine_applied(n->machine)) ==
+	       core_term(n->core);
+}
+
+bool
+leader_is_writing(const struct node *n, struct slice key)
+{
+	return claims_has(&n->proposals->claims, key);
+}
+
+bool
+leader_is_writing_any(const struct node *n,
+		      bool (*matches)(const struct node *n, struct slice key,
+				      const void *user),
+		      const void *user)
+{
+	const struct proposals *a = n->proposals;
+	const struct proposal_list *const lists[] = {&a->large, &a->pending,
+						     &a->waiting};
+	const struct proposal *w;
+	size_t list, i;
+
+	for (list = 0; list < LEN(lists); list++) {
+		for (w = lists[list]->head; w != NULL; w = w->next) {
+			for (i = 0; w->body.keys.is_used && i < w->body.count;
+			     i++) {
+				if (matches(n, append_body_key(&w->body, i),
+					    user))
+					return true;
+			}
+		}
+	}
+	return false;
+}
+
+void
+leader_append(struct node *n, const struct own_entry *e)
+{
+	struct proposal *w = proposal_new(n);
+	struct append_body *b = &w->body;
+
+	bytes_append(&b->decoded, e->data.data, e->data.len);
+	b->entries = mem_alloc(1, sizeof *b->entries);
+	b->entries[0] = (struct slice){b->decoded.data, b->decoded.len};
+	b->count = 1;
+	if (e->by.len != 0)
+		append_body_add_author(b, e->by);
+	bytes_append(&b->keys.all, e->key.data, e->key.len);
+	b->keys.is_used = true;
+	b->keys.type = e->type;
+	b->keys.was = e->was;
+	b->keys.time_ms = e->time_ms;
+	b->keys.ttl_ms = e->ttl_ms;
+	w->is_copy = e->is_copy;
+	w->is_sequel = e->is_sequel;
+	w->source = e->source;
+	w->uses_reserve = e->uses_reserve;
+	proposal_admit(n, w);
+}
+
+void
+leader_delete(struct node *n, struct slice key)
+{
+	leader_append(n,
+		      &(struct own_entry){.key = key, .type = RK_ENTRY_DELETE});
+}
+
+void
+leader_append_take(struct node *n, struct append_body *b)
+{
+	struct proposal *w = proposal_new(n);
+
+	w->body = *b;
+	*b = (struct append_body){.count = 0};
+	proposal_admit(n, w);
+}
+
+/* ---- copies of entries that are to be forgotten ---- */
+
+static void
+count_copies(const struct proposal_list *list, size_t *count, size_t *bytes)
+{
+	const struct proposal *w;
+
+	for (w = list->head; w != NULL; w = w->next) {
+		if (w->body.keys.was == 0)
+			continue;
+		++*count;
+		*bytes += w->bytes;
+	}
+}
+
+size_t
+leader_count_copies(const struct node *n, size_t *bytes)
+{
+	size_t count = 0;
+
+	*bytes = 0;
+	count_copies(&n->proposals->pending, &count, bytes);
+	count_copies(&n->proposals->waiting, &count, bytes);
+	return count;
+}
+
+uint64_t
+leader_span(const struct node *n, uint64_t size)
+{
+	uint64_t end = history_bytes(machine_history(n->machine));
+	const struct proposals *a = n->proposals;
+	size_t i = a->copied_count;
+
+	while (i > 0 && a->copied[i - 1].end + size > end)
+		size += a->copied[--i].bytes;
+	return size;
+}
+
+void
+leader_restart_span(struct node *n)
+{
+	n->proposals->copied_count = 0;
+}
+
+rk_index
+leader_take_lost(struct node *n)
+{
+	const rk_index lost = n->proposals->lost_source;
+
+	n->proposals->lost_source = 0;
+	return lost;
+}

@@ -1,0 +1,29 @@
+/* settings_unused.h - values that were given to a member, and have no
+ * effect. */
+
+#ifndef MEMBER_NODE_SETTINGS_UNUSED_H
+#define MEMBER_NODE_SETTINGS_UNUSED_H
+
+#include "raftkit.h"
+
+/* Messages about values that have lost against others. Initialize with
+ * zeros. */
+struct unused_values {
+	size_t count; /* Also of those that did not fit. */
+	char texts[16][768];
+};
+
+/* The unused values of the settings `s`. */
+struct unused_values *settings_unused(const struct rk_settings *s);
+
+/* Note that the value `lost` is not used, as the same setting has the value
+ * `won`. Nothing is noted if they are equal, or if `lost` was not given. */
+void unused_note(struct unused_values *u, const struct rk_setting *lost,
+		 const struct rk_setting *won);
+
+/* Note that the line `again` of a file sets the same option as the line
+ * `first`. */
+void unused_note_repeat(struct unused_values *u, const char *path,
+			const char *name, int first, int again);
+
+#endif /* MEMBER_NODE_SETTINGS_UNUSED_H */

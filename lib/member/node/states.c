@@ -1,0 +1,154 @@
+/* states.c - how far the members have saved the states of their machines. */
+
+#include "member/node/states.h"
+
+#include "base/error.h"
+#include "core/configuration.h"
+#include "core/quorum.h"
+#include "member/node/node.h"
+
+void
+states_heard(struct node *n, const struct peer_message *m)
+{
+	struct states *s = &n->states;
+	size_t kept = 0, i;
+
+	if (s->term != core_term(n->core))
+		*s = (struct states){.is_wanted = s->is_wanted,
+				     .term = core_term(n->core)};
+	/* A member that was removed may come back with another disk. */
+	for (i = 0; i < s->count; i++) {
+		if (s->items[i].id != m->message.from &&
+		    configuration_has(
+			    &core_configuration(n->core)->configuration,
+			    s->items[i].id))
+			s->items[kept++] = s->items[i];
+	}
+	s->count = kept;
+	if (kept < LIMIT_MEMBERS)
+		s->items[s->count++] =
+			(struct saved_state){.id = m->message.from,
+					     .is_told = m->tells_saved,
+					     .is_heard = true,
+					     .upto = m->saved};
+}
+
+static struct saved_state
+find(const struct node *n, rk_id id)
+{
+	const struct states *s = &n->states;
+	size_t i;
+
+	if (id == n->self.id)
+		return (struct saved_state){id, true, true, n->self.saved};
+	if (node_is_witness(n, id))
+		return (struct saved_state){id, true, true, LIMIT_NUMBER};
+	for (i = 0; i < s->count && s->term == core_term(n->core); i++) {
+		if (s->items[i].id == id)
+			return s->items[i];
+	}
+	return (struct saved_state){.id = id};
+}
+
+bool
+states_are_known(const struct node *n)
+{
+	const struct id_set *voters =
+		&core_configuration(n->core)->configuration.voters;
+	size_t i;
+
+	for (i = 0; i < voters->count; i++) {
+		if (!find(n, voters->ids[i]).is_heard)
+			return false;
+	}
+	return true;
+}
+
+bool
+states_exist(const struct node *n)
+{
+	const struct states *s = &n->states;
+	size_t i;
+
+	for (i = 0; i < s->count && s->term == core_term(n->core); i++) {
+		if (s->items[i].is_told && s->items[i].upto < LIMIT_NUMBER)
+			return true;
+	}
+	return n->self.saved < LIMIT_NUMBER;
+}
+
+/* The index up to which a majority of the voters with a machine has saved its
+ * state; `later`: can save it, as far as is known. */
+static rk_index
+reached(const struct node *n, bool later)
+{
+	struct configuration c = core_configuration(n->core)->configuration;
+	struct quorum_value values[LIMIT_MEMBERS];
+	struct id_set members;
+	struct saved_state s;
+	bool exists = false;
+	size_t i;
+
+	configuration_members(&c, &members);
+	for (i = 0; i < members.count; i++) {
+		s = find(n, members.ids[i]);
+		exists |= s.is_told && s.upto < LIMIT_NUMBER &&
+			  configuration_is_voter(&c, s.id);
+		values[i] = (struct quorum_value){s.id, s.upto};
+		if (later && (s.is_told || !s.is_heard))
+			values[i].value = LIMIT_NUMBER;
+		if (s.upto == LIMIT_NUMBER) {
+			id_set_remove(&c.voters, s.id);
+			id_set_remove(&c.old, s.id);
+		}
+	}
+	return exists && c.voters.count != 0
+		       ? quorum_reached(&c, values, members.count)
+		       : LIMIT_NUMBER;
+}
+
+rk_index
+states_saved(const struct node *n)
+{
+	return reached(n, false);
+}
+
+enum rk_code
+states_need(struct node *n, rk_index upto, bool *may_come, struct rk_error *err)
+{
+	const struct id_set *voters =
+		&core_configuration(n->core)->configuration.voters;
+	struct id_set lacking = {0};
+	char names[SPACE_NAMES_BYTES];
+	struct saved_state s;
+	size_t i;
+
+	*may_come = false;
+	if (states_saved(n) >= upto)
+		return RK_OK;
+	n->self.to_forget = upto;
+	*may_come = reached(n, true) >= upto;
+	for (i = 0; i < voters->count; i++) {
+		s = find(n, voters->ids[i]);
+		if (s.upto < upto && (*may_come || !s.is_told))
+			id_set_add(&lacking, s.id);
+	}
+	space_name_members(&lacking, names);
+	if (*may_come) {
+		error_set(err, RK_REJECTED,
+			  "%s: the machine's state is not saved up to entry "
+			  "%" PRIu64 " yet",
+			  names, upto);
+		if (states_saved(n) == 0)
+			return error_hint(err, "try again soon");
+		return error_hint(err,
+				  "try again soon; entries before %" PRIu64
+				  " can be forgotten now",
+				  states_saved(n) + 1);
+	}
+	error_set(err, RK_REJECTED,
+		  "%s: an older version, which does not report whether the "
+		  "machine's state is saved",
+		  names);
+	return error_hint(err, "upgrade most members first");
+}

@@ -1,0 +1,412 @@
+/* work_survey_problems.c - write the findings about a job or a queue: what is
+ * wrong, the best cause that is known, and what to type. */
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "member/queue/work_survey_parts.h"
+#include "records/age.h"
+
+#define HOUR_MS UINT64_C(3600000)
+
+/* The first limit that is suggested for a queue without workers allows a daily
+ * drain. In place of a very long limit, 0 is suggested. */
+#define SUGGESTED_HOURS_FIRST 26
+#define SUGGESTED_HOURS_MOST  (365 * 24)
+
+/* Quotes can make a name four times as long. */
+#define WORD_BYTES (4 * LIMIT_KEY_BYTES + 32)
+
+/* A finding that is being written. */
+struct problem_text {
+	const struct finding *finding;
+	const char *name; /* Of the job or the queue. */
+	uint64_t now_ms;
+	struct bytes text;
+	char message[RUN_MESSAGE_BYTES + 1];
+	struct bytes advice; /* A JSON array without its end. */
+};
+
+static struct problem_text
+begin(const struct finding *finding, const char *name, uint64_t now_ms)
+{
+	struct problem_text t = {
+		.finding = finding, .name = name, .now_ms = now_ms};
+
+	bytes_append_char(&t.advice, '[');
+	return t;
+}
+
+static void
+end(struct problem_text *t, struct bytes *out)
+{
+	const struct finding *const f = t->finding;
+
+	bytes_append_char(&t->text, '\0');
+	json_put_open(out, NULL, '{');
+	json_put_word(out, "kind", judge_name(f->kind));
+	survey_put_time(out, "since",
+			f->since_ms != 0 ? f->since_ms : SURVEY_UNKNOWN);
+	survey_put_number(out, "limit_ms",
+			  f->limit_ms != 0 ? f->limit_ms : SURVEY_UNKNOWN);
+	survey_put_text(out, "text", (const char *)t->text.data);
+	survey_put_text(out, "message", t->message);
+	bytes_append_text(out, ",\"advice\":");
+	bytes_append(out, t->advice.data, t->advice.len);
+	bytes_append_text(out, "]}");
+	bytes_close(&t->text);
+	bytes_close(&t->advice);
+}
+
+static void
+say_age(struct problem_text *t, uint64_t since_ms)
+{
+	char text[AGE_TEXT_BYTES];
+
+	bytes_append_text(&t->text,
+			  age_format(age_ms(since_ms, t->now_ms), text));
+}
+
+/* Add a command: `program`, and then `argument` as one word unless it is NULL.
+ */
+static void
+advise(struct problem_text *t, const char *purpose, const char *program,
+       const char *argument)
+{
+	struct bytes command = {.data = NULL};
+	char word[WORD_BYTES];
+
+	bytes_append_text(&command, program);
+	if (argument != NULL)
+		bytes_printf(&command, " %s",
+			     rk_shell_word(argument, word, sizeof word));
+	bytes_append_char(&command, '\0');
+	json_put_open(&t->advice, NULL, '{');
+	survey_put_text(&t->advice, "purpose", purpose);
+	survey_put_text(&t->advice, "command", (const char *)command.data);
+	bytes_append_char(&t->advice, '}');
+	bytes_close(&command);
+}
+
+static const char *
+plural(uint64_t count)
+{
+	return count == 1 ? "" : "s";
+}
+
+static void
+say_unreadable(struct problem_text *t, const char *folder)
+{
+	bytes_printf(&t->text, "its record %s%s was erased, or is not valid",
+		     folder, t->name);
+}
+
+/* ---- a job of raft-once ---- */
+
+static void
+say_run(struct problem_text *t, const struct job_facts *j, const char *host)
+{
+	bytes_printf(&t->text, "%s has been running it for ", host);
+	say_age(t, j->began_ms);
+}
+
+static void
+describe_job(struct problem_text *t, const struct job_facts *j,
+	     const struct run_record *run)
+{
+	const enum finding_kind kind = t->finding->kind;
+
+	if (kind == FINDING_UNREADABLE && j->has_foreign_lock) {
+		bytes_printf(&t->text,
+			     "its lock " KEY_RUNNING
+			     "%s has no lease, and is never released",
+			     t->name);
+	} else if (kind == FINDING_UNREADABLE) {
+		say_unreadable(t, KEY_JOBS);
+	} else if (kind == FINDING_FAILED && judge_is_running(j)) {
+		bytes_append_text(&t->text, "its previous run failed, and ");
+		say_run(t, j, run->host);
+	} else if (kind == FINDING_FAILED) {
+		bytes_printf(&t->text, "its last run, on %s, %s", run->host,
+			     j->state == RUN_FAILED  ? "failed"
+			     : j->state == RUN_BEGAN ? "was lost"
+						     : "was abandoned");
+	} else if (judge_is_from_future(j, t->now_ms)) {
+		bytes_append_text(&t->text, "its record is from the future");
+	} else if (!judge_is_running(j)) {
+		bytes_append_text(&t->text, "it has been overdue for ");
+		say_age(t, j->late_ms);
+	} else {
+		say_run(t, j, run->host);
+	}
+	if (kind == FINDING_HUNG) {
+		bytes_append_text(&t->text, ", and its last success was ");
+		say_age(t, j->ok_ms);
+		bytes_append_text(&t->text, " ago");
+	}
+	snprintf(t->message, sizeof t->message, "%s", run->message);
+}
+
+static void
+advise_on_job(struct problem_text *t, const struct job_facts *j)
+{
+	const bool is_late = t->finding->kind == FINDING_OVERDUE &&
+			     !judge_is_from_future(j, t->now_ms);
+	const char *const removal = t->name[0] == '-' ? "raft-once --remove --"
+						      : "raft-once --remove";
+	char key[2 * LIMIT_KEY_BYTES];
+
+	if (t->finding->kind == FINDING_UNREADABLE) {
+		advise(t,
+		       "to let the next call run it, even if it has succeeded "
+		       "before",
+		       removal, t->name);
+		return;
+	}
+	if (judge_is_running(j) && t->finding->kind != FINDING_FAILED) {
+		advise(t,
+		       "if it needs that long, give it a longer --grace; to "
+		       "find it on its host",
+		       "pgrep -a raft-once", NULL);
+		return;
+	}
+	snprintf(key, sizeof key, KEY_JOBS "%s", t->name);
+	advise(t,
+	       is_late ? "if it may be that late, give it a longer --grace; to "
+			 "see its runs"
+		       : "to see its runs",
+	       "raft-dump -k", key);
+	if (!judge_is_running(j))
+		advise(t, "if it is retired (a further call would run it anew)",
+		       removal, t->name);
+}
+
+void
+problems_put_job(struct bytes *out, const struct work_record *job,
+		 const struct run_record *run, uint64_t now_ms)
+{
+	const struct findings all = judge_job(&job->run, now_ms);
+
+	json_put_open(out, "problems", '[');
+	for (size_t i = 0; i < all.count; i++) {
+		struct problem_text t = begin(&all.items[i], job->name, now_ms);
+
+		describe_job(&t, &job->run, run);
+		advise_on_job(&t, &job->run);
+		end(&t, out);
+	}
+	bytes_append_char(out, ']');
+}
+
+/* ---- a queue ---- */
+
+static void
+say_host(struct problem_text *t, const struct job_record *r)
+{
+	bytes_printf(&t->text, " on %s", r->host[0] != '\0' ? r->host : "?");
+}
+
+/* Say why a job's last try has not succeeded. */
+static void
+say_setback(struct problem_text *t, const struct work_record *job)
+{
+	const struct job_record r = attempt_record(job);
+	char end[FAILURE_TEXT_BYTES];
+
+	if (job->attempt.is_unstarted)
+		bytes_append_text(&t->text, "its command cannot be started");
+	else if (r.failed > 0)
+		bytes_printf(&t->text, "job %" PRIu64 " has failed %u time%s",
+			     job->attempt.job, r.failed, plural(r.failed));
+	else
+		bytes_printf(&t->text, "job %" PRIu64 " was interrupted",
+			     job->attempt.job);
+	say_host(t, &r);
+	if (r.message[0] == '\0' && r.failed > 0 &&
+	    job_record_describe(&r, end))
+		bytes_printf(&t->text, "; it %s", end);
+	snprintf(t->message, sizeof t->message, "%s", r.message);
+}
+
+static void
+say_long_run(struct problem_text *t, const struct work_record *job)
+{
+	const struct job_record r = attempt_record(job);
+
+	bytes_printf(&t->text, "job %" PRIu64 " has run for ",
+		     job->attempt.job);
+	say_age(t, job->attempt.began_ms);
+	say_host(t, &r);
+}
+
+/* The record that explains why jobs wait; or NULL. While other jobs succeed, a
+ * failure explains a backlog only if the oldest job is one that has failed. */
+static const struct work_record *
+find_cause(const struct problem_text *t, const struct queue *q,
+	   const struct queue_case *c)
+{
+	const struct queue_facts *const f = &c->facts;
+
+	if (c->unstarted != NULL)
+		return c->unstarted;
+	if (t->finding->kind != FINDING_BACKLOG || !f->has_workers ||
+	    f->are_all_failing)
+		return c->setback;
+	return q->retried.count > 0 && q->tries.attempt.failed > 0 &&
+			       q->retried.shown.time_ms == f->oldest_ms
+		       ? &q->tries
+		       : NULL;
+}
+
+static void
+describe_waiting(struct problem_text *t, const struct queue *q,
+		 const struct queue_case *c)
+{
+	const struct queue_facts *const f = &c->facts;
+	const bool is_backlog = t->finding->kind == FINDING_BACKLOG;
+	const struct work_record *const cause = find_cause(t, q, c);
+
+	bytes_printf(&t->text, "%" PRIu64 " %s waited %s", f->left,
+		     f->left == 1 ? "job has" : "jobs have",
+		     is_backlog && f->left > 1 ? "up to " : "");
+	say_age(t, t->finding->since_ms);
+	if (f->is_paused) {
+		bytes_append_text(&t->text, ", and it is paused");
+		return;
+	}
+	if (!f->has_workers && c->unstarted == NULL)
+		bytes_append_text(&t->text, is_backlog
+						    ? ", and it has no worker"
+						    : " without a worker");
+	else if (!is_backlog)
+		bytes_append_text(&t->text, " without a success");
+	if (cause != NULL) {
+		bytes_append_text(&t->text, "; ");
+		say_setback(t, cause);
+	} else if (is_backlog && f->has_workers) {
+		bytes_printf(&t->text, "; %zu worker%s too few", c->workers,
+			     c->workers == 1 ? " is" : "s are");
+	} else if (c->longest != NULL) {
+		bytes_append_text(&t->text, "; ");
+		say_long_run(t, c->longest);
+	}
+}
+
+static void
+describe_queue(struct problem_text *t, const struct queue *q,
+	       const struct queue_case *c)
+{
+	const enum finding_kind kind = t->finding->kind;
+
+	if (kind == FINDING_LOST) {
+		bytes_append_text(
+			&t->text,
+			"entries were forgotten before it had done them");
+	} else if (kind == FINDING_UNREADABLE) {
+		say_unreadable(t,
+			       q->first == 0 ? KEY_POSITIONS : KEY_SELECTIONS);
+	} else if (kind == FINDING_STUCK) {
+		bytes_append_text(&t->text, "a worker is held up, as ");
+		say_setback(t, c->stuck);
+	} else if (kind == FINDING_FAILED) {
+		bytes_printf(&t->text, "%" PRIu64 " failed job%s",
+			     c->facts.failed, plural(c->facts.failed));
+		snprintf(t->message, sizeof t->message, "%s",
+			 attempt_record(&q->failure).message);
+	} else if (kind == FINDING_HUNG) {
+		say_long_run(t, c->longest);
+	} else {
+		describe_waiting(t, q, c);
+	}
+}
+
+/* Suggest twice the oldest job's wait, which includes its run. */
+static void
+advise_on_limit(struct problem_text *t, const struct queue_facts *f)
+{
+	const uint64_t since_ms =
+		t->finding->kind == FINDING_BACKLOG || f->oldest_ms == 0
+			? t->finding->since_ms
+			: f->oldest_ms;
+	const uint64_t hours = 2 * age_ms(since_ms, t->now_ms) / HOUR_MS;
+	const uint64_t least =
+		f->has_limit || f->has_workers ? 1 : SUGGESTED_HOURS_FIRST;
+	char program[64] = "raft-each --warn-after=0 -g";
+
+	if (hours <= SUGGESTED_HOURS_MOST)
+		snprintf(program, sizeof program,
+			 "raft-each --warn-after=%" PRIu64 "h -g",
+			 hours > least ? hours : least);
+	advise(t,
+	       f->has_workers || f->is_paused
+		       ? "if that is normal"
+		       : "start a worker, or if that wait is normal",
+	       program, t->name);
+}
+
+static void
+advise_on_unreadable(struct problem_text *t, const struct queue *q)
+{
+	if (q->retried.count > 0)
+		advise(t,
+		       "to save the jobs that wait for another try, which a "
+		       "removal drops",
+		       "raft-each --waiting -J -g", t->name);
+	advise(t,
+	       q->first == 0
+		       ? "to start over, and repeat finished jobs, stop its "
+			 "workers and run"
+		       : "start a worker with its usual -k and --new-key, or "
+			 "to start over, and repeat finished jobs",
+	       "raft-each --remove -g", t->name);
+}
+
+static void
+advise_on_queue(struct problem_text *t, const struct queue_facts *f)
+{
+	const enum finding_kind kind = t->finding->kind;
+
+	if (kind == FINDING_FAILED) {
+		advise(t, "to list them", "raft-each --failed -g", t->name);
+		advise(t, "to run them again", "raft-each --retry -g", t->name);
+		return;
+	}
+	if (kind == FINDING_LOST)
+		advise(t, "see \"Forgotten jobs\" in the manual",
+		       "man raft-each", NULL);
+	else if (kind == FINDING_OUTAGE)
+		advise(t, "to list them", "raft-each --waiting -g", t->name);
+	else if (kind == FINDING_BACKLOG && f->is_paused)
+		advise(t, "to go on", "raft-each --resume -g", t->name);
+	else if (f->has_workers)
+		advise(t, "to see what its workers do", "raft-status --work -v",
+		       NULL);
+	if (t->finding->limit_ms != 0)
+		advise_on_limit(t, f);
+	if (!f->has_workers)
+		advise(t,
+		       "if it is retired (this drops its jobs, and a new "
+		       "worker "
+		       "would repeat finished ones)",
+		       "raft-each --remove -g", t->name);
+}
+
+void
+problems_put_queue(struct bytes *out, const struct queue *q,
+		   const struct queue_case *c, uint64_t now_ms)
+{
+	json_put_open(out, "problems", '[');
+	for (size_t i = 0; i < c->findings.count; i++) {
+		struct problem_text t =
+			begin(&c->findings.items[i], q->name, now_ms);
+
+		describe_queue(&t, q, c);
+		if (t.finding->kind == FINDING_UNREADABLE)
+			advise_on_unreadable(&t, q);
+		else
+			advise_on_queue(&t, &c->facts);
+		end(&t, out);
+	}
+	bytes_append_char(out, ']');
+}

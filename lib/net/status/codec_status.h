@@ -1,0 +1,33 @@
+/* codec_status.h - read a member's reply to GET /v1/status. */
+
+#ifndef NET_STATUS_CODEC_STATUS_H
+#define NET_STATUS_CODEC_STATUS_H
+
+#include "base/json.h"
+#include "raftkit.h"
+
+/* The URL without `http://`, for messages. */
+const char *status_short_url(const char *url);
+
+/* Parse a reply. The caller releases `*root` with json_decref(). */
+RK_CHECKED enum rk_code status_read(struct slice text, json_t **root,
+				    struct rk_error *err);
+
+/* Fill `m` with what the member says about itself, except m->json. */
+RK_CHECKED enum rk_code status_decode(const json_t *root,
+				      struct rk_member_status *m,
+				      struct rk_error *err);
+
+/* Fill m->stream from the leader's reply, if the leader has a stream to `m`. */
+void status_decode_stream(const json_t *leader, struct rk_member_status *m);
+
+/* Whether the array `name` of `root`, such as `voters`, has `id`. */
+bool status_lists(const json_t *root, const char *name, rk_id id);
+
+/* The `cluster` of the reply, or "". */
+const char *status_cluster(const json_t *root);
+
+/* A field of a member's status, or NULL. The caller releases it. */
+json_t *status_field(const struct rk_member_status *m, const char *name);
+
+#endif /* NET_STATUS_CODEC_STATUS_H */

@@ -1,0 +1,18 @@
+/* verdict.h - judge a cluster's health from the status of its members. */
+
+#ifndef NET_STATUS_VERDICT_H
+#define NET_STATUS_VERDICT_H
+
+#include "raftkit.h"
+
+/* Set leader, term, verdict and reason from the status of all members. */
+void status_judge(struct rk_cluster_status *s);
+
+/* Whether the leader has not heard for seconds from any member that has not
+ * answered. Otherwise one may only be slow. */
+bool status_are_absent_down(const struct rk_cluster_status *s);
+
+/* Whether the member is up, and its error begins so. */
+bool status_has_error(const struct rk_member_status *m, const char *beginning);
+
+#endif /* NET_STATUS_VERDICT_H */

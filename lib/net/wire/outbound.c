@@ -1,0 +1,904 @@
+/* outbound.c - the HTTP client: its lanes, its transfers and its event loop.
+ *
+ * Each lane has its own curl multi handle, and so its own pool of connections.
+ * One poller watches the sockets of all lanes; the tag of an event holds the
+ * lane's index and the socket. */
+
+#include "net/wire/outbound.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <errno.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/auxv.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/mem.h"
+#include "base/poller.h"
+#include "net/wire/outbound_parts.h"
+
+#define NEVER UINT64_MAX
+
+/* The most idle connections that a lane keeps. */
+#define LANE_CONNECTIONS 64L
+
+/* With a budget, only so many new connections of a lane begin within this time.
+ * Otherwise one of libcurl's timers would do all their handshakes at once. */
+#define CONNECTING_MOST 6
+#define CONNECTING_MS   30
+
+/* Trust only the cluster's authority, not those of the system. Since version
+ * 8.17 libcurl uses those if the path is NULL. This path can have no files
+ * below it, and both OpenSSL and GnuTLS accept it as an empty directory. */
+#define NO_AUTHORITIES "/dev/null"
+
+/* The oldest version that is tested. Before 7.80, nothing keeps libcurl from
+ * sending a request twice; see on_send(). The build accepts older versions, as
+ * clients do not load libcurl. */
+#define CURL_LEAST      0x075100
+#define CURL_LEAST_TEXT "7.81 with OpenSSL, or 7.83.1"
+
+/* Before that, CURLOPT_CERTINFO with GnuTLS fails for most elliptic keys. So
+ * the first revocation would cut the members off from one another. */
+#define CURL_GNUTLS_LEAST 0x075301
+
+/* CURLOPT_CA_CACHE_TIMEOUT, which came with that cache in version 7.87. The
+ * library may be newer than the headers were. */
+#define CA_CACHE_TIMEOUT ((CURLoption)321)
+
+/* For a multi handle. All versions have these options, so only a lack of memory
+ * makes a call fail, and that aborts. */
+#define MUST(call)                                                             \
+	do {                                                                   \
+		bool succeeded = (call) == 0;                                  \
+		assert(succeeded);                                             \
+	} while (0)
+
+static void lane_use_curl(struct outbound_lane *lane);
+
+/* ---- transfers ---- */
+
+void
+transfer_move(struct transfer *t, struct transfer **list)
+{
+	if (t->as_next != NULL) {
+		*t->as_next = t->next;
+		if (t->next != NULL)
+			t->next->as_next = t->as_next;
+	}
+	t->as_next = list;
+	if (list == NULL)
+		return;
+	t->next = *list;
+	if (t->next != NULL)
+		t->next->as_next = &t->next;
+	*list = t;
+}
+
+void
+transfer_require(struct transfer *t, CURLcode result, const char *option)
+{
+	if (result != CURLE_OK && t->refused == NULL)
+		t->refused = option;
+}
+
+/* Like transfer_require(), for an option that turns a feature off: libcurl may
+ * lack the feature. */
+static void
+turn_off(struct transfer *t, CURLcode result, const char *option)
+{
+	if (result != CURLE_NOT_BUILT_IN && result != CURLE_UNKNOWN_OPTION)
+		transfer_require(t, result, option);
+}
+
+void
+transfer_init(struct transfer *t, struct outbound_lane *lane,
+	      void (*end)(struct transfer *t, CURLcode result))
+{
+	CURL *e = curl_easy_init();
+
+	assert(e != NULL); /* Out of memory aborts. */
+	if (lane->multi == NULL)
+		lane_use_curl(lane);
+	*t = (struct transfer){.lane = lane, .easy = e, .end = end};
+	TRANSFER_SET(t, CURLOPT_PRIVATE, t);
+	TRANSFER_SET(t, CURLOPT_ERRORBUFFER, t->why);
+	TRANSFER_SET(t, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	TRANSFER_SET(t, CURLOPT_PROXY, "");
+	TRANSFER_SET(t, CURLOPT_NOPROXY, "*");
+	TRANSFER_SET(t, CURLOPT_FOLLOWLOCATION, 0L);
+	/* Do not normalize a path with "..": its sender may have no access to
+	 * the resulting path. */
+	TRANSFER_SET(t, CURLOPT_PATH_AS_IS, 1L);
+	TRANSFER_SET(t, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED);
+	TRANSFER_SET(t, CURLOPT_NOSIGNAL, 1L);
+	TRANSFER_SET(t, CURLOPT_TCP_NODELAY, 1L);
+	TRANSFER_SET(t, CURLOPT_TCP_KEEPALIVE, 1L);
+	TRANSFER_SET(t, CURLOPT_CONNECTTIMEOUT_MS, OUTBOUND_CONNECT_MS);
+}
+
+static void
+set_tls(struct transfer *t, const struct outbound_tls *tls)
+{
+	const struct tls_files *f = &tls->files;
+	CURL *e = t->easy;
+
+	/* Otherwise libcurl would not read a changed file again. */
+	turn_off(t, curl_easy_setopt(e, CA_CACHE_TIMEOUT, 0L),
+		 "CURLOPT_CA_CACHE_TIMEOUT");
+	TRANSFER_SET(t, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	TRANSFER_SET(t, CURLOPT_CAINFO, f->authority);
+	turn_off(t, curl_easy_setopt(e, CURLOPT_CAPATH, NO_AUTHORITIES),
+		 "CURLOPT_CAPATH");
+	TRANSFER_SET(t, CURLOPT_SSLCERT, f->cert);
+	TRANSFER_SET(t, CURLOPT_SSLKEY, f->key);
+	/* For transfer_check_revoked(). A resumed session has no certificate.
+	 */
+	t->has_revocations = tls->trust != NULL &&
+			     trust_lists(tls->trust)->of[LIST_REVOKED].len > 0;
+	if (t->has_revocations) {
+		TRANSFER_SET(t, CURLOPT_CERTINFO, 1L);
+		TRANSFER_SET(t, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+	}
+}
+
+/* Append the server's certificates in PEM, as far as libcurl has them. */
+static void
+get_chain(const struct transfer *t, struct bytes *pem)
+{
+	static const char label[] = "Cert:";
+	struct curl_certinfo *chain = NULL;
+	const struct curl_slist *field;
+	int i;
+
+	curl_easy_getinfo(t->easy, CURLINFO_CERTINFO, &chain);
+	for (i = 0; chain != NULL && i < chain->num_of_certs; i++) {
+		for (field = chain->certinfo[i]; field != NULL;
+		     field = field->next) {
+			if (strncmp(field->data, label, strlen(label)) == 0)
+				bytes_append_text(pem,
+						  field->data + strlen(label));
+		}
+	}
+}
+
+bool
+transfer_is_fresh(const struct transfer *t)
+{
+	long new_count = 0;
+
+	curl_easy_getinfo(t->easy, CURLINFO_NUM_CONNECTS, &new_count);
+	return new_count > 0;
+}
+
+bool
+transfer_check_revoked(struct transfer *t)
+{
+	struct bytes chain = {.data = NULL};
+
+	if (t->is_clear || !t->has_revocations)
+		return true;
+	/* A connection is reused only with the same paths, and a new list comes
+	 * with new ones; see trust_hold(). */
+	if (!transfer_is_fresh(t))
+		return true;
+	get_chain(t, &chain);
+	t->is_revoked = trust_revokes(t->lane->out->tls.trust,
+				      (struct slice){chain.data, chain.len});
+	bytes_close(&chain);
+	return !t->is_revoked;
+}
+
+void
+transfer_set_url(struct transfer *t)
+{
+	const struct outbound_tls *tls = &t->lane->out->tls;
+	struct bytes url = {.data = NULL};
+
+	t->is_clear =
+		!tls->is_on || (tls->is_clear_allowed && !host_requires_tls(t));
+	/* Whatever scheme t->url has, libcurl gets no other protocol. */
+	bytes_append_text(&url, t->is_clear ? "http://" : "https://");
+	bytes_append_text(&url, outbound_host(&t->url));
+	bytes_append_char(&url, '\0');
+	TRANSFER_SET(t, CURLOPT_URL, (char *)url.data);
+	bytes_close(&url);
+	if (tls->is_on)
+		set_tls(t, tls);
+}
+
+static void
+reset_state(struct transfer *t)
+{
+	t->has_socket = t->is_connected = false;
+	t->is_unwatched = t->is_revoked = false;
+	t->why[0] = '\0';
+	t->started_ms = clock_now_ms();
+	t->check_ms = 0;
+	t->fd = -1;
+}
+
+void
+transfer_hold(struct transfer *t)
+{
+	reset_state(t);
+	transfer_move(t, &t->lane->out->transfers);
+}
+
+void
+transfer_start(struct transfer *t)
+{
+	transfer_hold(t);
+	t->is_added = t->refused == NULL;
+	if (t->is_added)
+		MUST(curl_multi_add_handle(t->lane->multi, t->easy));
+	else
+		t->lane->out->has_faulty = true;
+}
+
+void
+transfer_queue(struct transfer *t)
+{
+	struct transfer **end = &t->lane->queued;
+
+	while (*end != NULL)
+		end = &(*end)->next;
+	reset_state(t);
+	transfer_move(t, end);
+}
+
+void
+transfer_check_at(struct transfer *t, uint64_t at_ms)
+{
+	struct outbound *out = t->lane->out;
+
+	if (t->check_ms == 0 || at_ms < t->check_ms)
+		t->check_ms = at_ms;
+	if (out->check_ms == 0 || at_ms < out->check_ms)
+		out->check_ms = at_ms;
+}
+
+void
+transfer_stop(struct transfer *t)
+{
+	transfer_move(t, NULL);
+	if (t->easy == NULL)
+		return;
+	if (t->is_added)
+		curl_multi_remove_handle(t->lane->multi, t->easy);
+	t->is_added = false;
+	curl_slist_free_all(t->addresses);
+	t->addresses = NULL;
+}
+
+void
+transfer_close(struct transfer *t)
+{
+	transfer_stop(t);
+	if (t->easy != NULL)
+		curl_easy_cleanup(t->easy);
+	t->easy = NULL;
+	bytes_close(&t->url);
+}
+
+/* libcurl passes on the numbers of OpenSSL or of GnuTLS, whichever it uses. */
+static const char *
+certificate_fault(struct transfer *t)
+{
+	long code = 0;
+
+	curl_easy_getinfo(t->easy, CURLINFO_SSL_VERIFYRESULT, &code);
+	if (code == 10 || code == 1024 + 2)
+		return "its certificate has expired";
+	if (t->is_revoked)
+		return "its certificate was revoked";
+	if (code == 9 || code == 512 + 2)
+		return "its certificate is not valid yet";
+	/* libcurl checks the name itself, and then leaves the initial value: 0
+	 * with GnuTLS, 1 with OpenSSL. */
+	if (code == 0 || code == 1) {
+		t->cause = CAUSE_OTHER_NAMES;
+		return "its certificate has other names";
+	}
+	t->cause = CAUSE_FOREIGN;
+	return OUTBOUND_FOREIGN;
+}
+
+static enum cause
+cause_of(CURLcode result, int number)
+{
+	if (result == CURLE_COULDNT_CONNECT)
+		return cause_of_errno(number);
+	if (result == CURLE_OPERATION_TIMEDOUT)
+		return CAUSE_CONNECT_LATE;
+	return result == CURLE_SSL_CONNECT_ERROR ? CAUSE_NO_TLS : CAUSE_OTHER;
+}
+
+/* libcurl's own messages are about its internals, so they come last. */
+bool
+transfer_explain(struct transfer *t, CURLcode result)
+{
+	const char *text = NULL;
+	long number = 0;
+
+	curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &number);
+	if (t->is_revoked)
+		result = CURLE_PEER_FAILED_VERIFICATION;
+	t->cause = t->refused != NULL || t->is_unwatched
+			   ? CAUSE_OTHER
+			   : cause_of(result, (int)number);
+	if (t->refused != NULL)
+		snprintf(t->why, sizeof t->why, "libcurl refuses %s",
+			 t->refused);
+	else if (t->is_unwatched)
+		text = OUTBOUND_UNWATCHED;
+	else if (result == CURLE_PEER_FAILED_VERIFICATION)
+		text = certificate_fault(t);
+	else if (result == CURLE_COULDNT_CONNECT)
+		text = number != 0 ? strerror((int)number) : "cannot connect";
+	else if (result == CURLE_OPERATION_TIMEDOUT)
+		text = OUTBOUND_CONNECT_LATE;
+	else if (result == CURLE_SSL_CONNECT_ERROR)
+		/* Without a reason: released clients compare this text. */
+		text = OUTBOUND_NO_TLS;
+	else if (t->why[0] == '\0')
+		text = curl_easy_strerror(result);
+	if (text != NULL)
+		snprintf(t->why, sizeof t->why, "%s", text);
+	if (result == CURLE_COULDNT_CONNECT)
+		t->why[0] = (char)tolower((unsigned char)t->why[0]);
+	return result == CURLE_PEER_FAILED_VERIFICATION;
+}
+
+/* NULL for a handle that libcurl has made for itself. */
+static struct transfer *
+transfer_of(CURL *easy)
+{
+	char *t = NULL;
+
+	curl_easy_getinfo(easy, CURLINFO_PRIVATE, &t);
+	return (void *)t;
+}
+
+/* ---- lanes ---- */
+
+/* libcurl calls this to have a socket watched. `known` is not NULL if the
+ * socket is watched already. An error result would end all transfers of the
+ * lane, so a failure is only noted here. */
+static int
+on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *known)
+{
+	struct outbound_lane *lane = user;
+	struct transfer *t = transfer_of(easy);
+	const uint64_t tag = lane->tag | (uint32_t)fd;
+	const int poller = lane->out->poller;
+	const unsigned wanted = (what != CURL_POLL_OUT ? POLLER_IN : 0U) |
+				(what != CURL_POLL_IN ? POLLER_OUT : 0U);
+	bool ok;
+
+	if (t != NULL && (what != CURL_POLL_REMOVE || t->fd == fd))
+		t->fd = what != CURL_POLL_REMOVE ? fd : -1;
+	if (what == CURL_POLL_REMOVE) {
+		lane->out->has_left_address |= t == NULL || !t->is_connected;
+		poller_remove(poller, fd);
+		curl_multi_assign(lane->multi, fd, NULL);
+		return 0;
+	}
+	if (t != NULL)
+		t->has_socket = true;
+	if (what == CURL_POLL_IN && t != NULL)
+		t->is_in_handshake = !t->is_connected;
+	ok = known == NULL && poller_add(poller, fd, wanted, tag);
+	if (!ok && (known != NULL || errno == EEXIST))
+		ok = poller_change(poller, fd, wanted, tag);
+	if (!ok && t != NULL)
+		t->is_unwatched = lane->out->has_faulty = true;
+	else if (ok && known == NULL)
+		curl_multi_assign(lane->multi, fd, lane);
+	return 0;
+}
+
+static int
+on_timer(CURLM *multi, long timeout_ms, void *user)
+{
+	struct outbound_lane *lane = user;
+
+	(void)multi;
+	lane->due_ms =
+		timeout_ms < 0 ? NEVER : clock_now_ms() + (uint64_t)timeout_ms;
+	return 0;
+}
+
+static void
+lane_use_curl(struct outbound_lane *lane)
+{
+	CURLM *m = curl_multi_init();
+
+	assert(m != NULL); /* Out of memory aborts. */
+	lane->multi = m;
+	MUST(curl_multi_setopt(m, CURLMOPT_SOCKETFUNCTION, on_socket));
+	MUST(curl_multi_setopt(m, CURLMOPT_SOCKETDATA, lane));
+	MUST(curl_multi_setopt(m, CURLMOPT_TIMERFUNCTION, on_timer));
+	MUST(curl_multi_setopt(m, CURLMOPT_TIMERDATA, lane));
+	MUST(curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, LANE_CONNECTIONS));
+	MUST(curl_multi_setopt(m, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING));
+}
+
+static struct outbound_lane *
+lane_new(struct outbound *out, unsigned number)
+{
+	struct outbound_lane *lane = mem_alloc(1, sizeof *lane);
+
+	*lane = (struct outbound_lane){.out = out,
+				       .number = number,
+				       .tag = (uint64_t)out->lane_count << 32,
+				       .due_ms = NEVER};
+	out->lanes = mem_grow(out->lanes, &out->lane_cap, out->lane_count + 1,
+			      sizeof(struct outbound_lane *));
+	out->lanes[out->lane_count++] = lane;
+	return lane;
+}
+
+static void
+lane_free(struct outbound_lane *lane)
+{
+	struct transfer *t;
+
+	while ((t = lane->idle) != NULL) {
+		transfer_move(t, NULL);
+		outbound_call_free((struct outbound_call *)t);
+	}
+	if (lane->multi != NULL)
+		curl_multi_cleanup(lane->multi);
+	mem_free(lane);
+}
+
+struct outbound_lane *
+outbound_lane(struct outbound *out, unsigned number)
+{
+	size_t i;
+
+	for (i = 0; i < out->lane_count; i++) {
+		if (out->lanes[i]->number == number)
+			return out->lanes[i];
+	}
+	return lane_new(out, number);
+}
+
+/* ---- opening and closing ---- */
+
+static enum rk_code
+load_curl(struct rk_error *err)
+{
+	const curl_version_info_data *version;
+	bool has_gnutls;
+
+	/* libcurl reads it even then, and unsetenv() is not thread-safe. */
+	if (getauxval(AT_SECURE) != 0 && getenv("SSLKEYLOGFILE") != NULL)
+		return error_set(err, RK_FAILED,
+				 "a set-user-ID or set-group-ID program cannot "
+				 "run a member while SSLKEYLOGFILE is set");
+	if (lazy_load(LAZY_CURL, err))
+		return err->code;
+	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+		return error_set(err, RK_FAILED, "initialise libcurl");
+	version = curl_version_info(CURLVERSION_FIRST);
+	has_gnutls = version->ssl_version != NULL &&
+		     strstr(version->ssl_version, "GnuTLS") != NULL;
+	if (version->version_num >=
+	    (has_gnutls ? CURL_GNUTLS_LEAST : CURL_LEAST))
+		return RK_OK;
+	error_set(err, RK_FAILED,
+		  "libcurl %s is too old; a member needs " CURL_LEAST_TEXT,
+		  version->version);
+	curl_global_cleanup();
+	return error_hint(err, "clients work on this host; run the members on "
+			       "hosts with a newer libcurl");
+}
+
+enum rk_code
+outbound_open_client(struct outbound **out, struct rk_error *err)
+{
+	struct outbound *o = mem_alloc(1, sizeof *o);
+
+	o->is_client = true;
+	o->ops = &direct_ops;
+	o->lookups = -1;
+	o->poller = poller_open();
+	if (o->poller < 0) {
+		error_set(err, RK_FAILED, "open a poller: %s", strerror(errno));
+		mem_free(o);
+		return err->code;
+	}
+	*out = o;
+	return RK_OK;
+}
+
+enum rk_code
+outbound_open(struct outbound **out, struct rk_error *err)
+{
+	struct outbound *o = NULL;
+
+	if (outbound_open_client(&o, err) || load_curl(err)) {
+		outbound_close(o);
+		return err->code;
+	}
+	o->is_client = false;
+	o->ops = &peer_ops;
+	*out = o;
+	return RK_OK;
+}
+
+static void
+tls_close(struct outbound_tls *tls)
+{
+	tls_files_free(&tls->files);
+	tls_files_free(&tls->files_before);
+	mem_free(tls->token);
+	trust_unref(tls->trust);
+}
+
+/* Any transfer that has not ended; NULL: there is none. */
+static struct transfer *
+any_transfer(const struct outbound *out)
+{
+	struct transfer *t = out->transfers;
+	size_t i;
+
+	for (i = 0; t == NULL && i < out->lane_count; i++)
+		t = out->lanes[i]->queued;
+	return t;
+}
+
+void
+outbound_close(struct outbound *out)
+{
+	struct transfer *t;
+	size_t i;
+
+	if (out == NULL)
+		return;
+	while ((t = any_transfer(out)) != NULL || out->link_calls != NULL) {
+		if (out->link_calls != NULL)
+			outbound_cancel(
+				(struct outbound_call *)out->link_calls);
+		else
+			t->end(t, CURLE_ABORTED_BY_CALLBACK);
+	}
+	hosts_free_all(out);
+	tls_close(&out->tls);
+	for (i = 0; i < out->lane_count; i++)
+		lane_free(out->lanes[i]);
+	close(out->poller);
+	mem_free(out->lanes);
+	if (!out->is_client)
+		curl_global_cleanup();
+	mem_free(out);
+}
+
+void
+outbound_use_tls(struct outbound *out, struct tls_files *files,
+		 bool is_clear_allowed)
+{
+	assert(!out->is_client);
+	outbound_renew_tls(out, files);
+	out->tls.is_on = true;
+	out->tls.is_clear_allowed = is_clear_allowed;
+}
+
+void
+outbound_use_trust(struct outbound *out, struct trust *trust)
+{
+	trust_unref(out->tls.trust);
+	out->tls.trust = trust;
+	out->tls.read_ms = clock_now_ms();
+	out->tls.generation++;
+}
+
+const struct trust *
+outbound_trust(const struct outbound *out)
+{
+	return out->tls.trust;
+}
+
+void
+outbound_use_token(struct outbound *out, const char *token)
+{
+	struct bytes header = {.data = NULL};
+
+	bytes_printf(&header, "Authorization: Bearer %s%c", token, '\0');
+	out->tls.token = (char *)header.data;
+}
+
+void
+outbound_use_settings_of(struct outbound *out, const struct outbound *other)
+{
+	if (other->tls.trust != NULL)
+		outbound_use_trust(out, trust_ref(other->tls.trust));
+	out->tls.read_ms = other->tls.read_ms;
+	if (other->tls.token != NULL)
+		out->tls.token = mem_strdup(other->tls.token);
+	out->may_relay = other->may_relay;
+	memcpy(out->relay, other->relay, sizeof out->relay);
+}
+
+void
+outbound_allow_relay(struct outbound *out)
+{
+	out->may_relay = true;
+}
+
+bool
+outbound_has_relay(const struct outbound *out)
+{
+	return out->relay[0] != '\0';
+}
+
+void
+outbound_renew_tls(struct outbound *out, struct tls_files *files)
+{
+	tls_files_free(&out->tls.files_before);
+	out->tls.files_before = out->tls.files;
+	out->tls.files = *files;
+	out->tls.generation++;
+	*files = (struct tls_files){.authority = NULL};
+}
+
+/* ---- the event loop ---- */
+
+void
+outbound_use_budget(struct outbound *out, const struct budget *budget)
+{
+	out->budget = budget;
+}
+
+int
+outbound_fd(const struct outbound *out)
+{
+	return out->poller;
+}
+
+int
+outbound_timeout_ms(struct outbound *out)
+{
+	uint64_t now_ms = clock_now_ms();
+	const struct transfer *t;
+	uint64_t due_ms = out->check_ms != 0 ? out->check_ms : NEVER;
+	size_t i;
+
+	for (i = 0; i < out->lane_count; i++) {
+		if (out->lanes[i]->queued != NULL &&
+		    out->lanes[i]->start_ms < due_ms)
+			due_ms = out->lanes[i]->start_ms;
+		if (out->lanes[i]->due_ms < due_ms)
+			due_ms = out->lanes[i]->due_ms;
+	}
+	for (t = out->link_calls; t != NULL; t = t->next) {
+		const uint64_t ms =
+			outbound_link_due_ms((const struct outbound_call *)t);
+
+		if (ms < due_ms)
+			due_ms = ms;
+	}
+	if (out->has_faulty || out->has_lookup_ended)
+		return 0;
+	if (due_ms == NEVER)
+		return -1;
+	if (due_ms <= now_ms)
+		return 0;
+	return due_ms - now_ms < INT_MAX ? (int)(due_ms - now_ms) : INT_MAX;
+}
+
+/* Unless libcurl `may_work`, its event is left for the next run, as the poller
+ * reports levels; but not on a lane of links to peers. True: libcurl has got
+ * it. */
+static bool
+on_event(struct outbound *out, const struct poller_event *ev, bool may_work)
+{
+	struct outbound_lane *lane = out->lanes[ev->tag >> 32];
+	int fd = (int)(uint32_t)ev->tag;
+	int what = 0;
+	int running;
+
+	if (outbound_link_event(lane, fd, ev->what) || lane->multi == NULL ||
+	    (!may_work && lane->links == NULL))
+		return false;
+	if ((ev->what & (POLLER_IN | POLLER_HUNG)) != 0)
+		what |= CURL_CSELECT_IN;
+	if ((ev->what & POLLER_OUT) != 0)
+		what |= CURL_CSELECT_OUT;
+	if ((ev->what & POLLER_ERROR) != 0)
+		what |= CURL_CSELECT_ERR;
+	curl_multi_socket_action(lane->multi, fd, what, &running);
+	return true;
+}
+
+/* If a host has several addresses and the first one is silent, libcurl abandons
+ * it after half of the connect timeout. But libcurl 7.88 tries the next address
+ * only at the next event of that transfer, and there is none. So trigger
+ * one. */
+static void
+resume_connecting(struct outbound *out)
+{
+	struct transfer *t;
+
+	out->has_left_address = false;
+	for (t = out->transfers; t != NULL; t = t->next) {
+		if (t->is_connected || !t->is_added)
+			continue;
+		curl_easy_pause(t->easy, CURLPAUSE_RECV);
+		curl_easy_pause(t->easy, CURLPAUSE_CONT);
+	}
+}
+
+/* End the transfers whose sockets the poller cannot watch, or of which libcurl
+ * has refused an option. */
+static void
+end_faulty(struct outbound *out)
+{
+	struct transfer *t = out->transfers;
+
+	out->has_faulty = false;
+	while (t != NULL) {
+		if (!t->is_unwatched && t->refused == NULL) {
+			t = t->next;
+			continue;
+		}
+		t->end(t, CURLE_RECV_ERROR);
+		t = out->transfers; /* `done` may have ended others. */
+	}
+}
+
+static void
+check_transfers(struct outbound *out, uint64_t now_ms)
+{
+	struct transfer *t = out->transfers;
+
+	out->check_ms = 0;
+	while (t != NULL) {
+		if (t->check_ms > now_ms) {
+			transfer_check_at(t, t->check_ms);
+		} else if (t->check_ms != 0 &&
+			   !outbound_call_check((struct outbound_call *)t,
+						now_ms)) {
+			t->end(t, CURLE_OPERATION_TIMEDOUT);
+			t = out->transfers; /* `done` may have ended others. */
+			continue;
+		}
+		t = t->next;
+	}
+}
+
+static void
+end_completed(struct outbound_lane *lane)
+{
+	struct transfer *t;
+	CURLMsg *m;
+	int left;
+
+	if (lane->multi == NULL)
+		return;
+	while ((m = curl_multi_info_read(lane->multi, &left)) != NULL) {
+		assert(m->msg == CURLMSG_DONE);
+		t = transfer_of(m->easy_handle);
+		t->end(t, m->data.result);
+	}
+}
+
+/* How many transfers of the lane are not connected, and were young at
+ * `since_ms`. */
+static size_t
+count_connecting(const struct outbound_lane *lane, uint64_t since_ms)
+{
+	const struct transfer *t;
+	size_t count = 0;
+
+	for (t = lane->out->transfers; t != NULL; t = t->next)
+		count += t->lane == lane && t->is_added && !t->is_connected &&
+			 t->started_ms + CONNECTING_MS > since_ms;
+	return count;
+}
+
+/* Start the queued calls of a lane, until the portion is over. While libcurl
+ * `is_behind` with its events, old connections count, too. */
+static void
+start_queued(struct outbound_lane *lane, struct portion portion, bool is_behind)
+{
+	size_t connecting =
+		count_connecting(lane, is_behind ? 0 : clock_now_ms());
+	struct transfer *t;
+	int running;
+
+	while ((t = lane->queued) != NULL && connecting < CONNECTING_MOST) {
+		outbound_call_begin((struct outbound_call *)t);
+		lane->due_ms = NEVER;
+		curl_multi_socket_action(lane->multi, CURL_SOCKET_TIMEOUT, 0,
+					 &running);
+		connecting += t->is_added && !t->is_connected;
+		if (portion_is_over(portion))
+			break;
+	}
+	lane->start_ms = t != NULL && connecting >= CONNECTING_MOST
+				 ? clock_now_ms() + 1
+				 : 0;
+}
+
+/* Queue the transfers that wait for a lookup. Calls on links ask by themselves
+ * in each run. */
+static void
+resume_held(struct outbound *out)
+{
+	struct transfer *t, *next;
+
+	out->has_lookup_ended = false;
+	for (t = out->transfers; t != NULL; t = next) {
+		next = t->next;
+		if (t->easy != NULL && !t->is_added && t->refused == NULL)
+			transfer_queue(t);
+	}
+}
+
+void
+outbound_run(struct outbound *out)
+{
+	const struct portion portion = out->budget != NULL
+					       ? budget_portion(out->budget)
+					       : (struct portion){NEVER};
+	bool may_work = true;
+	struct poller_event events[POLLER_EVENTS];
+	uint64_t now_ms;
+	int running;
+	int count;
+	size_t i;
+	int j;
+
+	count = poller_wait(out->poller, events, POLLER_EVENTS, 0);
+	for (j = 0; j < count; j++) {
+		if (events[j].tag == TAG_LOOKUPS)
+			hosts_note_lookups(out);
+		else if (on_event(out, &events[j], may_work))
+			may_work = !portion_is_over(portion);
+	}
+	if (out->has_lookup_ended)
+		resume_held(out);
+	for (i = 0; i < out->lane_count; i++) {
+		if (out->lanes[i]->queued != NULL)
+			start_queued(out->lanes[i], portion, !may_work);
+	}
+	now_ms = clock_now_ms();
+	for (i = 0; i < out->lane_count; i++) {
+		if (out->lanes[i]->due_ms > now_ms)
+			continue;
+		out->lanes[i]->due_ms = NEVER;
+		curl_multi_socket_action(out->lanes[i]->multi,
+					 CURL_SOCKET_TIMEOUT, 0, &running);
+	}
+	if (out->has_left_address)
+		resume_connecting(out);
+	/* This comes last, because `done` of a call may start others. */
+	if (out->has_faulty)
+		end_faulty(out);
+	for (i = 0; i < out->lane_count; i++)
+		end_completed(out->lanes[i]);
+	if (out->check_ms != 0 && out->check_ms <= now_ms)
+		check_transfers(out, now_ms);
+	outbound_links_run(out);
+}
+
+void
+outbound_wait(struct outbound *out, int timeout_ms)
+{
+	struct pollfd p = {.fd = out->poller, .events = POLLIN};
+	int due_ms = outbound_timeout_ms(out);
+
+	if (due_ms >= 0 && (timeout_ms < 0 || due_ms < timeout_ms))
+		timeout_ms = due_ms;
+	poll(&p, 1, timeout_ms);
+	outbound_run(out);
+}

@@ -1,0 +1,348 @@
+/* outbound_parts.h - declarations that the files outbound*.c share. */
+
+#ifndef NET_WIRE_OUTBOUND_PARTS_H
+#define NET_WIRE_OUTBOUND_PARTS_H
+
+#include <assert.h>
+
+#include "base/bytes.h"
+#include "base/flow.h"
+#include "base/limits.h"
+#include "net/tls/trust.h"
+#include "net/wire/lazy_curl.h"
+#include "net/wire/outbound.h"
+#include "net/wire/outbound_names.h"
+
+/* Set an option that a transfer needs. If libcurl refuses it, the transfer
+ * fails without connecting. */
+#define TRANSFER_SET(t, option, value)                                         \
+	transfer_require(t, curl_easy_setopt((t)->easy, option, value), #option)
+
+/* A host that drops all packets must not use up a long deadline. If the host
+ * has several addresses, the first one gets half of this time, which is less
+ * than a client waits for an answer. */
+#define OUTBOUND_CONNECT_MS 3000L
+
+/* The poller's tag of `lookups`; no lane has this index. */
+#define TAG_LOOKUPS UINT64_MAX
+
+/* Reasons why a call failed. */
+#define OUTBOUND_LOST      "lost connection"
+#define OUTBOUND_MALFORMED "the reply is not valid HTTP"
+#define OUTBOUND_TOO_LONG  "the reply is too long"
+#define OUTBOUND_UNWATCHED "the system cannot watch the connection"
+
+/* ---- outbound.c ---- */
+
+/* A zeroed structure uses no TLS. */
+struct outbound_tls {
+	struct tls_files files;
+	struct tls_files files_before; /* For handshakes in progress. */
+	uint64_t generation;           /* Counts the changes of the files. */
+	bool is_on;
+	bool is_clear_allowed;
+	struct trust *trust; /* Of a member: only for its revocations. */
+	/* A client has these instead of the files and the flags. */
+	uint64_t read_ms; /* When its files were read. */
+	char *token;      /* A header; NULL: none. */
+};
+
+struct outbound {
+	int poller;
+	struct outbound_lane **lanes;
+	size_t lane_count;
+	size_t lane_cap;
+	struct transfer *transfers;  /* Started, on all lanes. */
+	struct transfer *link_calls; /* Calls that use links. */
+	const struct link_ops *ops;  /* Of all its links. */
+	struct outbound_host *hosts;
+	int lookups; /* An eventfd for names_join(); -1: not needed yet. */
+	bool has_lookup_ended; /* Calls that wait for one have work. */
+	struct outbound_tls tls;
+	const struct budget *budget; /* NULL: a run does all that it can. */
+	uint64_t check_ms; /* Not after that of any transfer; 0: never. */
+	bool is_client;
+	bool may_relay;
+	char relay[LIMIT_URL_BYTES]; /* The URL of a socket; "": none. */
+	bool has_left_address;       /* See resume_connecting(). */
+	bool has_faulty;             /* See end_faulty(). */
+};
+
+struct outbound_lane {
+	struct outbound *out;
+	unsigned number;
+	uint64_t tag; /* For the poller: the lane's index, in the upper half. */
+	CURLM *multi; /* NULL before the first transfer. */
+	uint64_t due_ms;         /* When libcurl wants to be called. */
+	struct transfer *queued; /* Calls that wait for the budget, in order. */
+	uint64_t start_ms;     /* They wait for others to connect until then. */
+	struct transfer *idle; /* Ended calls, for reuse. */
+	struct outbound_link *links;
+};
+
+/* A libcurl easy handle on a lane. It is the first member of a call and of a
+ * link. */
+struct transfer {
+	struct outbound_lane *lane;
+	struct transfer *next;
+	struct transfer **as_next; /* The pointer to it in its list, or NULL. */
+	CURL *easy;
+	struct bytes url;             /* With a NUL. */
+	struct outbound_host *host;   /* NULL before host_look_up(). */
+	struct curl_slist *addresses; /* For CURLOPT_RESOLVE. */
+	/* libcurl is done, or the transfer is aborted. After a failure this
+	 * must stop the transfer. */
+	void (*end)(struct transfer *t, CURLcode result);
+	uint64_t started_ms;
+	uint64_t check_ms; /* When outbound_call_check() is due; 0: never. */
+	int fd;            /* The socket that libcurl waits for; -1: none. */
+	bool is_clear;     /* Without TLS. */
+	bool has_socket;   /* libcurl has begun to connect. */
+	bool is_in_handshake;
+	bool is_connected;
+	bool is_added;        /* To the lane's multi handle. */
+	bool is_unwatched;    /* The poller cannot watch its socket. */
+	const char *refused;  /* An option that libcurl has refused; or NULL. */
+	bool has_revocations; /* It began with a list of them. */
+	bool is_revoked;      /* See transfer_check_revoked(). */
+	char why[CURL_ERROR_SIZE];
+	enum cause cause; /* Set by transfer_explain(). */
+};
+
+struct outbound_lane *outbound_lane(struct outbound *out, unsigned number);
+
+/* Move `t` to the front of `list`; NULL: off its list. */
+void transfer_move(struct transfer *t, struct transfer **list);
+
+/* Create the handle. It speaks only HTTP, directly to the host, without
+ * proxies, redirects or credentials from files, even if the environment asks
+ * for them. */
+void transfer_init(struct transfer *t, struct outbound_lane *lane,
+		   void (*end)(struct transfer *t, CURLcode result));
+/* See TRANSFER_SET(). */
+void transfer_require(struct transfer *t, CURLcode result, const char *option);
+/* Whether `t` has opened a connection, rather than taken a kept one. */
+bool transfer_is_fresh(const struct transfer *t);
+/* Call this when `t` is connected, before anything is sent. False if the
+ * server's certificate was revoked. libcurl does not get the list: it would
+ * parse it for each connection, and knows no revocations of names. */
+bool transfer_check_revoked(struct transfer *t);
+/* Pass t->url to libcurl, with TLS if its host needs it. */
+void transfer_set_url(struct transfer *t);
+void transfer_start(struct transfer *t);
+/* Like transfer_start(), but without libcurl: the transfer waits for a lookup.
+ */
+void transfer_hold(struct transfer *t);
+/* Have a later run give the call to outbound_call_begin(). */
+void transfer_queue(struct transfer *t);
+/* Have outbound_call_check() called at `at_ms`, or earlier. */
+void transfer_check_at(struct transfer *t, uint64_t at_ms);
+void transfer_stop(struct transfer *t);  /* It can be started again. */
+void transfer_close(struct transfer *t); /* Also stops it. */
+
+/* The transfer has failed: write the reason to t->why. Returns whether the
+ * server's certificate was rejected. */
+bool transfer_explain(struct transfer *t, CURLcode result);
+
+/* ---- outbound_reply.c: the reply to a direct call ---- */
+
+/* What comes next in a reply. */
+enum direct_stage {
+	DIRECT_STATUS,
+	DIRECT_FIELDS,
+	DIRECT_BODY,
+	DIRECT_UNTIL_CLOSED, /* A body that ends with the connection. */
+	DIRECT_CHUNK_SIZE,
+	DIRECT_CHUNK,
+	DIRECT_CHUNK_END,
+	DIRECT_TRAILER,
+	DIRECT_WHOLE,
+	DIRECT_BAD, /* Malformed, or outbound_call_take() has refused it. */
+};
+
+struct direct_reply {
+	enum direct_stage stage;
+	int status;
+	struct bytes fields; /* The lines of the head, each with a NUL. */
+	uint64_t left;       /* Bytes of the body, or of the chunk. */
+	bool has_begun;
+	bool closes; /* The server closes the connection after the reply. */
+};
+
+/* Continue c->direct with the bytes of `in`, and remove those that it used. */
+void direct_read(struct outbound_call *c, struct bytes *in);
+
+/* For a call through libcurl: keep a line of the head for direct_header().
+ * False: the head is too long. */
+bool direct_keep_line(struct direct_reply *r, struct slice line);
+
+const char *direct_header(const struct direct_reply *r, const char *name);
+
+/* ---- outbound_call.c: one request and its reply ---- */
+
+enum host_state {
+	HOST_KNOWN, /* It has an address; or the call has not asked yet. */
+	HOST_RESOLVING,
+	HOST_NOT_FOUND,
+};
+
+struct outbound_call {
+	struct transfer transfer; /* A call on a link has no handle. */
+	struct curl_slist *headers;
+	struct bytes head; /* The start of the body, or all of a small one. */
+	struct payload *payload; /* The rest of the body. */
+	size_t sent;             /* Bytes of head and payload that were sent. */
+	struct bytes reply;
+	size_t max_reply_bytes;
+	uint64_t end_ms;   /* Of a call through libcurl; 0: never. */
+	uint64_t stall_ms; /* As in the request. */
+	struct flow flow;  /* Of libcurl's connection from `port`. */
+	int port;
+	uint64_t watch_ms; /* When to check whether that is lost. */
+	bool has_pings;    /* As in outbound_request. */
+	bool is_asking;    /* See flow_keep_asking(). */
+	bool is_held;      /* The upload waits for the window of `flow`. */
+	bool was_held;
+	bool is_paused;      /* See outbound_pause(). */
+	bool once;           /* The request must not be sent twice. */
+	bool was_sent;       /* The request was sent, or may have been. */
+	bool was_repeated;   /* libcurl has sent it again, or tried to. */
+	bool stopped;        /* `data` returned false. */
+	bool too_long;       /* The reply exceeded max_reply_bytes. */
+	bool may_have_moved; /* The host may have a new address. */
+	bool is_misdirected; /* libcurl has chosen a connection to an old one.
+			      */
+	enum host_state host_state;
+	uint64_t lookup_number; /* Of the lookup that it waits for. */
+	uint64_t started_us;
+	void *user;
+	void (*done)(void *user, struct outbound_call *call,
+		     const struct outbound_reply *reply);
+	bool (*data)(void *user, struct outbound_call *call,
+		     struct slice piece);
+	void (*header)(void *user, struct slice line);
+	/* The socket that it goes to, if that may offer to relay; or "". */
+	char socket[LIMIT_URL_BYTES];
+	struct direct_reply direct; /* Through libcurl: only its `fields`. */
+	/* The rest is only for calls on links: to peers, and direct ones. */
+	unsigned first_address; /* As in the request. */
+	struct {
+		uint64_t until_ms; /* For all attempts together. */
+		size_t addresses;  /* How many the host's name has. */
+		size_t attempts;
+		size_t failures; /* In a row; silence is none. */
+		int error;       /* The errno of the first of `failures`. */
+	} connecting;
+	uint64_t deadline_ms;       /* until_ms is earlier while it connects. */
+	struct outbound_link *link; /* NULL: it waits for one, or has ended. */
+	struct outbound_call *behind; /* The next call on that link. */
+	enum outbound_order order;
+	uint64_t stalled_ms; /* When to check for that; 0: never. */
+	uint64_t until_ms;   /* 0: no deadline. */
+	bool has_ended;
+	struct outbound_reply result; /* Valid after the end. */
+};
+
+/* Start the transfer, with what is left of its time. */
+void outbound_call_begin(struct outbound_call *c);
+/* Resume an upload that is held. False: the transfer has stalled, has lost its
+ * connection, or has got no address. */
+bool outbound_call_check(struct outbound_call *c, uint64_t now_ms);
+/* outbound_moved_ms(), for a call through libcurl. */
+uint64_t outbound_call_moved_ms(struct outbound_call *c);
+void outbound_call_free(struct outbound_call *c);
+
+/* The next piece of the request's body after its first `at` bytes; empty at the
+ * end. */
+struct slice outbound_call_body(const struct outbound_call *c, size_t at);
+
+/* Pass a piece of the reply's body to `data`, or keep it. False: the call must
+ * end, because it is `stopped` or `too_long`. */
+bool outbound_call_take(struct outbound_call *c, int status,
+			struct slice piece);
+
+/* Call `done`, and release the call. */
+void outbound_call_finish(struct outbound_call *c,
+			  const struct outbound_reply *reply);
+
+/* ---- outbound_host.c: a host's addresses, and whether it requires TLS ---- */
+
+/* A URL without its scheme. */
+const char *outbound_host(const struct bytes *url);
+
+/* Set c->transfer.host, with its newest addresses, and c->host_state. If the
+ * name has no address, the first call of this begins a lookup. Call it again
+ * when out->has_lookup_ended. */
+enum host_state host_look_up(struct outbound_call *c);
+
+/* out->lookups is readable. */
+void hosts_note_lookups(struct outbound *out);
+
+/* Give the addresses of t->host to libcurl. */
+void host_use_addresses(struct transfer *t);
+
+/* For a direct call: write the address for this turn to `a`. Returns how many
+ * the host's name has. */
+size_t host_address(const struct transfer *t, size_t turn, union address *a);
+
+/* Whether the host's name no longer has the address to which `fd` is connected,
+ * or the address `text`. */
+bool host_has_left_socket(const struct transfer *t, int fd);
+bool host_has_left_address(const struct transfer *t, const char *text);
+
+/* The host may have a new address: resolve its name in the background, unless
+ * that is in progress or was done a moment ago. */
+void host_refresh(const struct transfer *t);
+
+bool host_requires_tls(const struct transfer *t);
+/* Whether this reply asks for TLS. Then the caller sends the request again. */
+bool host_asks_for_tls(const struct transfer *t, int status, struct slice body);
+/* A connection has failed: next time the host may speak clear text again. */
+void host_forget_tls(const struct transfer *t);
+
+void hosts_free_all(struct outbound *out);
+
+/* ---- outbound_peer.c: a member's links ---- */
+
+/* The result of reading the head of a reply. */
+enum reply_head {
+	REPLY_HEAD_SHORT, /* The head is not complete yet. */
+	REPLY_HEAD_WHOLE,
+	REPLY_HEAD_BAD, /* No member sends such a reply. */
+};
+struct reply_form {
+	int status;
+	size_t head_bytes;
+	size_t body_bytes;
+	uint64_t date_ms; /* 0: none. */
+	bool closes; /* The server closes the connection after the reply. */
+};
+enum reply_head outbound_read_head(struct slice text, struct reply_form *form);
+
+/* Send a message to a peer, or as much of it as the socket accepts. */
+void peer_start(struct outbound_call *c,
+		const struct outbound_request *request);
+
+/* ---- outbound_direct.c: a client's links ---- */
+
+/* Start a call of a client. It connects in the next run. */
+void direct_start(struct outbound_call *c,
+		  const struct outbound_request *request);
+
+/* ---- outbound_link.c: calls on links ---- */
+
+extern const struct link_ops peer_ops, direct_ops;
+
+void outbound_link_cancel(struct outbound_call *c);
+
+/* When outbound_links_run() has work for the call; UINT64_MAX: never. */
+uint64_t outbound_link_due_ms(const struct outbound_call *c);
+
+/* Handle an event of `fd`; false if no link has this descriptor. */
+bool outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events);
+
+/* Finish the calls that have ended or expired, and try again to find a
+ * link for those that have none. */
+void outbound_links_run(struct outbound *out);
+
+#endif /* NET_WIRE_OUTBOUND_PARTS_H */

@@ -1,0 +1,621 @@
+/* outbound_peer.c - a member's persistent connections to its peers.
+ *
+ * Members exchange thousands of short messages a second. For each, libcurl
+ * would prepare a transfer, look for a connection and parse the reply, which
+ * takes as long as everything else that a member does for a small append. So
+ * libcurl only opens these connections and sends and receives the bytes; the
+ * simple HTTP that members need is here.
+ *
+ *        +--------------------------+
+ *        |                          v
+ *   CONNECTING -----> BUSY <-----> IDLE
+ *        |             |            ^
+ *        |             +---> LATE --+
+ *        |                          |
+ *        +--------------------------+-----> closed
+ *
+ *   CONNECTING -> BUSY    on_connected         libcurl has the connection
+ *   CONNECTING -> IDLE    the same             and its call is over
+ *   BUSY       -> IDLE    finish               the reply is complete
+ *   IDLE       -> BUSY    find                 the next request
+ *   BUSY       -> LATE    abandon              the call ended at its deadline
+ *   LATE       -> IDLE    finish               the late reply is dropped
+ *   any        -> closed  link_free
+ *
+ * Connections that share a narrow link finish in any order. So there, messages
+ * that must arrive in order are pipelined on one connection (RFC 9112, 9.3.2).
+ * So are heartbeats, if several members may share that link. If one of these
+ * calls fails, all do.
+ *
+ * Otherwise a link serves one call at a time. If the call ends during the TLS
+ * handshake, the link stays, and the next call waits for it. A handshake costs
+ * both sides much processor time: if each heartbeat began another one, busy
+ * members would do nothing else, and never elect a leader.
+ *
+ * For the same reason a link stays if only the reply is late. Besides, a
+ * follower assumes that its leader is dead if the leader closes its connection.
+ * No call waits for a late link, because the host may be cut off: only the
+ * reply shows that the link still works. If the host has not even acknowledged
+ * the request, the idle links to it are retired.
+ *
+ * For a silent host there is also one link without a call, which has enough
+ * time to try all addresses of the host. */
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stddef.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/clock.h"
+#include "net/wire/fields.h"
+#include "net/wire/outbound_link.h"
+
+/* The most to read at once. Replies of members are shorter. */
+#define PIECE_BYTES 4096
+
+/* Enough for the head of most requests. */
+#define REQUEST_HEAD_BYTES 256
+
+/* After this time the next call begins a link of its own, because the host may
+ * be down. */
+#define CONNECT_AGAIN_MS 2000
+
+/* The time for a link to connect, with the handshake of a busy member. */
+#define CONNECT_MS 12000L
+
+/* How long a link waits for a late reply, and how many links to one host may
+ * wait. Busy members take seconds to answer. */
+#define LATE_MS    10000
+#define LATE_LINKS 16
+
+/* How long a retired link stays open, unused, while a new one takes over. A
+ * follower that has no connection from its leader takes it for dead. */
+#define RETIRE_MS 2000
+
+/* The time to try all addresses of a host; the first one gets half of it. Most
+ * calls are shorter. */
+#define ROUND_MS 2000L
+
+/* A request up to this size is too short to be overtaken by much. */
+#define SHORT_BYTES 2048
+
+/* Requests of this size stay on their connection if its window takes this long.
+ * Another connection would need many such round trips to get up to speed. */
+#define BULK_BYTES 12288
+#define DISTANT_MS 20
+
+struct peer_link {
+	struct outbound_link link; /* Its transfer owns the connection. */
+	uint64_t begun_ms;
+	uint64_t late_until_ms; /* 0: neither late nor retired. */
+	size_t max_reply_bytes;
+	size_t refused_bytes; /* TLS must get the same bytes again; or 0. */
+	/* It has no call, and tries all addresses of a silent host. */
+	bool tries_all;
+	bool is_extra; /* See open_another(). */
+};
+
+static struct peer_link *
+peer(struct outbound_link *l)
+{
+	return (struct peer_link *)l;
+}
+
+/* ---- sending and receiving ---- */
+
+/* While the socket is corked, only full packets leave. TLS writes each record
+ * separately, and each write would wake the server. */
+static void
+set_cork(const struct outbound_link *l, int is_on)
+{
+	(void)setsockopt(l->fd, IPPROTO_TCP, TCP_CORK, &is_on, sizeof is_on);
+}
+
+/* False: a part of the request is left. */
+static bool
+send_request(struct outbound_link *l, struct outbound_call *c)
+{
+	struct slice piece;
+	size_t n;
+
+	while ((piece = outbound_call_body(c, c->sent)).len > 0) {
+		piece.len = peer(l)->refused_bytes != 0
+				    ? peer(l)->refused_bytes
+				    : link_room(l, piece.len);
+		c->was_sent = true;
+		peer(l)->refused_bytes = piece.len;
+		if (piece.len == 0 ||
+		    curl_easy_send(l->transfer.easy, piece.data, piece.len,
+				   &n) != CURLE_OK)
+			return false;
+		peer(l)->refused_bytes = 0;
+		flow_wrote(&l->flow, n);
+		c->sent += n;
+	}
+	return true;
+}
+
+static void
+send_some(struct outbound_link *l)
+{
+	struct outbound_call *c = l->call;
+
+	if (l->fd < 0)
+		return;
+	peer(l)->max_reply_bytes = c->max_reply_bytes;
+	if (l->call->payload != NULL)
+		set_cork(l, true);
+	while (c != NULL && send_request(l, c))
+		c = c->behind;
+	if (l->call->payload != NULL)
+		set_cork(l, false);
+	link_set_sending(l, c != NULL);
+}
+
+static void
+tell_head(struct outbound_call *c, struct slice head)
+{
+	const uint8_t *p = head.data, *end = p + head.len, *next;
+
+	for (; c->header != NULL && p < end; p = next) {
+		next = (const uint8_t *)memchr(p, '\n', (size_t)(end - p)) + 1;
+		c->header(c->user, (struct slice){p, (size_t)(next - p)});
+	}
+}
+
+/* End the call with its reply. False: the host asks for TLS, and the call has
+ * another link. */
+static bool
+deliver(struct outbound_link *l, const struct reply_form *form)
+{
+	const struct slice body = {l->in.data + form->head_bytes,
+				   form->body_bytes};
+	struct outbound_call *c = l->call;
+
+	if (host_asks_for_tls(&l->transfer, form->status, body)) {
+		c->was_sent = false;
+		link_try_again(l);
+		return false;
+	}
+	tell_head(c, (struct slice){l->in.data, form->head_bytes});
+	bytes_append(&c->reply, body.data, body.len);
+	c->result.status = form->status;
+	c->result.date_ms = form->date_ms;
+	/* If the answer is an error, another member may have this address
+	 * now. */
+	c->may_have_moved = form->status != 200;
+	c->result.body = (struct slice){c->reply.data, c->reply.len};
+	link_call_end(c, OUTBOUND_OK, NULL);
+	return true;
+}
+
+/* True: the link has a part of the next reply. */
+static bool
+finish(struct outbound_link *l, const struct reply_form *form)
+{
+	/* The reply may come before the whole request was sent. */
+	const bool is_early =
+		l->call != NULL &&
+		outbound_call_body(l->call, l->call->sent).len > 0;
+
+	if (l->call != NULL && !deliver(l, form))
+		return false;
+	peer(l)->late_until_ms = 0;
+	l->is_reused = true;
+	bytes_consume(&l->in, form->head_bytes + form->body_bytes);
+	if (!form->closes && !is_early && (l->call != NULL || l->in.len == 0))
+		return l->in.len > 0;
+	link_try_again(l);
+	return false;
+}
+
+/* Like finish(), if the reply is whole. */
+static bool
+parse_reply(struct outbound_link *l)
+{
+	struct reply_form form;
+
+	switch (outbound_read_head((struct slice){l->in.data, l->in.len},
+				   &form)) {
+	case REPLY_HEAD_SHORT:
+		return false;
+	case REPLY_HEAD_BAD:
+		link_fail(l, "the reply is not from a member");
+		return false;
+	case REPLY_HEAD_WHOLE:
+		break;
+	}
+	if (form.body_bytes > peer(l)->max_reply_bytes) {
+		link_fail(l, OUTBOUND_TOO_LONG);
+		return false;
+	}
+	return l->in.len >= form.head_bytes + form.body_bytes &&
+	       finish(l, &form);
+}
+
+/* Read everything: data that TLS has already buffered cause no event. */
+static void
+receive_some(struct outbound_link *l)
+{
+	size_t before = l->in.len;
+	CURLcode rc;
+	size_t n;
+
+	do {
+		rc = curl_easy_recv(l->transfer.easy,
+				    bytes_reserve(&l->in, PIECE_BYTES),
+				    PIECE_BYTES, &n);
+		l->in.len += rc == CURLE_OK ? n : 0;
+	} while (rc == CURLE_OK && n > 0 && !l->transfer.is_clear);
+	if (l->in.len == before && rc == CURLE_AGAIN)
+		return;
+	if (l->call == NULL && peer(l)->late_until_ms == 0)
+		link_free(l); /* Closed, or data without a request. */
+	else if (l->in.len == before)
+		link_fail(l, OUTBOUND_LOST);
+	else
+		while (parse_reply(l))
+			continue;
+}
+
+/* ---- a link for a call ---- */
+
+static void
+on_connected(struct transfer *t, CURLcode result)
+{
+	struct outbound_link *l = (struct outbound_link *)t;
+	struct outbound_call *c = l->call;
+	curl_socket_t fd = CURL_SOCKET_BAD;
+	const char *why = OUTBOUND_UNWATCHED;
+	bool is_distrusted = false;
+
+	if (result == CURLE_OK && transfer_check_revoked(t)) {
+		curl_easy_getinfo(t->easy, CURLINFO_ACTIVESOCKET, &fd);
+		l->fd = fd == CURL_SOCKET_BAD ? -1 : fd;
+		t->is_connected = true;
+		if (l->fd >= 0 && link_watch(l)) {
+			/* Until its first use, libcurl may close it. */
+			if (c != NULL)
+				send_some(l);
+			else
+				receive_some(l);
+			return;
+		}
+	} else {
+		host_forget_tls(t);
+		is_distrusted = transfer_explain(t, result);
+		why = t->why;
+	}
+	while ((c = l->call) != NULL) {
+		c->may_have_moved = result != CURLE_OK;
+		c->result.cause = t->cause;
+		link_call_unconnected(c, why);
+		if (is_distrusted && !c->was_sent)
+			c->result.outcome = OUTBOUND_DISTRUSTED;
+	}
+	link_free(l);
+}
+
+/* Open a link to the host of the call. */
+static struct outbound_link *
+link_new(const struct outbound_call *c, long connect_ms)
+{
+	struct outbound_link *l =
+		link_add(c->transfer.lane, sizeof(struct peer_link), -1);
+	struct transfer *t = &l->transfer;
+
+	peer(l)->begun_ms = clock_now_ms();
+	transfer_init(t, c->transfer.lane, on_connected);
+	bytes_append(&t->url, c->transfer.url.data, c->transfer.url.len);
+	t->host = c->transfer.host;
+	transfer_set_url(t);
+	host_use_addresses(t);
+	TRANSFER_SET(t, CURLOPT_CONNECT_ONLY, 1L);
+	TRANSFER_SET(t, CURLOPT_CONNECTTIMEOUT_MS, connect_ms);
+	transfer_start(t);
+	return l;
+}
+
+/* Whether a later call can wait for the link: it has not begun yet, or is in
+ * its TLS handshake. With old certificates it may trust a revoked member. */
+static bool
+is_worth_waiting(struct outbound_link *l)
+{
+	return l->fd < 0 && !peer(l)->tries_all && link_is_current(l) &&
+	       (l->transfer.is_in_handshake || !l->transfer.has_socket);
+}
+
+/* The link of the call that `c` follows, if `c` is to be pipelined there. */
+static struct outbound_link *
+pipeline_for(const struct outbound_call *c, uint64_t now_ms)
+{
+	const struct outbound_call *before = link_call_before(c);
+	struct outbound_link *l = before != NULL ? before->link : NULL;
+
+	if (l == NULL || !link_is_current(l))
+		return NULL;
+	if (c->order == OUTBOUND_SAVE_CONNECTIONS)
+		return l->fd >= 0 && link_company(l) == FLOW_SHARED &&
+				       outbound_is_narrow(
+					       l->transfer.lane->out,
+					       (const char *)
+						       l->transfer.url.data)
+			       ? l
+			       : NULL;
+	if (c->order == OUTBOUND_MUST_FOLLOW || l->fd < 0 || l->is_held ||
+	    (before->sent >= BULK_BYTES && l->flow.took_ms >= DISTANT_MS))
+		return l;
+	if (now_ms >= l->flow.narrow_until_ms)
+		return NULL;
+	return l->is_blocked || l->call->sent > SHORT_BYTES ||
+			       before->sent > SHORT_BYTES
+		       ? l
+		       : NULL;
+}
+
+bool
+outbound_is_narrow(const struct outbound *out, const char *url)
+{
+	const uint64_t now_ms = clock_now_ms();
+	const struct outbound_link *l;
+	size_t i;
+
+	for (i = 0; i < out->lane_count; i++) {
+		for (l = out->lanes[i]->links; l != NULL; l = l->next) {
+			if (link_is_narrow(l, now_ms) &&
+			    strcmp((const char *)l->transfer.url.data, url) ==
+				    0)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Whether `c` should rather use `l` than `other`, which may be NULL. */
+static bool
+is_better(const struct outbound_link *l, const struct outbound_link *other,
+	  const struct outbound_call *c)
+{
+	return other == NULL ||
+	       (c->payload != NULL && l->flow.window > other->flow.window);
+}
+
+static bool
+is_idle(struct outbound_link *l)
+{
+	return l->call == NULL && l->fd >= 0 && peer(l)->late_until_ms == 0;
+}
+
+/* Heartbeats that are late would open ever more links, whose handshakes make
+ * them later. So beside a busy link they open one at a time, for all hosts.
+ * NULL: the call waits. */
+static struct outbound_link *
+open_another(const struct outbound_call *c, uint64_t now_ms)
+{
+	bool is_extra = false, has_extra = false;
+	struct outbound_link *l = c->transfer.lane->links;
+
+	for (; l != NULL && c->order == OUTBOUND_SAVE_CONNECTIONS;
+	     l = l->next) {
+		is_extra |= l->fd >= 0 && l->call != NULL && link_is_for(l, c);
+		has_extra |= l->fd < 0 && peer(l)->is_extra &&
+			     now_ms < peer(l)->begun_ms + CONNECT_AGAIN_MS;
+	}
+	if (is_extra && has_extra)
+		return NULL;
+	l = link_new(c, CONNECT_MS);
+	peer(l)->is_extra = is_extra;
+	return l;
+}
+
+static struct outbound_link *
+find(struct outbound_call *c)
+{
+	struct outbound_link *pending = NULL, *idle = NULL;
+	uint64_t now_ms = clock_now_ms();
+	struct outbound_link *l, *next;
+
+	if (!link_call_has_address(c))
+		return NULL;
+	l = pipeline_for(c, now_ms);
+	if (l != NULL)
+		return l;
+	for (l = c->transfer.lane->links; l != NULL; l = next) {
+		next = l->next;
+		if (!link_is_for(l, c))
+			continue;
+		if (is_idle(l) && (!link_is_current(l) ||
+				   host_has_left_socket(&l->transfer, l->fd)))
+			peer(l)->late_until_ms = now_ms + RETIRE_MS;
+		else if (peer(l)->late_until_ms != 0 &&
+			 peer(l)->late_until_ms <= now_ms)
+			link_free(l);
+		else if (is_idle(l) && is_better(l, idle, c))
+			idle = l;
+		else if (is_worth_waiting(l) &&
+			 now_ms < peer(l)->begun_ms + CONNECT_AGAIN_MS)
+			pending = l;
+	}
+	l = idle != NULL ? idle : pending;
+	if (l == NULL)
+		return open_another(c, now_ms);
+	return l->call == NULL ? l : NULL;
+}
+
+/* Open a link without a call, which tries all addresses of the host, unless
+ * there is one already. */
+static void
+try_all_addresses(const struct outbound_call *c)
+{
+	struct outbound_link *l = c->transfer.lane->links;
+
+	while (l != NULL &&
+	       (!peer(l)->tries_all || l->fd >= 0 || !link_is_for(l, c)))
+		l = l->next;
+	if (l == NULL)
+		peer(link_new(c, ROUND_MS))->tries_all = true;
+}
+
+/* Let the link wait for the reply that comes too late for `c`. False: the host
+ * has only a part of the request, other calls follow, or enough links wait. */
+static bool
+wait_for_late_reply(struct outbound_link *l, const struct outbound_call *c)
+{
+	struct outbound_link *other = l->transfer.lane->links;
+	size_t count = 0;
+
+	for (; other != NULL; other = other->next)
+		count += peer(other)->late_until_ms != 0 &&
+			 link_is_for(other, c);
+	if (l->fd < 0 || link_is_sending(l) || l->call != NULL ||
+	    count >= LATE_LINKS)
+		return false;
+	peer(l)->late_until_ms = clock_now_ms() + LATE_MS;
+	return true;
+}
+
+/* Otherwise each of them would cost a timeout of its own. */
+static void
+retire_idle(const struct outbound_call *c)
+{
+	struct outbound_link *l;
+
+	for (l = c->transfer.lane->links; l != NULL; l = l->next) {
+		if (is_idle(l) && link_is_for(l, c))
+			peer(l)->late_until_ms = clock_now_ms() + RETIRE_MS;
+	}
+}
+
+/* The late reply must not be mistaken for that of the next call. */
+static void
+abandon(struct outbound_link *l, struct outbound_call *c)
+{
+	const enum outbound_outcome outcome = c->result.outcome;
+
+	c->may_have_moved = outcome == OUTBOUND_UNREACHABLE;
+	if (link_is_silent(l, c))
+		retire_idle(c);
+	if (is_worth_waiting(l) ||
+	    (outcome == OUTBOUND_TIMEOUT && wait_for_late_reply(l, c)))
+		return;
+	link_free(l);
+	if (outcome == OUTBOUND_UNREACHABLE)
+		try_all_addresses(c);
+}
+
+const struct link_ops peer_ops = {.find = find,
+				  .send = send_some,
+				  .receive = receive_some,
+				  .abandon = abandon};
+
+void
+peer_start(struct outbound_call *c, const struct outbound_request *request)
+{
+	struct bytes *head = &c->head;
+
+	assert(request->data == NULL);
+	bytes_append(&c->transfer.url, request->url, strlen(request->url) + 1);
+	bytes_reserve(head, REQUEST_HEAD_BYTES + request->head.len);
+	bytes_append_text(head, request->method);
+	bytes_append_char(head, ' ');
+	bytes_append_text(head, request->path);
+	bytes_append_text(head, " HTTP/1.1\r\nHost: ");
+	bytes_append_text(head, outbound_host(&c->transfer.url));
+	bytes_append_text(head, "\r\n");
+	link_call_start(c, request);
+	link_call_assign(c);
+}
+
+/* ---- the head of a reply ---- */
+
+/* Members answer one another with HTTP/1.1, a Content-Length and a body. Any
+ * other form is refused and the connection closed, because after a reply that
+ * was misunderstood the next one cannot be found. */
+
+/* Members do not send longer heads. */
+#define HEAD_BYTES 8192
+
+static const char end_of_head[] = "\r\n\r\n";
+
+/* Whether the line is the header `name`; if so, `*value` gets its value. */
+static inline bool
+is_header(struct slice line, const char *name, struct slice *value)
+{
+	size_t len = strlen(name);
+
+	if (line.len <= len || line.data[len] != ':' ||
+	    strncasecmp((const char *)line.data, name, len) != 0)
+		return false;
+	for (len++; len < line.len; len++) {
+		if (line.data[len] != ' ' && line.data[len] != '\t')
+			break;
+	}
+	*value = (struct slice){line.data + len, line.len - len};
+	return true;
+}
+
+static bool
+read_line(struct slice line, bool *has_length, struct reply_form *form)
+{
+	struct slice value;
+	uint64_t number;
+
+	if (is_header(line, "Content-Length", &value)) {
+		if (*has_length ||
+		    !bytes_parse_u64((const char *)value.data, value.len,
+				     SIZE_MAX / 2, &number))
+			return false;
+		*has_length = true;
+		form->body_bytes = (size_t)number;
+	}
+	if (is_header(line, "Connection", &value) && value.len == 5 &&
+	    strncasecmp((const char *)value.data, "close", 5) == 0)
+		form->closes = true;
+	if (is_header(line, "Date", &value))
+		form->date_ms =
+			field_date_ms((const char *)value.data, value.len);
+	return !is_header(line, "Transfer-Encoding", &value);
+}
+
+/* The first CR LF from `p` on; there is one at `last`. memmem() is much slower
+ * for two bytes. */
+static const uint8_t *
+line_end(const uint8_t *p, const uint8_t *last)
+{
+	while ((p = memchr(p, '\r', (size_t)(last - p))) != NULL &&
+	       p[1] != '\n')
+		p++;
+	return p != NULL ? p : last;
+}
+
+enum reply_head
+outbound_read_head(struct slice text, struct reply_form *form)
+{
+	static const char version[] = "HTTP/1.1 ";
+	const uint8_t *p = text.data;
+	const uint8_t *end = memmem(p, text.len, end_of_head, 4);
+	const uint8_t *next;
+	bool has_length = false;
+	uint64_t status;
+
+	if (end == NULL)
+		return text.len < HEAD_BYTES ? REPLY_HEAD_SHORT
+					     : REPLY_HEAD_BAD;
+	*form = (struct reply_form){.head_bytes = (size_t)(end - p) +
+						  sizeof end_of_head - 1};
+	if (end - p < (ptrdiff_t)sizeof version + 2 ||
+	    memcmp(p, version, sizeof version - 1) != 0 ||
+	    !bytes_parse_u64((const char *)p + sizeof version - 1, 3, 599,
+			     &status) ||
+	    status < 200)
+		return REPLY_HEAD_BAD;
+	form->status = (int)status;
+	for (; p < end; p = next + 2) {
+		next = line_end(p, end);
+		if (!read_line((struct slice){p, (size_t)(next - p)},
+			       &has_length, form))
+			return REPLY_HEAD_BAD;
+	}
+	return has_length ? REPLY_HEAD_WHOLE : REPLY_HEAD_BAD;
+}

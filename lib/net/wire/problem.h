@@ -1,0 +1,79 @@
+/* problem.h - write and read errors as problem objects (RFC 9457).
+ *
+ *   {"type":"/v1/problems/outcome-unknown","title":"Outcome unknown",
+ *    "status":504,"detail":"...","outcome":"none|unknown|partial",
+ *    "retryable":true,"leader":"http://...","hint":"..."}
+ *
+ * If a request has several entries and one was refused, the outcome is
+ * "partial" if others were applied. */
+
+#ifndef NET_WIRE_PROBLEM_H
+#define NET_WIRE_PROBLEM_H
+
+#include "base/bytes.h"
+#include "raftkit.h"
+
+enum problem_kind {
+	PROBLEM_BAD_REQUEST,     /* 400, usage */
+	PROBLEM_UNAUTHORIZED,    /* 401, denied; no certificate or token */
+	PROBLEM_WRONG_CLUSTER,   /* 403, denied */
+	PROBLEM_FORBIDDEN,       /* 403, denied */
+	PROBLEM_OTHER_KEYS,      /* 403, denied; not among the client's keys */
+	PROBLEM_TLS_REQUIRED,    /* 403, denied; clear text */
+	PROBLEM_REMOVED,         /* 403, denied; that member was removed */
+	PROBLEM_WAS_REMOVED,     /* 403, denied; a removed member rejoins */
+	PROBLEM_REPLACED,        /* 403, denied; it has another incarnation */
+	PROBLEM_NOT_FOUND,       /* 404, absent */
+	PROBLEM_METHOD,          /* 405, usage */
+	PROBLEM_CONFLICT,        /* 409, rejected */
+	PROBLEM_CONDITION,       /* 412, rejected */
+	PROBLEM_TOO_LARGE,       /* 413, rejected */
+	PROBLEM_RANGE,           /* 416, usage */
+	PROBLEM_KEY_REUSED,      /* 422, rejected */
+	PROBLEM_SESSION_EXPIRED, /* 410, rejected */
+	PROBLEM_FORGOTTEN,       /* 410, absent */
+	PROBLEM_ERASED,          /* 410, absent; only the data */
+	PROBLEM_BUSY,            /* 429, rejected; Retry-After */
+	PROBLEM_NO_LEADER,       /* 503, no-leader: nothing was proposed */
+	PROBLEM_SHUTTING_DOWN,   /* 503, no-leader */
+	PROBLEM_HOPS,            /* 503, no-leader: forwarded twice */
+	PROBLEM_OUTCOME_UNKNOWN, /* 504, unknown */
+	PROBLEM_DISK_FULL,       /* 507, rejected */
+	PROBLEM_HEAD_TOO_LARGE,  /* 431, usage */
+	PROBLEM_TARGET_TOO_LONG, /* 414, usage */
+	PROBLEM_ENCODING,        /* 415, usage */
+	PROBLEM_HTTP_VERSION,    /* 505, usage */
+	PROBLEM_INTERNAL,        /* 500, failed */
+};
+
+/* The HTTP status, slug (`outcome-unknown`) and code of a kind. */
+int problem_status(enum problem_kind kind);
+const char *problem_slug(enum problem_kind kind);
+enum rk_code problem_code(enum problem_kind kind);
+
+/* Append the object. `leader` (a URL) and `hint` may be NULL. `outcome` is
+ * "unknown" for PROBLEM_OUTCOME_UNKNOWN, else "none". */
+void problem_encode(struct bytes *out, enum problem_kind kind,
+		    const char *detail, const char *leader, const char *hint);
+/* Like problem_encode(), with the outcome "partial". */
+void problem_encode_partial(struct bytes *out, enum problem_kind kind,
+			    const char *detail, const char *leader,
+			    const char *hint);
+
+/* Fill `err` from a server's error reply. If the body is not a problem object,
+ * the HTTP status decides. `leader` is NULL, or has LIMIT_URL_BYTES and gets
+ * the leader's URL or "". */
+void problem_decode(int status, struct slice body, struct rk_error *err,
+		    char *leader);
+
+/* Whether a server's reply is a member's problem object: of any kind, or of
+ * this one. */
+bool problem_is_any(struct slice body);
+bool problem_is(struct slice body, enum problem_kind kind);
+
+/* A PROBLEM_INTERNAL that only this member has, and the test for one. */
+void problem_encode_ask_another(struct bytes *out, const char *detail,
+				const char *leader);
+bool problem_asks_another(struct slice body);
+
+#endif /* NET_WIRE_PROBLEM_H */

@@ -1,0 +1,114 @@
+/* signed_head.h - signed heads: the hashes of a history, as entries of that
+ * history.
+ *
+ * A head has a hash for each block of entries since the previous head, and the
+ * hash of that head. A line counts as its erased form and the hash of its
+ * original form. An erasure records that hash, so no block's hash changes.
+ * raftkit-audit(7) has the format. */
+
+#ifndef NET_WIRE_SIGNED_HEAD_H
+#define NET_WIRE_SIGNED_HEAD_H
+
+#include "entry/line.h"
+#include "net/tls/secret.h"
+#include "net/tls/signature.h"
+
+/* ---- hashing ---- */
+
+/* The hash of the lines of a block so far. All zero at its start. */
+struct chain_sum {
+	uint8_t hash[SECRET_HASH];
+	struct bytes scratch;
+};
+
+/* Add a line of a history. For an erased one, `original` is the hash of its
+ * original form; NULL: it was erased before it was signed. */
+void chain_sum_add(struct chain_sum *s, struct slice text,
+		   const struct line *line, const uint8_t *original);
+
+/* ---- heads ---- */
+
+struct chain_block {
+	rk_index last;
+	uint8_t hash[SECRET_HASH];
+};
+
+/* All zero: empty. */
+struct chain_head {
+	uint64_t time_ms;
+	rk_index first; /* The blocks have the entries from here to `last`. */
+	rk_index last;
+	uint8_t previous[SECRET_HASH]; /* All zero: there is none. */
+	struct chain_block *blocks;
+	size_t block_count;
+	size_t block_cap;
+	rk_index *erased; /* Those erased before they were signed; ascending. */
+	size_t erased_count;
+	size_t erased_cap;
+	rk_id signer; /* Set by chain_head_decode(). */
+};
+
+void chain_head_close(struct chain_head *h);
+
+/* Sign `h`, and append it to the empty `out` as the data of its entry. */
+RK_CHECKED enum rk_code chain_head_encode(const struct chain_head *h,
+					  const struct trust *t,
+					  struct bytes *out,
+					  struct rk_error *err);
+
+/* Read the data of a head's entry into the empty `h`, which the caller closes
+ * in any case. RK_CORRUPT if they are malformed; and the errors of
+ * signature_verify(). */
+RK_CHECKED enum rk_code chain_head_decode(struct slice data,
+					  struct slice authority,
+					  struct chain_head *h,
+					  struct rk_error *err);
+
+/* ---- the records of erasures ---- */
+
+/* In a configuration entry: for each item of the list ERASED_KEY, the hash of
+ * its original line in hex, or null if no head covers it. */
+#define CHAIN_ORIGINALS_KEY "originals"
+
+struct chain_erasure {
+	rk_index index;
+	rk_index record;  /* The configuration entry. */
+	uint64_t time_ms; /* The time of `record`. */
+	bool has_original;
+	uint8_t original[SECRET_HASH];
+};
+
+/* Sorted by index. The owner frees `items`. */
+struct chain_erasures {
+	struct chain_erasure *items;
+	size_t count;
+	size_t cap;
+};
+
+/* Add the erasures that this line records, if any. */
+void chain_erasures_note(struct chain_erasures *list, const struct line *line);
+const struct chain_erasure *
+chain_erasures_find(const struct chain_erasures *list, rk_index index);
+
+/* ---- comparing entries with a head ---- */
+
+struct chain_walk {
+	const struct chain_head *head;
+	rk_index first; /* Of the current block. */
+	size_t block;
+	struct chain_sum sum; /* The owner closes its `scratch`. */
+};
+
+/* Begin with the first block that has no entry before `from`. Returns its first
+ * index, or the one after the head's last if there is no such block. */
+rk_index chain_walk_begin(struct chain_walk *w, const struct chain_head *h,
+			  rk_index from);
+
+/* Take the next line. RK_CORRUPT if it ends a block that has another hash, or
+ * is erased without a record in `erasures`. */
+RK_CHECKED enum rk_code chain_walk_step(struct chain_walk *w, struct slice text,
+					const struct line *line,
+					const struct chain_erasures *erasures,
+					struct rk_error *err);
+
+#endif /* NET_WIRE_SIGNED_HEAD_H */

@@ -1,0 +1,872 @@
+/* test_log_salvage.c - a damaged log is made whole again, and never gets an
+ * entry that it did not have. */
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/crc32c.h"
+#include "base/prng.h"
+#include "disk/store/log_salvage.h"
+#include "disk/store/log_writer.h"
+#include "entry/line.h"
+#include "store.h"
+
+#define ENTRIES 512
+#define STEPS   40
+#define LIVES   150
+#define PAGE    4096
+#define SECTOR  512
+
+/* A log as it must be. */
+struct model {
+	rk_index last;
+	rk_index commit;
+	struct hard_state hard_state;
+	rk_term terms[ENTRIES]; /* By index. */
+};
+
+struct life {
+	struct store_fixture f;
+	struct model now;
+	struct snapshot_header snapshot;
+	struct log_salvage *salvage;
+};
+
+/* The next read that reaches this byte of a segment fails from there on. */
+static uint64_t unreadable_once = UINT64_MAX;
+
+enum rk_code __real_file_read_lenient(int fd, void *data, size_t len,
+				      uint64_t offset, size_t *got,
+				      bool *is_damaged, struct rk_error *err);
+enum rk_code __wrap_file_read_lenient(int fd, void *data, size_t len,
+				      uint64_t offset, size_t *got,
+				      bool *is_damaged, struct rk_error *err);
+
+enum rk_code
+__wrap_file_read_lenient(int fd, void *data, size_t len, uint64_t offset,
+			 size_t *got, bool *is_damaged, struct rk_error *err)
+{
+	const enum rk_code rc = __real_file_read_lenient(fd, data, len, offset,
+							 got, is_damaged, err);
+	const size_t skip = (size_t)(unreadable_once - offset);
+
+	if (rc || offset > unreadable_once || offset + *got <= unreadable_once)
+		return rc;
+	memset((char *)data + skip, 0, *got - skip);
+	*is_damaged = true;
+	unreadable_once = UINT64_MAX;
+	return rc;
+}
+
+static int
+setup(void **state)
+{
+	struct life *l = mem_alloc(1, sizeof *l);
+
+	store_init(&l->f);
+	l->f.options.segment_bytes = 16U << 10;
+	*state = l;
+	return store_open_log(&l->f) == RK_OK ? 0 : -1;
+}
+
+static int
+teardown(void **state)
+{
+	struct life *l = *state;
+
+	log_salvage_free(l->salvage);
+	store_close(&l->f);
+	mem_free(l);
+	return 0;
+}
+
+static void
+lines_of(const struct model *m, rk_index from, rk_index last, struct bytes *out)
+{
+	for (; from <= last; from++)
+		store_line(out, from, m->terms[from], 100 + m->terms[from]);
+}
+
+/* One batch: `count` entries of the current term from `first` on. */
+static void
+write_from(struct life *l, rk_index first, uint64_t count)
+{
+	struct model *m = &l->now;
+	struct log_placement placement = {0};
+	struct bytes lines = {0};
+	struct log_op op = {
+		.commit = m->commit,
+		.has_hard_state =
+			m->hard_state.term != l->f.log->hard_state.term,
+		.hard_state = m->hard_state,
+		.truncate_from = first <= m->last ? first : 0,
+		.first = first,
+		.count = count,
+	};
+
+	for (m->last = first - 1; count > 0; count--)
+		m->terms[++m->last] = m->hard_state.term;
+	lines_of(m, first, m->last, &lines);
+	op.lines = (struct slice){lines.data, lines.len};
+	assert_int_equal(log_write(l->f.log, &op, 1, &placement, &l->f.err),
+			 RK_OK);
+	log_placement_close(&placement);
+	bytes_close(&lines);
+}
+
+static void
+vote(struct life *l, rk_id id)
+{
+	l->now.hard_state = (struct hard_state){l->now.hard_state.term + 1, id};
+}
+
+/* Batches of one entry, each committed before the next. */
+static void
+write_some(struct life *l, uint64_t count)
+{
+	for (; count > 0; count--) {
+		l->now.commit = l->now.last;
+		write_from(l, l->now.last + 1, 1);
+	}
+}
+
+static void
+clear(const char *path, uint64_t from, uint64_t to)
+{
+	struct bytes data = {0};
+
+	store_read_file(path, &data);
+	if (to > data.len)
+		to = data.len;
+	if (from < to)
+		memset(data.data + from, 0, to - from);
+	store_write_file(path, &data);
+	bytes_close(&data);
+}
+
+static void
+clear_newest(struct life *l, uint64_t from, uint64_t to)
+{
+	char path[256];
+
+	store_newest(&l->f, path, sizeof path);
+	clear(path, from, to);
+}
+
+static struct log_salvaged
+salvage(struct life *l)
+{
+	log_salvage_free(l->salvage);
+	l->salvage = NULL;
+	assert_int_equal(log_salvage_open(l->f.dir, &l->f.id, &l->snapshot,
+					  &l->salvage, &l->f.err),
+			 RK_OK);
+	return log_salvage_state(l->salvage);
+}
+
+/* Offer what a member with the log `m` has from `from` on. */
+static uint64_t
+offer(struct life *l, const struct model *m, rk_index from)
+{
+	struct bytes lines = {0};
+	uint64_t taken;
+
+	lines_of(m, from, m->last, &lines);
+	taken = log_salvage_offer(
+		l->salvage, (struct slice){lines.data, lines.len}, m->commit);
+	bytes_close(&lines);
+	return taken;
+}
+
+/* The log is written, opens, and is the model's from `first` on. */
+static void
+expect_repaired(struct life *l, rk_index first)
+{
+	struct store_fixture *f = &l->f;
+	struct bytes want = {0};
+	struct bytes got = {0};
+	rk_index at = first;
+
+	assert_int_equal(log_salvage_state(l->salvage).missing_to, 0);
+	assert_int_equal(log_salvage_write(l->salvage, false, &f->err), RK_OK);
+	f->options.keeps_torn_end = true;
+	store_reopen(f);
+	assert_int_equal(f->last, l->now.last);
+	assert_int_equal(f->recovered.compacted.index + 1, first);
+	assert_int_equal(f->recovered.hard_state.term, l->now.hard_state.term);
+	assert_int_equal(f->recovered.hard_state.vote, l->now.hard_state.vote);
+	assert_true(f->recovered.commit_hint <= l->now.last);
+	lines_of(&l->now, first, l->now.last, &want);
+	while (at <= f->last)
+		assert_int_equal(log_map_read(f->map, at, f->last + 1, want.len,
+					      &got, &at, &f->err),
+				 RK_OK);
+	assert_int_equal(got.len, want.len);
+	assert_memory_equal(got.data, want.data, want.len);
+	bytes_close(&want);
+	bytes_close(&got);
+	write_some(l, 1);
+}
+
+static void
+history_path_of(const struct life *l, char path[256])
+{
+	snprintf(path, 256, "%s/machine/history.ndjson", l->f.dir);
+}
+
+/* All entries are applied; the second one as a repeat. */
+static void
+write_history(struct life *l)
+{
+	struct bytes second = {0};
+	struct bytes lines = {0};
+	char path[256];
+	int fd = -1;
+
+	snprintf(path, sizeof path, "%s/machine", l->f.dir);
+	assert_int_equal(mkdir(path, 0700), 0);
+	lines_of(&l->now, 1, 1, &lines);
+	lines_of(&l->now, 2, 2, &second);
+	line_mark_repeat(&lines, (struct slice){second.data, second.len}, 1);
+	lines_of(&l->now, 3, l->now.last, &lines);
+	history_path_of(l, path);
+	store_write_file(path, &lines);
+	log_begun_checkpoint(
+		l->f.dir, &fd,
+		(struct log_checkpoint){lines.len,
+					crc32c(0, lines.data, lines.len)},
+		0);
+	close(fd);
+	bytes_close(&second);
+	bytes_close(&lines);
+}
+
+/* ---- tests ---- */
+
+static void
+history_makes_up_for_any_byte(void **state)
+{
+	struct life *l = *state;
+	struct log_salvaged s;
+	char path[256];
+	uint64_t end;
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 3);
+	vote(l, 3);
+	write_some(l, 2);
+	write_history(l);
+	end = l->f.log->at;
+	store_close_log(&l->f);
+	store_newest(&l->f, path, sizeof path);
+	for (at = 0; at < end; at += 7 * unit_stride()) {
+		store_flip(path, at, 4);
+		salvage(l);
+		log_salvage_use_history(l->salvage);
+		s = log_salvage_state(l->salvage);
+		assert_int_equal(s.ending, LOG_ENDING_KNOWN);
+		assert_int_equal(s.whole.index, 5);
+		assert_int_equal(s.missing_to, 0);
+		assert_true(s.has_vote);
+		assert_int_equal(s.hard_state.vote, 3);
+		store_flip(path, at, 4);
+	}
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(salvage(l).missing_to, 5);
+	assert_int_equal(log_salvage_use_history(l->salvage), 5);
+	expect_repaired(l, 1);
+}
+
+static void
+damaged_history_is_not_believed(void **state)
+{
+	struct life *l = *state;
+	char path[256];
+
+	vote(l, 2);
+	write_some(l, 5);
+	write_history(l);
+	store_close_log(&l->f);
+	clear_newest(l, 300, 301 + 400);
+	history_path_of(l, path);
+	store_flip(path, 150, 1); /* Another letter of the first data. */
+	assert_true(salvage(l).missing_to > 0);
+	assert_int_equal(log_salvage_use_history(l->salvage), 0);
+}
+
+static void
+entries_behind_damage_are_seen_in_log_and_history(void **state)
+{
+	struct life *l = *state;
+	char path[256];
+
+	vote(l, 2);
+	write_some(l, 5);
+	write_history(l);
+	store_close_log(&l->f);
+	history_path_of(l, path);
+	store_flip(path, 150, 1);
+	clear_newest(l, 300, 301 + 400);
+	assert_int_equal(salvage(l).seen, 5);
+	clear_newest(l, 0, UINT64_MAX);
+	assert_int_equal(salvage(l).seen, 5);
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(salvage(l).seen, 0);
+}
+
+/* Replace the log from its last settled entry on by that of `m`. */
+static bool
+replace(struct life *l, const struct model *m)
+{
+	struct bytes lines = {0};
+	bool is_replaced;
+
+	lines_of(m, log_salvage_settled(l->salvage) + 1, m->last, &lines);
+	is_replaced = log_salvage_replace(
+		l->salvage, (struct slice){lines.data, lines.len});
+	bytes_close(&lines);
+	return is_replaced;
+}
+
+/* The entries 1 to 3 are committed, 4 and 5 are not, and 2 is damaged. */
+static void
+newer_log_replaces_all_but_committed_entries(void **state)
+{
+	struct life *l = *state;
+	struct model other;
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 1);
+	at = l->f.log->at;
+	write_some(l, 3);
+	write_from(l, 5, 1);
+	store_close_log(&l->f);
+	clear_newest(l, at + 64, at + 72);
+	assert_int_equal(salvage(l).missing_to, 2);
+	other = l->now;
+	other.terms[3] = other.terms[4] = other.terms[5] = 2;
+	assert_false(replace(l, &other));
+	assert_int_equal(log_salvage_state(l->salvage).seen, 5);
+
+	/* It may have voted in the term of the new entry. */
+	vote(l, l->f.id.node);
+	l->now.terms[l->now.last = 4] = 2;
+	assert_true(replace(l, &l->now));
+	expect_repaired(l, 1);
+}
+
+/* Entries 2 and 3 are replaced, and only that batch is lost. */
+static void
+lost_truncation_brings_no_entry_back(void **state)
+{
+	struct life *l = *state;
+	struct model stale;
+	struct log_salvaged s;
+	uint64_t from, to;
+
+	vote(l, 2);
+	write_some(l, 2);
+	write_from(l, 3, 1);
+	stale = l->now;
+	vote(l, 3);
+	from = l->f.log->at;
+	write_from(l, 2, 2);
+	to = l->f.log->at;
+	write_some(l, 1);
+	store_close_log(&l->f);
+	clear_newest(l, from, to);
+	s = salvage(l);
+	assert_int_equal(s.whole.index, 1);
+	assert_int_equal(s.missing_to, 3);
+	assert_int_equal(offer(l, &stale, 2), 0);
+	assert_int_equal(offer(l, &l->now, 2), 2);
+	expect_repaired(l, 1);
+}
+
+/* The entries 2 and 3 were not committed when 4 was written, which is lost. */
+static void
+unsure_entries_are_given_only_as_such(void **state)
+{
+	struct life *l = *state;
+	struct bytes want = {0}, got = {0};
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 2);
+	write_from(l, 3, 1);
+	vote(l, 3);
+	at = l->f.log->at;
+	write_from(l, 4, 1);
+	clear_newest(l, at, l->f.log->at);
+	write_some(l, 2);
+	store_close_log(&l->f);
+	assert_int_equal(salvage(l).whole.index, 1);
+	assert_int_equal(log_salvage_read_across(l->salvage, 2, 1, SIZE_MAX,
+						 &got, &l->f.err),
+			 RK_OK);
+	assert_int_equal(got.len, 0);
+	assert_int_equal(log_salvage_read_unsure(l->salvage, 2, SIZE_MAX, &got,
+						 &l->f.err),
+			 RK_OK);
+	lines_of(&l->now, 2, 3, &want);
+	assert_int_equal(got.len, want.len);
+	assert_memory_equal(got.data, want.data, want.len);
+	assert_int_equal(log_salvage_next(l->salvage, 2), 2);
+	assert_int_equal(log_salvage_next(l->salvage, 3), 3);
+	assert_int_equal(log_salvage_next(l->salvage, 4), 5);
+	assert_int_equal(log_salvage_next(l->salvage, 9), 9);
+	bytes_close(&want);
+	bytes_close(&got);
+}
+
+static void
+hole_before_the_snapshot_is_left_out(void **state)
+{
+	struct life *l = *state;
+
+	vote(l, 2);
+	write_some(l, 10);
+	store_close_log(&l->f);
+	clear_newest(l, 600, 601); /* In entry 2. */
+	l->f.snapshot = l->snapshot.meta.last = (struct log_end){8, 1};
+	assert_int_equal(salvage(l).whole.index, 10);
+	/* The term before the first entry is not known, so that one goes. */
+	expect_repaired(l, 4);
+}
+
+/* A released version rewrites only the number of the batch. */
+static void
+vote_is_lost_with_both_of_its_copies(void **state)
+{
+	struct life *l = *state;
+	struct bytes note = {0};
+	char path[256];
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 1);
+	at = l->f.log->at;
+	vote(l, 3);
+	write_some(l, 2);
+	store_crash(&l->f);
+	clear_newest(l, at, at + 8);
+	assert_true(salvage(l).has_vote);
+	assert_int_equal(salvage(l).hard_state.vote, 3);
+
+	snprintf(path, sizeof path, "%s/log.begun", l->f.dir);
+	store_read_file(path, &note);
+	bytes_put_u64(note.data, 3);
+	bytes_put_u32(note.data + 8, crc32c(0, note.data, 8));
+	store_write_file(path, &note);
+	bytes_close(&note);
+	assert_false(salvage(l).has_vote);
+}
+
+static void
+short_log_without_a_note_gives_no_second_vote(void **state)
+{
+	struct life *l = *state;
+	struct log_salvaged s;
+	char path[256];
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 1);
+	at = l->f.log->at;
+	vote(l, 3);
+	write_some(l, 2);
+	store_crash(&l->f);
+	clear_newest(l, at + 8, UINT64_MAX);
+	assert_int_equal(salvage(l).hard_state.vote, 3);
+	assert_false(log_salvage_abstain(l->salvage, 5));
+
+	snprintf(path, sizeof path, "%s/log.begun", l->f.dir);
+	clear(path, 0, 8);
+	s = salvage(l);
+	assert_int_equal(s.ending, LOG_ENDING_TORN);
+	assert_int_equal(s.hard_state.term, 1);
+	assert_false(log_salvage_abstain(l->salvage, 1));
+	assert_true(log_salvage_abstain(l->salvage, 2));
+	assert_int_equal(log_salvage_write(l->salvage, false, &l->f.err),
+			 RK_OK);
+	s = salvage(l);
+	assert_int_equal(s.hard_state.term, 2);
+	assert_int_equal(s.hard_state.vote, l->f.id.node);
+}
+
+/* Otherwise a first member that has lost its log would begin again, alone. */
+static void
+change_of_the_members_is_noted_at_once(void **state)
+{
+	struct life *l = *state;
+	struct log_op op = {.changes_members = true, .first = 2, .count = 1};
+	struct log_placement placement = {0};
+	struct bytes lines = {0};
+	struct log_begun begun;
+
+	vote(l, 1);
+	write_some(l, 1);
+	l->now.terms[2] = l->now.hard_state.term;
+	lines_of(&l->now, 2, 2, &lines);
+	op.lines = (struct slice){lines.data, lines.len};
+	assert_int_equal(log_write(l->f.log, &op, 1, &placement, &l->f.err),
+			 RK_OK);
+	assert_int_equal(log_begun_read(l->f.dir, &begun, &l->f.err), RK_OK);
+	assert_int_equal(begun.note.last.index, 2);
+	log_placement_close(&placement);
+	bytes_close(&lines);
+}
+
+/* Write the batch that notes the commit index, as an idle member does. */
+static void
+rest(struct life *l, bool is_alone)
+{
+	const struct log_op op = {.commit = l->now.last, .is_alone = is_alone};
+	struct log_placement placement = {0};
+
+	assert_int_equal(log_write(l->f.log, &op, 1, &placement, &l->f.err),
+			 RK_OK);
+	log_placement_close(&placement);
+}
+
+static void
+end_is_known_only_while_a_sole_voter_is_idle(void **state)
+{
+	struct life *l = *state;
+
+	vote(l, 1);
+	write_some(l, 2);
+	rest(l, false);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_TORN);
+	rest(l, true);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_KNOWN);
+	write_some(l, 1);
+	store_crash(&l->f);
+	clear_newest(l, 0, UINT64_MAX);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_LOST);
+}
+
+/* The first released version does not touch the note. */
+static void
+note_of_a_closed_log_that_went_on_is_stale(void **state)
+{
+	struct life *l = *state;
+	struct bytes note = {0};
+	char path[256];
+	uint64_t at;
+
+	snprintf(path, sizeof path, "%s/log.begun", l->f.dir);
+	vote(l, 2);
+	write_some(l, 1);
+	store_close_log(&l->f);
+	store_read_file(path, &note);
+	store_reopen(&l->f);
+	at = l->f.log->at;
+	vote(l, 3);
+	write_some(l, 2);
+	store_crash(&l->f);
+	store_write_file(path, &note);
+	bytes_close(&note);
+	clear_newest(l, at, at + 8);
+	assert_false(salvage(l).has_vote);
+}
+
+static void
+segment_of_a_newer_format_is_refused(void **state)
+{
+	struct life *l = *state;
+	struct bytes data = {0};
+	char path[256];
+
+	store_close_log(&l->f);
+	store_newest(&l->f, path, sizeof path);
+	store_read_file(path, &data);
+	bytes_put_u32(data.data + 8, STORE_FORMAT + 1);
+	bytes_put_u32(data.data + 124, crc32c(0, data.data, 124));
+	store_write_file(path, &data);
+	bytes_close(&data);
+	assert_int_equal(log_salvage_open(l->f.dir, &l->f.id, &l->snapshot,
+					  &l->salvage, &l->f.err),
+			 RK_CORRUPT);
+}
+
+/* The records of that sector agree on a wrong start value of the checksums. */
+static void
+later_sector_over_the_header_hides_no_whole_entry(void **state)
+{
+	struct life *l = *state;
+	struct bytes data = {0};
+	char path[256];
+	uint64_t end, at;
+
+	vote(l, 2);
+	write_some(l, 20);
+	end = l->f.log->at;
+	write_some(l, 3); /* No sector that is copied has the last write. */
+	store_close_log(&l->f);
+	store_newest(&l->f, path, sizeof path);
+	store_read_file(path, &data);
+	for (at = SECTOR; at + SECTOR <= end; at += SECTOR) {
+		memcpy(data.data, data.data + at, SECTOR);
+		store_write_file(path, &data);
+		/* The first sector had entry 1 and the start of entry 2. */
+		assert_int_equal(salvage(l).missing_to, 2);
+		assert_int_equal(offer(l, &l->now, 1), 2);
+	}
+	bytes_close(&data);
+	expect_repaired(l, 1);
+}
+
+/* Here the newest records give a wrong start value, which hides all others. A
+ * repair deletes the entries after `seen` without a copy. */
+static void
+entries_that_a_wrong_start_value_hides_count_as_seen(void **state)
+{
+	struct life *l = *state;
+	struct bytes data = {0};
+	struct log_salvaged s;
+	char path[256];
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 20);
+	at = (l->f.log->at / SECTOR + 1) * SECTOR;
+	while (l->f.log->at < at + SECTOR) {
+		vote(l, 2);
+		write_from(l, 21, 0);
+	}
+	store_close_log(&l->f);
+	store_newest(&l->f, path, sizeof path);
+	store_read_file(path, &data);
+	/* The last sector, which has only votes, lands on the header. */
+	memcpy(data.data, data.data + at, SECTOR);
+	store_write_file(path, &data);
+	clear(path, at, UINT64_MAX);
+	bytes_close(&data);
+	s = salvage(l);
+	assert_int_equal(s.whole.index, 0);
+	assert_int_equal(s.seen, 20);
+}
+
+static void
+read_error_that_passes_is_no_torn_write(void **state)
+{
+	struct life *l = *state;
+	struct log_salvaged s;
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 30);
+	at = l->f.log->at;
+	write_some(l, 3);
+	store_crash(&l->f);
+	assert_true(at > PAGE); /* Behind all that DIR/log.begun has. */
+	unreadable_once = at;
+	s = salvage(l);
+	assert_true(s.is_unreadable);
+	assert_int_equal(s.whole.index, 30);
+	assert_int_equal(s.ending, LOG_ENDING_LOST);
+	assert_true(s.seen > 33);
+}
+
+static void
+last_write_is_lost_only_if_it_was_proven(void **state)
+{
+	struct life *l = *state;
+	uint64_t from, to;
+
+	vote(l, 2);
+	write_some(l, 2);
+	from = l->f.log->at;
+	write_from(l, 3, 10);
+	to = l->f.log->at;
+	store_crash(&l->f);
+	clear_newest(l, from + 100, from + 101);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_DOUBTFUL);
+	assert_int_equal(salvage(l).had.index, 2);
+	clear_newest(l, from + 100, to);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_TORN);
+	assert_int_equal(salvage(l).had.index, 2);
+
+	store_reopen(&l->f);
+	l->now.last = 2;
+	from = l->f.log->at;
+	write_from(l, 3, 10);
+	assert_int_equal(log_write(l->f.log, NULL, 0,
+				   &(struct log_placement){0}, &l->f.err),
+			 RK_OK);
+	store_crash(&l->f);
+	clear_newest(l, from + 100, UINT64_MAX);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_LOST);
+	assert_int_equal(salvage(l).missing_to, 12);
+}
+
+/* The new segment has its name, and the old ones are still there. */
+static void
+repair_that_a_crash_ended_is_done_again(void **state)
+{
+	struct life *l = *state;
+	struct bytes old = {0};
+	char path[256];
+
+	vote(l, 2);
+	write_some(l, 5);
+	store_close_log(&l->f);
+	clear_newest(l, 600, 601);
+	store_newest(&l->f, path, sizeof path);
+	store_read_file(path, &old);
+	salvage(l);
+	assert_int_equal(offer(l, &l->now, 2), 1);
+	assert_int_equal(log_salvage_write(l->salvage, false, &l->f.err),
+			 RK_OK);
+	store_write_file(path, &old);
+	bytes_close(&old);
+	assert_int_equal(store_open_log(&l->f), RK_CORRUPT);
+	salvage(l);
+	expect_repaired(l, 1);
+}
+
+/* ---- random lives ---- */
+
+static uint64_t
+draw(struct prng *prng, uint64_t below)
+{
+	return prng_range(prng, 0, below);
+}
+
+static void
+live_a_step(struct life *l, struct prng *prng)
+{
+	struct model *m = &l->now;
+	rk_index first = m->last + 1;
+
+	if (draw(prng, 2))
+		m->commit += draw(prng, m->last - m->commit + 1);
+	if (!m->last || !draw(prng, 4)) {
+		vote(l, draw(prng, 4));
+		first -= draw(prng, m->last - m->commit + 1);
+	}
+	write_from(l, first, 1 + draw(prng, 6));
+}
+
+static void
+damage_a_segment(struct life *l, struct prng *prng)
+{
+	struct log_files files;
+	char path[256], *dir = file_path(l->f.dir, LOG_DIR_NAME);
+	uint64_t at = draw(prng, 4) ? draw(prng, 16U << 10) : 0;
+
+	assert_int_equal(log_files_load(&files, dir, &l->f.id,
+					LOG_FILES_SALVAGE, &l->f.err),
+			 RK_OK);
+	if (files.count > 0) {
+		store_path(&l->f, path, sizeof path,
+			   files.files[draw(prng, files.count)].name);
+		if (!draw(prng, 8))
+			assert_int_equal(draw(prng, 2)
+						 ? unlink(path)
+						 : truncate(path, (off_t)at),
+					 0);
+		else if (draw(prng, 2))
+			clear(path, at / PAGE * PAGE, at / PAGE * PAGE + PAGE);
+		else
+			clear(path, at, at + 8);
+	}
+	log_files_close(&files);
+	mem_free(dir);
+}
+
+/* Every entry that is kept is the model's. */
+static void
+expect_no_other_entry(struct life *l)
+{
+	struct bytes want = {0};
+	struct bytes got = {0};
+	rk_index i;
+
+	for (i = 1; i < l->now.last + 8; i++) {
+		want.len = got.len = 0;
+		assert_int_equal(
+			log_salvage_read(l->salvage, i, 1, &got, &l->f.err),
+			RK_OK);
+		lines_of(&l->now, i, l->now.last, &want);
+		assert_true(got.len <= want.len);
+		if (got.len > 0)
+			assert_memory_equal(got.data, want.data, got.len);
+	}
+	bytes_close(&want);
+	bytes_close(&got);
+}
+
+/* Each earlier state of the log is what another member might offer. */
+static void
+random_damage_is_repaired_with_the_right_entries(void **state)
+{
+	struct model *states = mem_alloc(STEPS, sizeof *states);
+	struct life *l = *state;
+	struct log_salvaged s;
+	struct prng prng;
+	size_t life, i;
+
+	prng_init(&prng, unit_seed());
+	for (life = 0; life < unit_rounds(LIVES); life++) {
+		store_renew(&l->f);
+		store_reopen(&l->f);
+		l->now = (struct model){.last = 0};
+		for (i = 0; i < STEPS; i++) {
+			live_a_step(l, &prng);
+			states[i] = l->now;
+		}
+		store_close_log(&l->f);
+		for (i = draw(&prng, 3); i < 3; i++)
+			damage_a_segment(l, &prng);
+		s = salvage(l);
+		assert_int_equal(s.ending, LOG_ENDING_KNOWN);
+		assert_int_equal(s.had.index, l->now.last);
+		assert_int_equal(s.had.term, l->now.terms[l->now.last]);
+		expect_no_other_entry(l);
+		for (i = 0; i < 4; i++)
+			offer(l, &states[draw(&prng, STEPS)],
+			      log_salvage_state(l->salvage).whole.index + 1);
+		expect_no_other_entry(l);
+		offer(l, &l->now, 1);
+		expect_repaired(l, 1);
+	}
+	mem_free(states);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		TEST(history_makes_up_for_any_byte),
+		TEST(damaged_history_is_not_believed),
+		TEST(entries_behind_damage_are_seen_in_log_and_history),
+		TEST(newer_log_replaces_all_but_committed_entries),
+		TEST(lost_truncation_brings_no_entry_back),
+		TEST(unsure_entries_are_given_only_as_such),
+		TEST(hole_before_the_snapshot_is_left_out),
+		TEST(vote_is_lost_with_both_of_its_copies),
+		TEST(short_log_without_a_note_gives_no_second_vote),
+		TEST(change_of_the_members_is_noted_at_once),
+		TEST(end_is_known_only_while_a_sole_voter_is_idle),
+		TEST(note_of_a_closed_log_that_went_on_is_stale),
+		TEST(segment_of_a_newer_format_is_refused),
+		TEST(later_sector_over_the_header_hides_no_whole_entry),
+		TEST(entries_that_a_wrong_start_value_hides_count_as_seen),
+		TEST(read_error_that_passes_is_no_torn_write),
+		TEST(last_write_is_lost_only_if_it_was_proven),
+		TEST(repair_that_a_crash_ended_is_done_again),
+		TEST(random_damage_is_repaired_with_the_right_entries),
+	};
+
+	return unit_run("log salvage", tests, LEN(tests));
+}

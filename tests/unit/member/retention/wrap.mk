@@ -1,0 +1,5 @@
+# wrap.mk - the functions that these tests replace
+
+WRAP_test_keep_keys = $(WRAP_ALONE)
+WRAP_test_keep_older = $(WRAP_ALONE),--wrap=clock_wall_ms,--wrap=space_refuses \
+	-Wl,--wrap=portion_is_over
