@@ -10,7 +10,7 @@
 #include "entry/line.h"
 #include "member/page/markup.h"
 #include "net/status/codec_status.h"
-#include "net/status/signers.h"
+#include "net/status/signer_status.h"
 #include "net/status/witness_copies.h"
 #include "net/tls/secret.h"
 #include "records/problem_field.h"

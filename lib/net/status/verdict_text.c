@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/mem.h"
-#include "net/status/signers.h"
+#include "net/status/signer_status.h"
 #include "net/status/verdict.h"
 #include "net/status/witness_copies.h"
 #include "records/problem_field.h"

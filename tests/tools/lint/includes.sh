@@ -25,7 +25,7 @@ disk/machine raftkit_machine core/(types|message) disk/history entry base
 disk/offline raftkit_(keys|authors|head) disk/(store|machine|history) net/wire net/tls/secret core/types entry base records/disk_margin
 client raftkit_[a-z]+ net/(status|wire|tls) $ground
 client/worker raftkit_[a-z]+ client $ground
-member/page net/status/(codec_status|witness_copies) net/tls/secret entry base records/problem_field
+member/page net/status/(codec_status|signer_status|witness_copies) net/tls/secret entry base records/problem_field
 member/node $node
 member/certs $node
 member/feed raftkit_machine $node

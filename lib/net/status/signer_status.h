@@ -1,8 +1,9 @@
-/* signers.h - which members can sign certificates, and which certificates end.
+/* signer_status.h - which members can sign certificates, and which certificates
+ * end.
  */
 
-#ifndef NET_STATUS_SIGNERS_H
-#define NET_STATUS_SIGNERS_H
+#ifndef NET_STATUS_SIGNER_STATUS_H
+#define NET_STATUS_SIGNER_STATUS_H
 
 #include "base/json.h"
 #include "base/limits.h"
@@ -33,4 +34,4 @@ bool status_has_lost_signer(const struct rk_cluster_status *s);
 /* Whether the member says that raft-setup manages it. */
 bool status_is_by_setup(const struct rk_member_status *m);
 
-#endif /* NET_STATUS_SIGNERS_H */
+#endif /* NET_STATUS_SIGNER_STATUS_H */

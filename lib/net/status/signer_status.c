@@ -1,7 +1,8 @@
-/* signers.c - which members can sign certificates, and which certificates end.
+/* signer_status.c - which members can sign certificates, and which certificates
+ * end.
  */
 
-#include "net/status/signers.h"
+#include "net/status/signer_status.h"
 
 #include <string.h>
 
