@@ -34,9 +34,9 @@ group_state_advise_removal(const struct group_state *g, const char *before,
 	char word[RK_KEY_BYTES + 3];
 
 	return error_hint(err,
-			  "%sto start over at the first entry that is kept, "
-			  "drop the jobs of --waiting, and repeat finished "
-			  "jobs: raft-each --remove -g %s",
+			  "%sto start over at the first kept entry, drop the "
+			  "jobs of --waiting and repeat finished jobs, delete "
+			  "its position: raft-each --remove -g %s",
 			  before, rk_shell_word(g->name, word, sizeof word));
 }
 

@@ -129,9 +129,8 @@ refuse(const struct worker *w, const struct rk_key_value *there,
 		return group_state_advise_removal(
 			g,
 			"use another group, or --new-key. A new group also "
-			"runs "
-			"finished jobs; --new-key abandons the waiting jobs of "
-			"both keys. Or, ",
+			"runs finished jobs; --new-key abandons both keys' "
+			"waiting jobs. Or, ",
 			err);
 	}
 	error_set(
