@@ -6,7 +6,13 @@ bats_require_minimum_version 1.5.0
 
 @test "packages: they are built and installed, and form a cluster" {
 	cd "$BATS_TEST_DIRNAME/../../.."
+	local archive=build/raftkit-0.0.0-linux-x86_64.tar.gz old=build/raftkit_0.0.0_all.deb
+	mkdir -p build
+	touch "$archive" "$old"
 	make -s deb
+	# Only earlier packages are removed.
+	[ ! -e "$old" ]
+	rm "$archive"
 	DEBIAN_FRONTEND=noninteractive apt-get install -y -qq \
 		./build/raftkit_*.deb ./build/libraftkit0_*.deb
 	cd "$BATS_TEST_TMPDIR"
