@@ -37,10 +37,13 @@ teardown() {
 	! mountpoint -q small || umount -l small
 }
 
-# A state has the paths of its files, so raft-ship must find them where they were.
+# A state has the paths of its files, so raft-ship must find them where they were. The
+# programs may lie below /srv themselves, so they are mounted elsewhere first.
 ship() { # ARG...
-	unshare --map-root-user --mount sh -c 'mount --bind logs /var/log &&
-		mount --bind srv /srv && exec raft-ship --state=ship "$@"' sh "$@"
+	mkdir -p programs
+	unshare --map-root-user --mount sh -c 'mount --rbind "${0%/*}/.." programs &&
+		mount --bind logs /var/log && mount --bind srv /srv &&
+		exec programs/bin/raft-ship --state=ship "$@"' "$(command -v raft-ship)" "$@"
 }
 
 ship_many() {
