@@ -172,6 +172,18 @@ all_lines() {
 	[ "$(all_lines)" = '1 1 2' ]
 }
 
+@test "loss: an archive is shipped although a log beside it has the same line" {
+	local PATTERN='log/**/*.log'
+	begin
+	mkdir log/old
+	echo 1 | gzip >log/app.log.gz
+	echo 2 >log/old/app-2027-01-04.log
+	next_moment
+	echo 2 | gzip >log/old/app.log.gz
+	quietly
+	[ "$(all_lines)" = '1 2 2' ]
+}
+
 @test "loss: after an outage, archives with a learned name keep the key of their log" {
 	local day
 	begin
