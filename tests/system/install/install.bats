@@ -176,7 +176,7 @@ next_version() {
 	local name
 	for name in raftkit libraftkit0; do
 		dpkg-deb -R "$MADE"/builder/raftkit-*/build/${name}_*.deb $name
-		sed -i -E '/^Version|^Depends/s/(\+[0-9.]+)(\)|$)/\1.1\2/' $name/DEBIAN/control
+		sed -i -E 's/^Version: .*|libraftkit0 \(= [^)]*/&.1/' $name/DEBIAN/control
 		dpkg-deb -Znone -b $name >/dev/null
 	done
 }

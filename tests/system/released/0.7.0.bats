@@ -41,6 +41,7 @@ teardown() {
 # programs may lie below /srv themselves, so they are mounted elsewhere first.
 ship() { # ARG...
 	mkdir -p programs
+	# shellcheck disable=SC2016 # For that shell.
 	unshare --map-root-user --mount sh -c 'mount --rbind "${0%/*}/.." programs &&
 		mount --bind logs /var/log && mount --bind srv /srv &&
 		exec programs/bin/raft-ship --state=ship "$@"' "$(command -v raft-ship)" "$@"
