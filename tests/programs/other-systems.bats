@@ -137,7 +137,7 @@ cluster_works() {
 	cd "$BATS_TEST_TMPDIR"
 	mkdir -p tmp raftkit/bin
 	cp "$RAFTKIT_BIN/raft-lock" raftkit/bin
-	tar -czf archive raftkit
+	tar --owner=0 --group=0 -czf archive raftkit
 	printf '#!/bin/sh\ncp "$3" "$2"\n' | install /dev/stdin wget
 	awk -v RS='```' 'NR % 2 == 0 && /ARCHIVE_URL/' "$SOURCES/man/raftkit-recipes.7.md" >job
 	needs_namespaces
