@@ -43,7 +43,7 @@ problems_are() { # [KIND...]
 	queue ".problems | map(.kind) | join(\" \") == \"$*\""
 }
 
-@test "causes: older workers share a group, and cause no false alarm" {
+@test "causes: older workers share a group, and end a stall while they run" {
 	local commit minutes=0
 	ln -s 0m ahead
 	skewed "$PWD/ahead" raft-cluster restart 1
@@ -56,15 +56,19 @@ problems_are() { # [KIND...]
 		ln -sfn "${minutes}m" ahead
 		problems_are stalled
 		: >out
-		"$OLD/raft-each" -g g -k jobs -- sh -c 'sleep 0.3; echo >>out' 3>&- &
-		wait_for has_lines 2
+		# shellcheck disable=SC2016 # For that shell.
+		"$OLD/raft-each" -g g -k jobs -- \
+			sh -c 'echo >>out; sleep 0.3; [ "$(wc -l <out)" -lt 3 ] || exec sleep 1000' 3>&- &
+		wait_for has_lines 3
 		problems_are
-		# As between the runs of a worker that cron starts.
+		# Stopped in a job, it leaves a claim and no note of its successes. So does a
+		# worker that is killed before it has any, and that must not end a stall.
 		kill $!
 		ends_with 143 $!
-		problems_are
+		problems_are stalled
 	done
 	"$OLD/raft-each" -g g -k jobs --drain --batch=100 -- true
+	problems_are
 }
 
 @test "causes: the keys that an older --remove leaves do not count for the next group" {
