@@ -129,7 +129,7 @@ group_scene() { # HOW KEY
 	add b c
 	spoil "$1" "$2"
 	run -125 each --drain -- "${JOB[@]}"
-	[[ $output == *" $2"[:,]*'repeat finished jobs'*': raft-each --remove -g g' ]]
+	[[ $output == *" $2"[:,]*'repeat finished jobs, delete its position: raft-each --remove -g g' ]]
 	is_reported "$2"
 	[[ $output == *'repeat finished jobs'* ]]
 	prints_nothing raft-each -g g --failed

@@ -12,6 +12,7 @@ bats_require_minimum_version 1.5.0
 	make -s deb
 	# Only earlier packages are removed.
 	[ ! -e "$old" ]
+	[ -e "$archive" ]
 	rm "$archive"
 	DEBIAN_FRONTEND=noninteractive apt-get install -y -qq \
 		./build/raftkit_*.deb ./build/libraftkit0_*.deb
