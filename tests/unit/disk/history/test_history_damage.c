@@ -98,36 +98,80 @@ reads(struct fixture *f, rk_index from, rk_index to, size_t max)
 	return rc == RK_OK;
 }
 
+/* The entry whose line has the byte `at`. */
+static rk_index
+entry_at(const struct fixture *f, uint64_t at)
+{
+	rk_index index = 1;
+
+	while (f->starts[index + 1] <= at)
+		index++;
+	return index;
+}
+
+static void
+assert_damaged_block(const struct fixture *f, uint64_t at)
+{
+	uint64_t damaged;
+
+	assert_true(history_is_damaged(f->h, &damaged));
+	assert_int_equal(damaged / BLOCK, at / BLOCK);
+}
+
+/* Damage a byte, read at random, and return the offset of that byte. */
+static uint64_t
+damage_and_read(struct fixture *f)
+{
+	const uint64_t at = prng_range(&f->prng, 0, f->lines.len);
+	rk_index from;
+	unsigned i;
+
+	/* All was read before, and was right. */
+	for (from = 1; from < LINES; from += 400)
+		assert_true(reads(f, from, LINES + 1, 65536));
+	put(f, at, false);
+	for (i = 0; i < 40; i++) {
+		from = prng_range(&f->prng, 1, LINES + 1);
+		if (!reads(f, from, prng_range(&f->prng, from + 1, LINES + 2),
+			   (size_t)prng_range(&f->prng, 1, 100000)))
+			assert_damaged_block(f, at);
+	}
+	return at;
+}
+
 static void
 damage_is_read_for_nobody(void **state)
 {
 	struct fixture *f = *state;
-	uint64_t at, damaged, block;
-	unsigned refused = 0;
-	rk_index from;
-	unsigned i, k;
+	unsigned i;
 
 	for (i = 0; i < unit_rounds(100); i++) {
-		/* All was read before, and was right. */
-		for (from = 1; from < LINES; from += 400)
-			assert_true(reads(f, from, LINES + 1, 65536));
-		at = prng_range(&f->prng, 0, f->lines.len);
-		block = at - at % BLOCK;
-		put(f, at, false);
-		for (k = 0; k < 40; k++) {
-			from = prng_range(&f->prng, 1, LINES + 1);
-			if (reads(f, from,
-				  prng_range(&f->prng, from + 1, LINES + 2),
-				  (size_t)prng_range(&f->prng, 1, 100000)))
-				continue;
-			refused++;
-			assert_true(history_is_damaged(f->h, &damaged));
-			assert_int_equal(damaged - damaged % BLOCK, block);
-		}
+		const uint64_t at = damage_and_read(f);
+		const rk_index index = entry_at(f, at);
+
+		/* Read the damaged line from the disk, because the random
+		 * reads may all have missed it. */
+		checked_bypass(&f->h->checked);
+		assert_false(reads(f, index, index + 1, 1));
+		assert_damaged_block(f, at);
 		put(f, at, true);
 		history_clear_damage(f->h);
+		/* Start anew before a block becomes hot. */
+		checked_reset(&f->h->checked);
 	}
-	assert_true(refused > 0);
+}
+
+/* A hot block is served from memory, so a read may succeed. */
+static void
+damage_is_read_for_nobody_while_blocks_become_hot(void **state)
+{
+	struct fixture *f = *state;
+	unsigned i;
+
+	for (i = 0; i < unit_rounds(100); i++) {
+		put(f, damage_and_read(f), true);
+		history_clear_damage(f->h);
+	}
 }
 
 static void
@@ -539,6 +583,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		TEST(damage_is_read_for_nobody),
+		TEST(damage_is_read_for_nobody_while_blocks_become_hot),
 		TEST(single_entry_costs_few_bytes_and_is_verified_each_time),
 		TEST(hot_block_is_served_from_memory_but_checked_on_disk),
 		TEST(hot_block_has_a_table_of_its_whole_lines),
