@@ -371,7 +371,10 @@ report_gap(const struct walk *w, struct rk_error *err)
 
 /* ---- following the chain ---- */
 
-/* Whether a segment's header is consistent with the records before it. */
+/* Whether a segment's header is consistent with the records before it. After a
+ * truncation, either side may lack the term of the last entry, and has 0: the
+ * writer until it is restarted, and the scan if the segment with that entry has
+ * been removed. */
 static bool
 head_continues(const struct log_recovered *now, const struct segment_head *head)
 {
@@ -379,7 +382,8 @@ head_continues(const struct log_recovered *now, const struct segment_head *head)
 
 	return head->first_batch == now->batch + 1 &&
 	       head->last.index == last.index &&
-	       (head->last.term == last.term || head->last.term == 0) &&
+	       (head->last.term == last.term || head->last.term == 0 ||
+		last.term == 0) &&
 	       head->hard_state.term == now->hard_state.term &&
 	       head->hard_state.vote == now->hard_state.vote;
 }

@@ -161,6 +161,44 @@ compacted_term_comes_from_the_next_entry_or_the_snapshot(void **state)
 	}
 }
 
+/* A restart finds the term of entry 40 in the first segment, and the head of
+ * the third segment then has that term. The second segment lacks it, in its
+ * truncation or in its head. The log must open without the first segment. */
+static void
+head_may_have_a_term_that_the_segments_before_it_lack(void **state)
+{
+	const struct log_op cut = {.truncate_from = 41};
+	const struct log_op vote = {.new_segment = true,
+				    .has_hard_state = true,
+				    .hard_state = {2, 1}};
+	struct store_fixture *f = *state;
+	int cuts_in_first;
+
+	for (cuts_in_first = 0; cuts_in_first < 2; cuts_in_first++) {
+		store_renew(f);
+		assert_int_equal(store_open_log(f), RK_OK);
+		if (cuts_in_first) {
+			assert_int_equal(store_append(f, 1, 50, 1000), RK_OK);
+			assert_int_equal(store_write(f, &cut), RK_OK);
+			assert_int_equal(store_write(f, &vote), RK_OK);
+		} else {
+			cut_in_a_new_segment(f);
+		}
+		store_reopen(f);
+		store_compact(f, 40, 1);
+		f->log->options.segment_bytes = 10;
+		assert_int_equal(store_append(f, 2, 5, 10), RK_OK);
+		f->log->options.segment_bytes = f->options.segment_bytes;
+		assert_int_equal(store_count_files(f, ".seg"), 2);
+		f->snapshot = (struct log_end){40, 1};
+		store_reopen(f);
+		assert_int_equal(f->recovered.compacted.index, 40);
+		assert_int_equal(f->recovered.compacted.term, 1);
+		assert_int_equal(f->recovered.count, 5);
+		store_expect(f, 41, 46, 2, 10);
+	}
+}
+
 static void
 append_configuration(struct store_fixture *f, rk_term term)
 {
@@ -220,6 +258,7 @@ main(void)
 		TEST(s10_gap_between_snapshot_and_log_is_refused),
 		TEST(s1_open_empties_a_log_that_begins_behind_another_snapshot),
 		TEST(compacted_term_comes_from_the_next_entry_or_the_snapshot),
+		TEST(head_may_have_a_term_that_the_segments_before_it_lack),
 		TEST(entry_that_gave_its_term_is_let_go),
 	};
 
