@@ -33,6 +33,9 @@ struct life {
 	struct bytes bytes;
 	uint64_t from;
 	bool same;
+	/* Many batches have no entries, truncate, or begin a segment, and many
+	 * snapshots have all that is committed. */
+	bool is_sparse;
 };
 
 static size_t
@@ -105,6 +108,13 @@ write_batch(struct life *l, struct log_op *op)
 	l->same = strcmp(l->name, log->name) == 0;
 }
 
+/* True for half of all calls in a sparse life, and never in another. */
+static bool
+often_if_sparse(struct life *l)
+{
+	return l->is_sparse && prng_range(&l->prng, 0, 2) == 0;
+}
+
 static void
 append(struct life *l)
 {
@@ -115,6 +125,9 @@ append(struct life *l)
 	struct bytes lines = {0};
 	rk_index i;
 
+	if (often_if_sparse(l))
+		op.count = 0;
+	op.new_segment = l->is_sparse && prng_range(&l->prng, 0, 4) == 0;
 	l->before = *m;
 	if (m->hard_state.term == 0 || prng_range(&l->prng, 0, 4) == 0) {
 		m->hard_state.term++;
@@ -122,7 +135,8 @@ append(struct life *l)
 		op.has_hard_state = true;
 		op.hard_state = m->hard_state;
 	}
-	if (prng_range(&l->prng, 0, 4) == 0 && m->last > m->commit) {
+	if ((often_if_sparse(l) || prng_range(&l->prng, 0, 4) == 0) &&
+	    m->last > m->commit) {
 		op.truncate_from =
 			prng_range(&l->prng, m->commit + 1, m->last + 1);
 		m->last = op.truncate_from - 1;
@@ -150,6 +164,8 @@ compact(struct life *l)
 	if (m->commit == m->base.index)
 		return;
 	m->base.index = prng_range(&l->prng, m->base.index, m->commit) + 1;
+	if (often_if_sparse(l))
+		m->base.index = m->commit;
 	m->base.term = m->terms[m->base.index];
 	log_map_compact(l->f.map, m->base.index, &names, &count);
 	for (i = 0; i < count; i++)
@@ -285,7 +301,8 @@ f1_f3_log_is_as_before_or_after_the_last_batch(void **state)
 
 	(void)state;
 	prng_init(&l->prng, unit_seed());
-	for (life = 0; life < 6; life++) {
+	for (life = 0; life < 12; life++) {
+		l->is_sparse = life % 2 == 1;
 		store_init(&l->f);
 		l->f.options.segment_bytes = 8192;
 		l->now = (struct model){.last = 0};
