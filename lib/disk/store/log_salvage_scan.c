@@ -498,8 +498,10 @@ find_end(struct scan *c, struct rk_error *err)
 	if (note->is_closed &&
 	    (s->batch > note->batch + 1 || c->pending_batch > note->batch + 1))
 		*note = (struct log_note){.batch = note->batch};
+	/* After a truncation, the note may lack the term of the last entry. */
 	if (note->is_closed &&
-	    (is_before(s->last, note->last) || is_before(note->last, s->last)))
+	    (s->last.index != note->last.index ||
+	     (s->last.term != note->last.term && note->last.term != 0)))
 		note_gap(c, ANY_BYTES, note->batch);
 	if (c->gap_bytes > 0 && note->has_state &&
 	    (note->is_closed || c->gap_batch <= note->batch))

@@ -389,6 +389,26 @@ lost_truncation_brings_no_entry_back(void **state)
 	expect_repaired(l, 1);
 }
 
+/* After a truncation without entries, the note lacks the last entry's term. */
+static void
+log_that_was_closed_after_a_truncation_is_whole(void **state)
+{
+	struct life *l = *state;
+	struct log_salvaged s;
+
+	vote(l, 2);
+	write_some(l, 2);
+	write_from(l, 3, 4);
+	write_from(l, 5, 0);
+	store_close_log(&l->f);
+	s = salvage(l);
+	assert_int_equal(s.ending, LOG_ENDING_KNOWN);
+	assert_int_equal(s.whole.index, 4);
+	assert_int_equal(s.had.index, 4);
+	assert_int_equal(s.had.term, 1);
+	expect_repaired(l, 1);
+}
+
 /* The entries 2 and 3 were not committed when 4 was written, which is lost. */
 static void
 unsure_entries_are_given_only_as_such(void **state)
@@ -852,6 +872,7 @@ main(void)
 		TEST(entries_behind_damage_are_seen_in_log_and_history),
 		TEST(newer_log_replaces_all_but_committed_entries),
 		TEST(lost_truncation_brings_no_entry_back),
+		TEST(log_that_was_closed_after_a_truncation_is_whole),
 		TEST(unsure_entries_are_given_only_as_such),
 		TEST(hole_before_the_snapshot_is_left_out),
 		TEST(vote_is_lost_with_both_of_its_copies),
