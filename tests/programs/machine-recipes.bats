@@ -178,11 +178,11 @@ have_same_answers() { # INDEX
 	answers_errors bash
 }
 
-@test "machine-recipes: config.sh installs one JSON text, and nothing that jq would lose" {
+@test "machine-recipes: config.sh installs one JSON text, and rounds no long number" {
 	local shell file
 	awkward_entries set
 	echo '1 2' >set/two-texts
-	echo '{"id":12345678901234567890}' >set/long-number
+	echo '{"id":12345678901234567890}' >long-number
 	printf '{\n  "id": 9007199254740991\n}\n' >good
 	for shell in dash bash; do
 		"$shell" "$recipes/config.sh" app.json <good
@@ -193,6 +193,9 @@ have_same_answers() { # INDEX
 		# jq accepts this, which other programs do not.
 		"$shell" "$recipes/config.sh" app.json <<<'[.5]'
 		[ "$(xargs <app.json)" = '[ 0.5 ]' ]
+		"$shell" "$recipes/config.sh" app.json <long-number
+		cmp long-number app.json
+		[ "$(echo app.json*)" = app.json ]
 	done
 }
 
