@@ -18,10 +18,12 @@ struct copy {
 	struct history seen; /* What a later backup must have. */
 	struct backups backups;
 	int lines;
+	copy_observer *observe;
+	void *user;
 };
 
 struct copy *
-copy_new(struct cluster *c)
+copy_new(struct cluster *c, copy_observer *observe, void *user)
 {
 	struct copy *copy = mem_alloc(1, sizeof *copy);
 	char path[192];
@@ -29,6 +31,8 @@ copy_new(struct cluster *c)
 	snprintf(path, sizeof path, "%s/log", c->dir);
 	copy->lines = events_open(path);
 	copy->cluster = c;
+	copy->observe = observe;
+	copy->user = user;
 	c->archive = &copy->archive;
 	return copy;
 }
@@ -42,6 +46,7 @@ on_entry(void *user, const struct rk_entry *entry)
 	    write(copy->lines, entry->line, entry->line_len) < 0)
 		abort();
 	replica_add(&copy->archive.log, entry);
+	copy->observe(copy->user, entry);
 	return true;
 }
 

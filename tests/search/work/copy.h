@@ -9,8 +9,10 @@
 
 struct copy;
 
-/* It lasts as long as the process. */
-struct copy *copy_new(struct cluster *c);
+typedef void copy_observer(void *user, const struct rk_entry *entry);
+
+/* It lasts as long as the process. `observe` gets each entry once. */
+struct copy *copy_new(struct cluster *c, copy_observer *observe, void *user);
 
 /* Add the new entries. False: the cluster does not answer. */
 bool copy_update(struct copy *copy, struct rk_client *client);

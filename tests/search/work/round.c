@@ -74,9 +74,10 @@ struct round {
 	struct copy *copy;
 	struct rk_client *client; /* For when all must be known. */
 	struct events all;
-	bool is_broken; /* Whatever comes. */
-	size_t undone;  /* At the last look. */
-	rk_index first; /* Of the log, when it was last read. */
+	struct events asides; /* Each EVENT_ASIDE that the copy has. */
+	bool is_broken;       /* Whatever comes. */
+	size_t undone;        /* At the last look. */
+	rk_index first;       /* Of the log, when it was last read. */
 	/* The last job that was sent. */
 	char session[17];
 	uint64_t job;
@@ -539,39 +540,62 @@ parse_record(const char *text, struct event *e)
 				.forced_ms = record_time(text, " forced=")};
 }
 
+/* False: the entry tells the judge nothing. */
+static bool
+parse_entry(const struct rk_entry *entry, struct event *e)
+{
+	char key[RK_KEY_BYTES + 1], text[384];
+
+	*e = (struct event){.fence = entry->index, .ms = entry->time_ms};
+	if (entry->type != RK_ENTRY_DATA || !rk_entry_key(entry, key))
+		return false;
+	snprintf(text, sizeof text, "%.*s", (int)entry->len,
+		 (const char *)entry->data);
+	if (parse_name(key, "@once/@running/", e)) {
+		e->what = EVENT_LOCKED;
+	} else if (parse_name(key, "@once/", e)) {
+		parse_record(text, e);
+	} else if (sscanf(key, "w%" SCNu64 "/failed/", &e->work) == 1 &&
+		   sscanf(text, "job %" SCNu64, &e->job) == 1) {
+		e->what = EVENT_ASIDE;
+	} else if (sscanf(key, "@each-retry/w%" SCNu64, &e->work) == 1 &&
+		   sscanf(text, "job %" SCNu64, &e->job) == 1) {
+		e->what = EVENT_BACK;
+	} else if (strcmp(key, DELAYED_KEY) == 0 &&
+		   sscanf(text, "job %" SCNu64 " %" SCNu64, &e->job, &e->run) ==
+			   2) {
+		e->what = EVENT_CAME;
+	} else if (sscanf(key, "wrote/%" SCNu64, &e->work) == 1 &&
+		   sscanf(text, "run %" SCNu64, &e->run) == 1) {
+		e->what = EVENT_WROTE;
+	} else {
+		return false;
+	}
+	return true;
+}
+
 static bool
 on_entry(void *user, const struct rk_entry *entry)
 {
-	struct event e = {.fence = entry->index, .ms = entry->time_ms};
-	char key[RK_KEY_BYTES + 1], text[384];
 	struct round *r = user;
+	struct event e;
 
-	if (entry->type != RK_ENTRY_DATA || !rk_entry_key(entry, key))
-		return true;
-	snprintf(text, sizeof text, "%.*s", (int)entry->len,
-		 (const char *)entry->data);
-	if (parse_name(key, "@once/@running/", &e)) {
-		e.what = EVENT_LOCKED;
-	} else if (parse_name(key, "@once/", &e)) {
-		parse_record(text, &e);
-	} else if (sscanf(key, "w%" SCNu64 "/failed/", &e.work) == 1 &&
-		   sscanf(text, "job %" SCNu64, &e.job) == 1) {
-		e.what = EVENT_ASIDE;
-	} else if (sscanf(key, "@each-retry/w%" SCNu64, &e.work) == 1 &&
-		   sscanf(text, "job %" SCNu64, &e.job) == 1) {
-		e.what = EVENT_BACK;
-	} else if (strcmp(key, DELAYED_KEY) == 0 &&
-		   sscanf(text, "job %" SCNu64 " %" SCNu64, &e.job, &e.run) ==
-			   2) {
-		e.what = EVENT_CAME;
-	} else if (sscanf(key, "wrote/%" SCNu64, &e.work) == 1 &&
-		   sscanf(text, "run %" SCNu64, &e.run) == 1) {
-		e.what = EVENT_WROTE;
-	} else {
-		return true;
-	}
-	events_add(&r->all, &e);
+	if (parse_entry(entry, &e))
+		events_add(&r->all, &e);
 	return true;
+}
+
+/* Remember each time that a job was set aside. Retention may forget that entry
+ * once the job is put back, but the judge needs all of them. */
+static void
+note_aside(void *user, const struct rk_entry *entry)
+{
+	struct round *r = user;
+	struct event e;
+
+	if (entry->repeat == 0 && parse_entry(entry, &e) &&
+	    e.what == EVENT_ASIDE)
+		events_add(&r->asides, &e);
 }
 
 static bool
@@ -633,6 +657,8 @@ load(struct round *r)
 			rc = rk_client_read_keys(r->client, &all, &kept,
 						 on_copy, r, &err);
 	} while (rc == RK_ABSENT && r->site.with.has[WITH_RULES]);
+	for (i = 0; i < r->asides.count; i++)
+		events_add(&r->all, &r->asides.rows[i]);
 	arrange(&r->all, start);
 	return ok && !rc;
 }
@@ -796,7 +822,7 @@ prepare(struct round *r)
 		    &r->client, &err) != RK_OK ||
 	    !cluster_wait_healthy(c, r->patience_ms))
 		return false;
-	r->copy = copy_new(c);
+	r->copy = copy_new(c, note_aside, r);
 	setup_lead(c, &r->site);
 	return true;
 }
