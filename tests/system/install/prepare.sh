@@ -69,7 +69,7 @@ run_in bare 'apt-get update && apt-get install -y --no-install-recommends python
 	dpkg --purge raftkit libraftkit0 && rm -rf /var/lib/apt/lists /etc/apt/sources.list*'
 
 # The packages of the last release, to upgrade from. They are made once, without optimising.
-release=$(awk '/^[0-9a-f]/ { last = $1 } END { print last }' tests/system/released/releases.txt)
+release=$(sh tests/system/released/last.sh)
 if [ ! -d "$here/packages-$release" ]; then
 	git archive --prefix=release/ "$release" | tar -x -C "$here/builder"
 	echo "$release $(git log -1 --format=%ct "$release").0" >"$here/builder/release/.commit"

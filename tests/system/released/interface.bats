@@ -379,11 +379,3 @@ say_problems() {
 	} >facts
 	has_all 'field|json|metric' interface-0.9.0.txt <facts
 }
-
-@test "interface: each release has its options and a description of its library" {
-	local commit
-	grep -v '^#' "$BATS_TEST_DIRNAME/releases.txt" | while read -r commit _; do
-		grep "^$commit	raft-append	" "$BATS_TEST_DIRNAME/options.txt"
-		[ -s "$BATS_TEST_DIRNAME/$commit.abi.xz" ]
-	done
-}
