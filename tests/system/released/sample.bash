@@ -12,6 +12,11 @@ unpack() { # NAME
 	pids=()
 }
 
+# Give unpacked logs and their states of raft-ship matching inodes and times; see thaw.py.
+thaw() { # STAMPS STATE-DIR
+	python3 "$BATS_TEST_DIRNAME/thaw.py" "$@"
+}
+
 kill_members() {
 	[ "${#pids[@]}" -gt 0 ] || return 0
 	kill -9 "${pids[@]}" || true
