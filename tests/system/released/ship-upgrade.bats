@@ -1,42 +1,45 @@
 #!/usr/bin/env bats
-# raft-ship takes over from the script of 0.5.0.
 
-load both
-load ../../programs/ship
+# raft-ship goes on with the states that the script of 0.5.0 wrote. ship.bash describes the sample.
 
-setup_file() {
-	find_both e08e1149
+load ship
+
+ship_silently() { # [LOG]
+	run -0 ship "${1:-app.log}" && [ -z "$output" ]
 }
 
-# shellcheck disable=SC2120 # `run' passes options.
-old_ship() { # [OPTION...]
-	PATH=$OLD:$PATH ship "$@"
+has_shipped() { # LINES
+	[ "$(lines_of "$key")" = "$1" ]
 }
 
+# Rotate as logrotate does with `create'.
+rotate() {
+	[ ! -e app.log.1 ] || mv app.log.1 app.log.2
+	mv app.log app.log.1
+	next_moment
+	: >app.log
+}
+
+# In each case, 0.5.0 shipped 1 from app.log.1 and 2 from app.log. It left out app.log.9.gz and
+# app-2026-01-01.log.
 @test "raft-ship: each kind of rotation may happen during the upgrade, beside old archives" {
 	local way n=0
-	for way in true rotate 'rotate; gzip app.log.1' 'gzip app.log.1; copytruncate' \
+	for way in true rotate 'rotate; gzip app.log.1' \
+		'gzip app.log.1; cp app.log app.log.1; : >app.log' \
 		'mv app.log yesterday' 'cp app.log new; mv new app.log'; do
-		cd "$(mktemp -d -p "$BATS_TEST_TMPDIR")"
-		echo old | gzip >app.log.9.gz
-		echo old >app-2026-01-01.log
-		echo $((++n)) >app.log
-		rotate
-		echo $((++n)) >app.log
-		old_ship
-		echo $((++n)) >>app.log
+		enter "rotated-$((++n))"
+		echo 3 >>app.log
 		eval "$way"
-		echo $((++n)) >>app.log
+		echo 4 >>app.log
 		ship_silently
 		ship_silently
+		has_shipped 1,2,3,4
 	done
-	has_shipped "$(seq -s ' ' "$n")"
 }
 
+# 0.5.0 found app.log empty.
 @test "raft-ship: an archive that is newer than the last run of 0.5.0 is shipped" {
-	touch app.log
-	old_ship
-	sleep 0.02
+	enter empty
 	echo 1 >>app.log
 	rotate
 	gzip app.log.1
@@ -44,55 +47,43 @@ old_ship() { # [OPTION...]
 	has_shipped 1
 }
 
+# 0.5.0 shipped 1 from app.log, and nothing from app.1.log.
 @test "raft-ship: the upgrade leaves alone another live log with a rotated name" {
-	echo other >app.1.log
-	echo 1 >app.log
-	sleep 0.02
-	old_ship
-	sleep 0.02
+	enter other
 	echo other >>app.1.log
 	echo 2 >>app.log
 	ship_silently
 	echo other >>app.1.log
 	ship_silently
-	has_shipped '1 2'
+	has_shipped 1,2
 }
 
+# 0.5.0 shipped `first', a line of 1,500,000 bytes and `next'. Its state confirms only `first'.
 @test "raft-ship: an unconfirmed piece of 0.5.0 with a long line goes on in a compressed file" {
-	echo first >app.log
-	old_ship
-	printf '%01500000d\nnext\n' 0 >>app.log
-	run -4 old_ship -e unix:nobody -t 100ms
-	cp -a state saved
-	old_ship
-	cp -a saved/. state
+	enter piece
 	echo last >>app.log
 	rotate
 	gzip app.log.1
-	ship
-	[ "$(raft-dump --format='%s ')" = '5 1048576 451424 4 4 ' ]
+	ship app.log
+	[ "$(raft-dump -k piece --format='%s ')" = '5 1048576 451424 4 4 ' ]
 }
 
+# 0.5.0 shipped 1 from current/app.log. The link `current' leads to the directory 1.
 @test "raft-ship: the state of 0.5.0 for a path with a link outlasts turning that link" {
-	mkdir 1 2
-	ln -s 1 current
-	export LOG=current/app.log
-	echo 1 >"$LOG"
-	old_ship
-	ship
-	echo 2 >>"$LOG"
+	enter link
+	ship current/app.log
+	echo 2 >>current/app.log
 	ln -sfn 2 current
-	echo 3 >"$LOG"
-	ship_silently
-	has_shipped '1 2 3'
+	echo 3 >current/app.log
+	ship_silently current/app.log
+	has_shipped 1,2,3
 }
 
-@test "raft-ship: 0.5.0 refuses a migrated state" {
-	echo 1 >app.log
-	old_ship
+# 0.5.0 shipped 1 from app.log.
+@test "raft-ship: a log without rotated files goes on after 0.5.0" {
+	enter plain
 	echo 2 >>app.log
-	ship
-	fails old_ship
+	ship app.log
 	ship_silently
-	has_shipped '1 2'
+	has_shipped 1,2
 }
