@@ -12,7 +12,7 @@ load sample
 		start "$id" -D "c/$id" --id="$id" --members="$(tr ' ' = <c/members | paste -sd ,)"
 	done
 	RAFT_CONFIG=/dev/null RAFT_ENDPOINTS=$(cut -d ' ' -f 2 c/members | paste -sd ,)
-	export RAFT_ENDPOINTS
+	export RAFT_CONFIG RAFT_ENDPOINTS
 	wait_for raft-status --wait=healthy
 	repeat_after 7 raft-append --session=now -k jobs now
 	repeat_after 7 raft-append --session=later -k jobs --in=0 later

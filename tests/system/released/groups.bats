@@ -113,7 +113,7 @@ on_host1() { # COMMAND [ARG...]
 		exec "$@"' sh "$@"
 }
 
-@test "groups: a reboot lock of 3a34355c keeps its own host from a second slot, until it is broken" {
+@test "groups: a reboot lock of 3a34355c keeps its host from a second slot until it is broken" {
 	needs_namespaces
 	serve_alone alone
 	run -124 raft-lock --no-wait a true

@@ -79,7 +79,7 @@ entry_count() {
 	done
 }
 
-# 0.9.0 ran after each of the rounds 1 to 5. Each directory has an archive from before its first run.
+# 0.9.0 ran after the rounds 1 to 5. Each directory has an archive from before its first run.
 @test "ship-many: the states of 0.9.0 go on beside archives that it could not read" {
 	local packer n
 	enter unread
