@@ -508,8 +508,6 @@ faults_plan(struct world *w, bool has_witness)
 		p->weights[FAULT_FORGED] = FORGED;
 	if (rots(w))
 		plan_rot(p);
-	p->gives_lines =
-		p->rots && (has_witness ? w->seed / 3 : w->seed) % 3 == 0;
 	if (has_machines(w))
 		plan_machines(p);
 	p->rots_states = p->rots && p->has_machines && w->seed % 2 == 1;
@@ -521,8 +519,7 @@ faults_plan(struct world *w, bool has_witness)
 		plan_size(p);
 	if (has_witness)
 		witness_plan(w);
-	/* Members that give only lines help only with an intact block. */
-	if (w->seed % SPOIL_EVERY == 1 && !p->gives_lines)
+	if (w->seed % SPOIL_EVERY == 1)
 		plan_spoiling(p, FAULT_SPOILED_APART);
 	if (w->seed % SPOIL_EVERY == 5)
 		plan_spoiling(p, FAULT_SPOILED_LAST);

@@ -100,24 +100,17 @@ has_copy(const struct host *owner, uint64_t at)
 	uint64_t begin = history_beginning(own)->offset;
 	uint64_t from = sums_block(at) > begin ? sums_block(at) : begin;
 	uint64_t to = sums_block_end(at);
-	uint64_t around_from = from, around_to = to;
 	size_t i;
 
 	if (to > history_written(own))
 		to = history_written(own);
-	/* The first and the last line may reach into the next blocks. */
-	if (w->plan.gives_lines) {
-		around_from = from > begin ? sums_block(from - 1) : from;
-		around_to = sums_block_end(to);
-	}
 	for (i = 0; i < w->plan.hosts; i++) {
 		const struct host *h = &w->hosts[i];
 		const struct history *history = history_of(h);
 
 		if (h != owner && history && !h->care &&
 		    history_beginning(history)->offset <= from &&
-		    history_written(history) >= to &&
-		    !has_rot(h, around_from, around_to))
+		    history_written(history) >= to && !has_rot(h, from, to))
 			return true;
 	}
 	return false;

@@ -164,7 +164,6 @@ struct plan {
 	bool has_machines; /* Each member has one of its own. */
 	bool rots;         /* Disks lose what running members read, */
 	uint64_t scrub_ms; /* which they read back in this time. */
-	bool gives_lines;  /* Members give only lines, as released ones do. */
 	bool rots_states;  /* The saved states of machines rot, too. */
 	rk_id witness;     /* 0: none is. */
 	uint64_t witness_space;
