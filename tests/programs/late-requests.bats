@@ -1,8 +1,6 @@
 #!/usr/bin/env bats
 #
 # A request that waits in a stalled member does nothing when that member resumes.
-#
-# MEMBERS_BIN is a directory with another version's raft-node.
 
 load helpers
 
@@ -10,7 +8,7 @@ load helpers
 setup() {
 	local exports
 	cd "$BATS_TEST_TMPDIR" || return
-	exports=$(PATH=${MEMBERS_BIN:+$MEMBERS_BIN:}$PATH raft-cluster up -o "$STEADY")
+	exports=$(raft-cluster up -o "$STEADY")
 	eval "$exports"
 	lead_by 2
 	leader=only=$(url_of 2)

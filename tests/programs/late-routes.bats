@@ -8,8 +8,6 @@
 #   command  uses the route, through the proxy of disturb.py
 #   other    a second client, which makes a repetition of the command visible
 #   state    prints what the command and the second client have left behind
-#
-# MEMBERS_BIN is a directory with another version's raft-node.
 
 # shellcheck disable=SC2016 # These commands are expanded when they run.
 
@@ -45,7 +43,7 @@ start_encrypted() { # PORT
 	local address
 	address=127.0.0.1:$(free_port)
 	skewed -400 raft-cert -q new --for=1000d tls 127.0.0.1
-	PATH=${MEMBERS_BIN:+$MEMBERS_BIN:}$PATH raft-node serve -D 1 --id=1 --tls=tls -l "$address" \
+	raft-node serve -D 1 --id=1 --tls=tls -l "$address" \
 		--advertise="127.0.0.1:$1" --new-cluster 2>1.trace 3>&- &
 	echo $! >1.pid
 	export RAFT_TLS=$PWD/tls RAFT_ENDPOINTS=only=$address
@@ -54,7 +52,7 @@ start_encrypted() { # PORT
 
 start_plain() {
 	local exports
-	exports=$(PATH=${MEMBERS_BIN:+$MEMBERS_BIN:}$PATH raft-cluster up -n "$count" -o "$STEADY")
+	exports=$(raft-cluster up -n "$count" -o "$STEADY")
 	eval "$exports"
 	[ "$count" -eq 1 ] || lead_by 1
 }

@@ -1,34 +1,23 @@
 #!/usr/bin/env bats
 # kept.bats - every way of reading gets the entries that retention keeps; see kept.c
-#
-# MEMBERS_BIN and CLIENTS_BIN are directories with the raft-node and the readers of 0.7.0.
 
 load examples
 
 setup() {
 	provide_library
-	our_library=$LD_LIBRARY_PATH
-	unset LD_LIBRARY_PATH
-	# Our module refuses an older library, so take the module from that release's tree.
-	[ -z "${CLIENTS_BIN-}" ] || export PYTHONPATH=${CLIENTS_BIN%/build/*}/lib/python
-	PATH=${MEMBERS_BIN:+$MEMBERS_BIN:}$PATH cluster_start 1 \
-		'--keep=logs/*=30d,20GiB --keep=ledger=forever'
+	cluster_start 1 '--keep=logs/*=30d,20GiB --keep=ledger=forever'
 }
 
 dump() { # OPTION...
-	"${CLIENTS_BIN:+$CLIENTS_BIN/}raft-dump" -q -J -k ledger "$@"
-}
-
-with_library() { # COMMAND [ARG...]
-	LD_LIBRARY_PATH=${CLIENTS_BIN:+$CLIENTS_BIN/../lib:}$our_library "$@"
+	raft-dump -q -J -k ledger "$@"
 }
 
 kept() { # WAY FROM TO LAST [PATH]
-	with_library "$LIBRARY_TESTS/kept" "$@"
+	"$LIBRARY_TESTS/kept" "$@"
 }
 
 python_follow() { # START
-	with_library python3 -c 'import raftkit, sys
+	python3 -c 'import raftkit, sys
 for e in raftkit.Client().follow("ledger", start=int(sys.argv[1])):
     print(e.index, e.key, e.time, e.data)
     if e.data == b"35":
@@ -64,64 +53,55 @@ save() {
 }
 
 # A command, and what it gives once 30 of the 35 entries have only copies: `all' that it gave
-# before, only so many of the last lines, or an exit status. The columns are for this version,
-# for a member of 0.7.0, and for a client of 0.7.0. `-' is no case.
+# before, or an exit status.
 ways() {
 	cat <<-end
-		get '?key=ledger'                          | all | 5   | -
-		get '?key=ledger&raw'                      | all | 5   | -
-		get '?key=ledger&since=2020-01-01T00:00Z'  | all | 5   | -
-		get '?key=ledger&follow=1&to=$end'         | all | 5   | -
-		get '?key=ledger&wait=1s'                  | all | 5   | -
-		get '?key=ledger&from=-9999'               | all | 5   | -
-		get '?key=ledger&from=$tenth'              | all | =3  | -
-		get '?key=ledger&from=$tenth&follow=1&to=$end' | all | =3 | -
-		get '?key=ledger&from=1'                   | =3  | =3  | -
-		get '?key=l*&from=$tenth'                  | =3  | =3  | -
-		get /$tenth                                | all | =3  | -
-		get /$((tenth + 1))                        | =3  | =3  | -
-		get_pages                                  | all | 5   | -
-		kept read 0 0 0                            | all | all | 5
-		kept read 0 $tenth 0                       | all | all | 0
-		kept read 0 0 12                           | all | all | 5
-		kept read 0 $tenth 3                       | all | all | 0
-		kept read -9999 0 0                        | all | all | 5
-		kept read $tenth 0 0                       | all | =3  | =3
-		kept read $tenth 0 12                      | all | =3  | =3
-		kept read $tenth $tenth 0                  | all | all | =3
-		kept fetch 0 $end 0                        | all | all | 5
-		kept fetch $tenth $end 0                   | all | =3  | =3
-		kept follow 0 $end 0                       | all | all | 5
-		kept follow 0 $end 12                      | all | all | 5
-		kept follow $tenth $end 0                  | all | =3  | =3
-		kept skip 1 $end 0                         | all | all | 5
-		python_follow 0                            | all | all | 5
-		dump                                       | all | all | all
-		dump -n 12                                 | all | all | all
-		dump -i $tenth                             | all | all | all
-		dump -i $tenth:                            | all | =3  | =3
-		dump -i -9999:                             | all | all | 5
-		dump -f -i :$end                           | all | all | all
-		dump --since=1h --stats -y data >s && jq .entries s | all | all | -
-		kept file 0 0 0 $RAFT_CLUSTER_DIR/1        | all | all | 5
-		kept tail 0 $end 0 $RAFT_CLUSTER_DIR/1     | all | all | 5
-		kept file 0 0 12 plain.snap                | all | all | 5
-		kept file -9999 0 0 plain.snap             | all | all | 5
-		kept file $tenth $tenth 0 plain.snap       | all | all | =3
-		kept file $tenth 0 0 plain.snap            | =3  | =3  | =3
-		dump $RAFT_CLUSTER_DIR/1                   | all | all | all
-		dump plain.snap                            | all | all | all
-		dump packed.zst                            | all | all | -
-		dump -n 12 packed.zst                      | all | all | -
+		get '?key=ledger'                          | all
+		get '?key=ledger&raw'                      | all
+		get '?key=ledger&since=2020-01-01T00:00Z'  | all
+		get '?key=ledger&follow=1&to=$end'         | all
+		get '?key=ledger&wait=1s'                  | all
+		get '?key=ledger&from=-9999'               | all
+		get '?key=ledger&from=$tenth'              | all
+		get '?key=ledger&from=$tenth&follow=1&to=$end' | all
+		get '?key=ledger&from=1'                   | =3
+		get '?key=l*&from=$tenth'                  | =3
+		get /$tenth                                | all
+		get /$((tenth + 1))                        | =3
+		get_pages                                  | all
+		kept read 0 0 0                            | all
+		kept read 0 $tenth 0                       | all
+		kept read 0 0 12                           | all
+		kept read 0 $tenth 3                       | all
+		kept read -9999 0 0                        | all
+		kept read $tenth 0 0                       | all
+		kept read $tenth 0 12                      | all
+		kept read $tenth $tenth 0                  | all
+		kept fetch 0 $end 0                        | all
+		kept fetch $tenth $end 0                   | all
+		kept follow 0 $end 0                       | all
+		kept follow 0 $end 12                      | all
+		kept follow $tenth $end 0                  | all
+		kept skip 1 $end 0                         | all
+		python_follow 0                            | all
+		dump                                       | all
+		dump -n 12                                 | all
+		dump -i $tenth                             | all
+		dump -i $tenth:                            | all
+		dump -i -9999:                             | all
+		dump -f -i :$end                           | all
+		dump --since=1h --stats -y data >s && jq .entries s | all
+		kept file 0 0 0 $RAFT_CLUSTER_DIR/1        | all
+		kept tail 0 $end 0 $RAFT_CLUSTER_DIR/1     | all
+		kept file 0 0 12 plain.snap                | all
+		kept file -9999 0 0 plain.snap             | all
+		kept file $tenth $tenth 0 plain.snap       | all
+		kept file $tenth 0 0 plain.snap            | =3
+		dump $RAFT_CLUSTER_DIR/1                   | all
+		dump plain.snap                            | all
+		dump packed.zst                            | all
+		dump -n 12 packed.zst                      | all
 	end
-}
-
-# Print each command and its expected result for the versions of this run.
-cases() {
-	local column=2
-	[ -z "${MEMBERS_BIN-}" ] || column=3
-	[ -z "${CLIENTS_BIN-}" ] || column=4
-	ways | cut -d '|' -f "1,$column" | sed 's/ *| */|/; s/ *$//' | grep -v '|-$'
 }
 
 @test "kept: every way of reading gives what it gave before, or fails" {
@@ -133,7 +113,7 @@ cases() {
 	append_ledger 31 35
 	end=$(raft-dump -J -k ledger -n 1 | jq .index)
 	save
-	cases >rows
+	ways | sed 's/ *| */|/' >rows
 	while IFS='|' read -r command expected; do
 		((++row))
 		eval "$command" >"before.$row" </dev/null
@@ -152,8 +132,7 @@ cases() {
 		((++row))
 		case $expected in
 		all) [ "$status" = 0 ] && cmp after "before.$row" ;;
-		=*) [ "=$status" = "$expected" ] && [ ! -s after ] ;;
-		*) [ "$status" = 0 ] && tail -n "$expected" "before.$row" | cmp - after ;;
+		*) [ "=$status" = "$expected" ] && [ ! -s after ] ;;
 		esac || return
 	done <rows
 }
