@@ -16,13 +16,6 @@ pipe() { # PART [ARG...]
 	"$@"
 }
 
-# Whether this is a row of $OLD, and its programs reject COMMAND.
-old_lacks() { # COMMAND [ARG...]
-	[ "$row" != "${row#old-}" ] || return 1
-	! "$@" >"$work/said" 2>&1 || return 1
-	echo "bench: $row: skipped: $(head -n 1 "$work/said")" >&2
-}
-
 user_seconds() {
 	for pid in $pids; do sed 's/.*) //' "/proc/$pid/stat"; done |
 		awk -v ticks="$(getconf CLK_TCK)" '{ n += $12 } END { print n / ticks }'
@@ -60,14 +53,12 @@ pipe_read() { # COMMAND [ARG...]
 }
 
 pipe_read_json() { # COMMAND [ARG...]
-	! old_lacks "$@" || return 0
 	pipe_fill
 	pipe_measure "$@"
 	jq -r .data "$work/output" | cmp "$work/lines" - >&2
 }
 
 pipe_ship() { # rate|delay
-	! old_lacks raft-ship -f --help || return 0
 	sync -f "$work"
 	python3 "$here/ship.py" "$work/c" "$1" <"$work/lines" >"$work/json"
 	jq -c --arg row "$row" '{row: $row} + .' "$work/json"

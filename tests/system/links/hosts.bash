@@ -150,10 +150,7 @@ member_start() { # ID
 	local node=${programs[$1]:+${programs[$1]}/}raft-node words id
 	words=--members=$(for id in $(voters); do echo "$id=$(address_of "$id")"; done | paste -sd ,)
 	[ "$1" -le "${VOTERS:-3}" ] || words=--join=$(address_of 1)
-	if [ "${COMPRESSION:-off}" = off ] &&
-		"$node" serve --compression=off --help &>/dev/null; then
-		words+=' --compression=off'
-	fi
+	[ "${COMPRESSION:-off}" != off ] || words+=' --compression=off'
 	# shellcheck disable=SC2086 # Options are words.
 	spawn "$1" ${wrappers[$1]-} "$node" serve -D "$1" --id="$1" -l "10.9.0.$1:7400" \
 		--require-tls --tls="tls/member-$1" $words ${options[$1]-} \

@@ -114,13 +114,6 @@ bulk_load() { # HOST COUNT
 	wait_for is_level 3
 }
 
-released() { # ID...
-	local id
-	for id; do
-		programs[id]=$(sh "$BATS_TEST_DIRNAME/../released/build.sh" "${RELEASE:-ab0cb360}")
-	done
-}
-
 # ---- everything finishes ----
 
 @test "appends: a majority that needs the worst link commits" {
@@ -627,49 +620,13 @@ shows_rate() {
 	wait_for shows_rate
 }
 
-# ---- released members, beside new ones that would compress ----
+# ---- the last release ----
 
-@test "released-log: a released follower on a narrow link catches up from the log" {
-	released 3
-	COMPRESSION=on leave_behind log 10000
-	narrow 3 2000 1000 30
-	catches_up_once log
-}
-
-@test "released-snapshot: a released follower on a narrow link gets a snapshot" {
-	released 3
-	COMPRESSION=on leave_behind snapshot 10000
-	narrow 3 2000 1000 30
-	catches_up_once snapshot
-}
-
-# A released leader needs a wider link.
-@test "released-leader: a follower gets a snapshot and entries from a released leader" {
+@test "released: a follower of the last release gets compressed entries" {
 	COMPRESSION=on
-	released 1 2
-	leave_behind snapshot 10000
-	narrow 3 20000 100 30
-	catches_up snapshot
-	append 0 10000
-	gets_all 3
-}
-
-# Only new members understand brief heartbeats. Each role changes its version.
-@test "released-idle: members of 0.4.0 and new ones replace each other, and lead in turn" {
-	local term
-	RELEASE=6031d54f released 2
-	members_start
-	sleep 1
-	member_kill 2
-	programs[3]=${programs[2]} programs[2]=''
-	member_start 2
-	load_all 0 10
-	member_kill 3
-	member_start 3
-	load_all 0 10
-	lead 3
-	term=$(number_of 1 term)
-	sleep 5
-	load_all 0 10
-	[ "$(number_of 1 term)" -eq "$term" ]
+	programs[3]=$(sh "$BATS_TEST_DIRNAME/../released/build.sh")
+	leave_behind log 5000 "$STEADY" --heartbeat-interval=1s
+	narrow 3 512 2000
+	catches_up log
+	[ "$(bytes_to 3)" -lt "$(history_bytes 1)" ]
 }

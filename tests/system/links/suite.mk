@@ -16,9 +16,7 @@ check-links check-links-quick:
 	@$(MAKE) --no-print-directory $@-now
 
 # A compiler beside the tests would cause elections.
-check-links-now: links
-	@for release in $(if $(filter released-%,$(LINKS)),ab0cb360 6031d54f); do \
-		sh tests/system/released/build.sh $$release >/dev/null || exit; done
+check-links-now: links $(if $(filter released,$(LINKS)),released)
 	@$(RUN_LINKS) $(LINKS)
 
 check-links-quick-now: links
