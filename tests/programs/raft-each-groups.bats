@@ -37,6 +37,13 @@ load each
 	raft-forget --yes --before="$last"
 }
 
+# Otherwise its next worker would be the first one, and pass over forgotten jobs.
+@test "raft-each: a group that has only drained an empty queue has a position" {
+	cluster_start 1
+	raft-each --drain -k mail -g new -- true
+	[ -n "$(raft-dump --latest -k @each/new)" ]
+}
+
 @test "raft-each: raft-status --groups shows how far they are" {
 	cluster_start 1
 	seq 10 | raft-append --print=none

@@ -138,9 +138,6 @@ work() { # SEED KIND FAULT[,CIRCUMSTANCE...] VIOLATION
 	seed=$1 kind=$2 fault=${3%%,*} with=none
 	[ "$fault" = "$3" ] || with=${3#*,}
 	shift 3
-	case $with in
-	3a34355c*) sh tests/system/released/build.sh 3a34355c >&2 ;;
-	esac
 	product
 	# The faults of a round may all hit workers that are idle.
 	for _ in 1 2 3 4; do

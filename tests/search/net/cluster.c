@@ -196,12 +196,8 @@ compose(const struct cluster *c, const struct member *m, struct command *to)
 
 	*to = (struct command){.count = 0};
 	wires_address(m->id, address);
-	/* `make released` builds these. */
-	if (m->release != NULL)
-		add(to, "build/released-%s/build/plain/bin/raft-node",
-		    m->release);
-	else
-		add(to, "%s/raft-node", c->programs);
+	add(to, "%s/raft-node",
+	    m->is_released ? RELEASED_PROGRAMS : c->programs);
 	add(to, "serve");
 	if (safe_dir(m->id, certs, sizeof certs)) {
 		add(to, "--tls=%s", certs);
@@ -259,7 +255,7 @@ serve(const struct cluster *c, const struct member *m)
 	    close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) < 0)
 		_exit(126);
 	/* A seeded bug is in a library that only this version can use. */
-	if (m->release != NULL)
+	if (m->is_released)
 		unsetenv("LD_LIBRARY_PATH");
 	if (c->has_clocks) {
 		snprintf(preload, sizeof preload, "%s/net-clock.so",
@@ -442,7 +438,7 @@ member_join(struct cluster *c, struct member *m, rk_id old)
 	m->is_blank = false;
 	m->is_witness = old != 0 && cluster_member(c, old)->is_witness &&
 			cluster_member(c, old)->is_removed;
-	m->release = NULL;
+	m->is_released = false;
 	m->may_change = true;
 	m->joins_at = pick_host(c, m, old);
 	cluster_note(c, "%" PRIu64 " joins %" PRIu64, m->id, m->joins_at);

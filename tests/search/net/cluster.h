@@ -14,6 +14,9 @@
 #include "history.h"
 #include "wires.h"
 
+/* The programs of the last release; `make released` builds them. */
+#define RELEASED_PROGRAMS "build/released/build/plain/bin"
+
 /* No lasting election goes on for longer than these on an idle machine. On a
  * busy one, all are c->slowness times as long. */
 #define ELECTION_LEAST_MS 200
@@ -45,7 +48,7 @@ struct member {
 	uint64_t comebacks; /* How often it was started, woken or plugged in. */
 	/* These may be set before cluster_open(). */
 	bool is_witness;
-	const char *release; /* The commit that it runs; NULL: this one. */
+	bool is_released; /* It runs the last release, not this version. */
 };
 
 struct cluster {

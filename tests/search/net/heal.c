@@ -63,8 +63,8 @@ cluster_is_settled(struct cluster *c)
 
 	if (rk_client_status(c->quick, &s, &err) != RK_OK)
 		return false;
-	/* The status shows a change before it is committed, and older members
-	 * even while it is joint. A dry run waits for its end. */
+	/* The status shows a change before it is committed. A dry run waits for
+	 * its end. */
 	ok = s->leader != 0 && s->count >= c->first_count && is_settled(c, s) &&
 	     rk_client_member_promote(c->quick, s->leader, true, NULL, &err) ==
 		     RK_OK;

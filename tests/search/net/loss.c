@@ -162,9 +162,6 @@ loss_rot(struct strike *s)
 	strike_leader_or_any(s);
 	if (m == NULL)
 		m = strike_victim(s, 0);
-	/* A released member sends backups unchecked. */
-	if (m->release != NULL)
-		return;
 	s->victims[0] = m->id;
 	m->is_rotten = true;
 	path_of_data(s->cluster, m, data);

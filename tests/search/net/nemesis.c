@@ -215,16 +215,6 @@ mend_clocks(struct strike *s)
 
 /* ---- what operators do ---- */
 
-static bool
-has_released(const struct cluster *c)
-{
-	size_t i = 0;
-
-	while (i < c->count && c->members[i].release == NULL)
-		i++;
-	return i < c->count;
-}
-
 /* After a success the victim leads, and in no term that was over before. */
 static void
 transfer(struct strike *s)
@@ -243,9 +233,6 @@ transfer(struct strike *s)
 	if (rk_client_transfer(c->quick, to, false, &from, &leader, &err))
 		return;
 	cluster_note(c, "%" PRIu64 " leads after %" PRIu64, leader, from);
-	/* A released leader names whoever leads as far as it knows. */
-	if (has_released(c))
-		return;
 	begun_ms = clock_now_ms();
 	while (leader != to || leaders_last(c, to) < before) {
 		if (cluster_is_late(begun_ms, TRACE_MS)) {

@@ -19,10 +19,6 @@
 
 #define YEAR_S (366 * 86400)
 
-/* So many circumstances draw from the same generator as the rest of the plan.
- * One more would change the plans of the seeds that tests/search/bugs names. */
-#define SHARED_DRAWS (WITH_3A34355C + 1)
-
 #define RECIPES "cmd/files/share/doc/raftkit/examples/machine/"
 
 static const struct {
@@ -37,17 +33,8 @@ static const struct {
 	[WITH_CLOCK] = {"clock", 55},
 	[WITH_NGINX] = {"nginx", 35},
 	[WITH_DISTANCE] = {"distance", 25},
-	[WITH_9A102BE] = {"9a102be", 30},
-	[WITH_458E4B4] = {"458e4b4", 30},
-	[WITH_3A34355C] = {"3a34355c", 25},
-	[WITH_AB0CB360] = {"ab0cb360", 25},
-	[WITH_6031D54F] = {"6031d54f", 25},
-	[WITH_E08E1149] = {"e08e1149", 25},
-	[WITH_39AE3072] = {"39ae3072", 25},
-	[WITH_1678E84F] = {"1678e84f", 25},
-	[WITH_316A2708] = {"316a2708", 25},
-	[WITH_D9F18CAF] = {"d9f18caf", 35},
-	[WITH_NARROW] = {"narrow", 70},
+	[WITH_RELEASED] = {"released", 90},
+	[WITH_NARROW] = {"narrow", 20},
 };
 _Static_assert(LEN(circumstances) == WITH_COUNT, "name every circumstance");
 
@@ -62,48 +49,6 @@ static const char *const conflicts[][2] = {
 	{"rules", "clocks"},
 	/* A program needs the data of the entries at each start. */
 	{"machine", "erase"},
-	/* A release lacks the feature. */
-	{"9a102be", "certificates"},
-	{"9a102be", "rules"},
-	{"9a102be", "delays"},
-	{"9a102be", "machine"},
-	{"9a102be", "nginx"}, /* HTTP/1.0 */
-	{"458e4b4", "rules"},
-	{"458e4b4", "delays"},
-	/* Five members: a witness, one of this version, and three releases. */
-	{"9a102be", "ab0cb360"},
-	{"9a102be", "6031d54f"},
-	{"458e4b4", "6031d54f"},
-	{"9a102be", "e08e1149"},
-	{"458e4b4", "e08e1149"},
-	{"3a34355c", "e08e1149"},
-	{"9a102be", "39ae3072"},
-	{"458e4b4", "39ae3072"},
-	{"3a34355c", "39ae3072"},
-	{"ab0cb360", "39ae3072"},
-	{"9a102be", "1678e84f"},
-	{"458e4b4", "1678e84f"},
-	{"3a34355c", "1678e84f"},
-	{"ab0cb360", "1678e84f"},
-	{"6031d54f", "1678e84f"},
-	{"9a102be", "316a2708"},
-	{"458e4b4", "316a2708"},
-	{"3a34355c", "316a2708"},
-	{"ab0cb360", "316a2708"},
-	{"6031d54f", "316a2708"},
-	{"e08e1149", "316a2708"},
-	{"9a102be", "d9f18caf"},
-	{"458e4b4", "d9f18caf"},
-	{"3a34355c", "d9f18caf"},
-	{"ab0cb360", "d9f18caf"},
-	{"6031d54f", "d9f18caf"},
-	{"e08e1149", "d9f18caf"},
-	{"39ae3072", "d9f18caf"},
-	/* A leader before 0.4.0 needs fast links. */
-	{"narrow", "9a102be"},
-	{"narrow", "458e4b4"},
-	{"narrow", "3a34355c"},
-	{"narrow", "ab0cb360"},
 	/* That nemesis ends by removing all limits. */
 	{"narrow", "slow-network"},
 	/* Expiry needs megabytes, which would take too long. */
@@ -169,25 +114,11 @@ static void
 pick_circumstances(struct plan *p, struct prng *prng)
 {
 	/* Of two that conflict, either may come first. */
-	const size_t first = prng_range(prng, 0, SHARED_DRAWS);
-	struct prng own;
+	const size_t first = prng_range(prng, 0, WITH_COUNT);
 	size_t i;
 
-	for (i = 0; i < SHARED_DRAWS; i++)
-		pick_circumstance(p, (first + i) % SHARED_DRAWS, prng);
-	prng_init(&own, ~p->seed);
-	for (i = SHARED_DRAWS; i < WITH_COUNT; i++)
-		pick_circumstance(p, i, &own);
-}
-
-static uint64_t
-count_releases(const struct plan *p)
-{
-	return (uint64_t)p->with[WITH_9A102BE] + p->with[WITH_458E4B4] +
-	       p->with[WITH_3A34355C] + p->with[WITH_AB0CB360] +
-	       p->with[WITH_6031D54F] + p->with[WITH_E08E1149] +
-	       p->with[WITH_39AE3072] + p->with[WITH_1678E84F] +
-	       p->with[WITH_316A2708] + p->with[WITH_D9F18CAF];
+	for (i = 0; i < WITH_COUNT; i++)
+		pick_circumstance(p, (first + i) % WITH_COUNT, prng);
 }
 
 /* All but the nemeses and the circumstances. */
@@ -202,8 +133,6 @@ decide(struct plan *p, struct prng *prng)
 	size_t i;
 
 	p->members = prng_range(prng, 0, 2) == 0 ? 3 : 5;
-	if (count_releases(p) + p->with[WITH_WITNESS] >= p->members)
-		p->members = 5;
 	for (i = 0; i < SLOTS; i++) {
 		if (p->nemeses[i] != NULL &&
 		    p->nemeses[i]->least_members > p->members)
@@ -344,18 +273,23 @@ plan_parse(struct plan *p, int argc, char **argv)
 		p->run_ms = run_ms;
 	if (members != 0)
 		p->members = members;
+	/* At least one member with data runs this version. */
 	if (p->dir == NULL || p->members > MEMBERS_MOST - 3 ||
-	    p->members <= count_releases(p) + p->with[WITH_WITNESS])
+	    p->members <=
+		    (uint64_t)p->with[WITH_RELEASED] + p->with[WITH_WITNESS])
 		usage();
-	/* A released member trusts its own clock. */
-	p->wrong_clock = prng_range(&prng, count_releases(p), p->members) + 1;
+	p->wrong_clock = prng_range(&prng, 0, p->members) + 1;
+	if (p->with[WITH_RELEASED]) {
+		p->released = prng_range(&prng, 1,
+					 p->members - p->with[WITH_WITNESS]);
+		p->upgrades = prng_range(&prng, 0, 2) == 0;
+	}
 }
 
 void
 plan_cluster(const struct plan *p, struct cluster *c, char words[512])
 {
 	char *here = getcwd(NULL, 0);
-	struct member *m = c->members;
 	size_t len, i;
 
 	c->first_count = p->members;
@@ -367,10 +301,8 @@ plan_cluster(const struct plan *p, struct cluster *c, char words[512])
 	c->is_narrow = p->with[WITH_NARROW];
 	c->is_verbose = p->is_verbose;
 	c->members[p->members - 1].is_witness = p->with[WITH_WITNESS];
-	for (i = WITH_9A102BE; i <= WITH_D9F18CAF; i++) {
-		if (p->with[i])
-			m++->release = circumstances[i].name;
-	}
+	for (i = 0; i < p->released; i++)
+		c->members[i].is_released = true;
 	c->machine = words;
 	len = (size_t)snprintf(words, 512, "%s",
 			       p->with[WITH_RULES] ? RULES_OPTIONS : "");

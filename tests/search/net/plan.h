@@ -15,17 +15,8 @@ enum with {
 	WITH_CLOCK, /* One is a year off during the faults. */
 	WITH_NGINX,
 	WITH_DISTANCE,
-	WITH_9A102BE, /* A member of that release. */
-	WITH_458E4B4,
-	WITH_3A34355C,
-	WITH_AB0CB360,
-	WITH_6031D54F,
-	WITH_E08E1149,
-	WITH_39AE3072,
-	WITH_1678E84F,
-	WITH_316A2708,
-	WITH_D9F18CAF,
-	WITH_NARROW, /* The link to one member, for the whole round. */
+	WITH_RELEASED, /* Some members run the last release. */
+	WITH_NARROW,   /* The link to one member, for the whole round. */
 };
 #define WITH_COUNT (WITH_NARROW + 1)
 
@@ -34,7 +25,9 @@ struct plan {
 	uint64_t members;
 	const struct nemesis *nemeses[SLOTS]; /* NULL: none. */
 	bool with[WITH_COUNT];
-	rk_id wrong_clock;     /* Whose is off, */
+	uint64_t released; /* So many members, the first ones. */
+	bool upgrades;     /* They run this version after the last restart. */
+	rk_id wrong_clock; /* Whose is off, */
 	int64_t wrong_clock_s; /* and how far. */
 	uint64_t run_ms;
 	uint64_t snapshot_logs;

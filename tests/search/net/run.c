@@ -406,12 +406,10 @@ begin_again(struct run *r)
 	uint64_t number = 3;
 	size_t i;
 
-	/* A released leader may not pass over wrong times: upgrade it. */
-	if (r->expires != 0) {
-		for (i = 0; i < c->count; i++)
-			c->members[i].release = NULL;
+	for (i = 0; r->plan.upgrades && i < c->count; i++)
+		c->members[i].is_released = false;
+	if (r->expires != 0)
 		rules_age(c);
-	}
 	cluster_start(c);
 	if (!cluster_wait_healthy(c, PATIENCE_MS))
 		return;

@@ -24,10 +24,9 @@ $B/tests/net-clock.so: $B/tests/search/net/clock.o
 
 net: all $(NET_BIN)
 
-# What members of released versions run.
+# The programs of the last release.
 released:
-	@for commit in $(RELEASES); do \
-		sh tests/system/released/build.sh $$commit >/dev/null || exit; done
+	@sh tests/system/released/build.sh >/dev/null
 
 # COUNT= histories from SEED= on, none of which begins after LIMIT= seconds.
 check-net:

@@ -1,7 +1,7 @@
 #!/bin/sh
 # forget.sh - a group whose jobs --keep has forgotten says so.
 #
-#   forget.sh PROGRAMS DIR CIRCUMSTANCES
+#   forget.sh PROGRAMS
 #
 # The group has only drained an empty queue. Prints the first violation, and
 # nothing else.
@@ -33,9 +33,8 @@ until raft-status -J | jq ".witness or .status.kept > $last" |
 done
 drain
 [ "$status" -eq 3 ] || fail "their worker has status $status"
-# A released member does not know the state.
 state=$(raft-status --work -J | jq -r 'select(.name == "new").state')
-case $state,$3 in
-lost,* | maybe-lost,* | null,3a34355c*) ;;
+case $state in
+lost | maybe-lost) ;;
 *) fail "their queue is '$state'" ;;
 esac

@@ -17,6 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../net/cluster.h"
 #include "../net/wires.h"
 #include "base/clock.h"
 #include "base/prng.h"
@@ -104,18 +105,13 @@ put(const char *name, uint64_t value)
 	setenv(name, text, 1);
 }
 
-/* The host of a member of 0.8.0 or 0.9.0 also has the workers of that release.
- */
+/* The host of a released member also has the workers of that release. */
 static const char *
 programs_of(const struct init *i, const struct work *w)
 {
-	const bool is_odd_worker =
-		w->kind == WORK_EACH && i->id == i->site->odd;
-
-	if (is_odd_worker && i->site->with.has[WITH_316A2708])
-		return "build/released-316a2708/build/plain/bin";
-	if (is_odd_worker && i->site->with.has[WITH_D9F18CAF])
-		return "build/released-d9f18caf/build/plain/bin";
+	if (i->site->with.has[WITH_RELEASED] && i->id == i->site->odd &&
+	    w->kind == WORK_EACH)
+		return RELEASED_PROGRAMS;
 	return i->site->programs;
 }
 

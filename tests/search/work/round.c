@@ -844,16 +844,12 @@ run(struct round *r)
 	}
 	r->deleter = start_script(r, r->site.as_client, "delete.sh");
 	r->asker = start_script(r, r->site.as_client, "ask.sh");
-	if (r->is_uneven) {
-		setup_upgrade(&r->cluster, &r->site);
+	if (r->is_uneven)
 		stay_calm(r);
-	}
 	setup_set_clock(&r->cluster, &r->site, true);
 	pass(r, NULL, prng_range(&r->prng, 0, 2000));
-	for (n = r->is_uneven ? STRIKES - 1 : 0; n < STRIKES; n++) {
+	for (n = r->is_uneven ? STRIKES - 1 : 0; n < STRIKES; n++)
 		strike(r, n);
-		setup_upgrade(&r->cluster, &r->site);
-	}
 	setup_set_clock(&r->cluster, &r->site, false);
 	/* This client has the certificate of the signer. That is not valid
 	 * while its clock is ahead, if it was restarted: see raft-cert(1). */

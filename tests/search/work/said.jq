@@ -73,14 +73,10 @@ def rows($at; $times):
 	([below("@later/")] | select(length > 0) | {kind: "later", delayed: length});
 
 # Whether a row has these values. A job may become overdue during the call, or
-# by a wrong clock. Released members do not know the state of a queue, its pause,
-# or which workers fail.
+# by a wrong clock.
 def shows($model): . as $row | all($model | to_entries[];
 	if .key == "overdue" then
 		(.value | index($row.overdue)) or ($with | contains("clock"))
-	elif $row.kind == "queue" and $row.state == null and ($with | contains("3a34355c")) then
-		.key == "state" or .key == "paused" or
-		$row[.key] == (if .key == "workers" then .value | map(del(.failing)) else .value end)
 	else $row[.key] == .value end);
 
 def are($models): length == ($models | length) and

@@ -3,7 +3,6 @@
 #include "setup.h"
 
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -93,9 +92,8 @@ setup_open(struct cluster *c, struct site *site)
 	c->has_nginx = has[WITH_NGINX];
 	c->is_far = has[WITH_FAR];
 	/* The last member is the witness, and that is of this version. */
-	site->odd = 1 + site->seed % (site->with.release != NULL ? HOSTS - 1
-								 : HOSTS);
-	c->members[site->odd - 1].release = site->with.release;
+	site->odd = 1 + site->seed % (has[WITH_RELEASED] ? HOSTS - 1 : HOSTS);
+	c->members[site->odd - 1].is_released = has[WITH_RELEASED];
 	c->members[HOSTS - 1].is_witness = has[WITH_WITNESS];
 	if (!cluster_open(c))
 		return false;
@@ -118,7 +116,7 @@ setup_lead(struct cluster *c, const struct site *site)
 	struct rk_error err;
 	rk_id from, leader;
 
-	if ((site->with.release != NULL || c->has_clocks) &&
+	if ((site->with.has[WITH_RELEASED] || c->has_clocks) &&
 	    !cluster_member(c, site->odd)->is_witness)
 		(void)!rk_client_transfer(c->patient, site->odd, false, &from,
 					  &leader, &err);
@@ -130,23 +128,8 @@ setup_set_clock(struct cluster *c, const struct site *site, bool is_wrong)
 	/* With a clock that is behind, new certificates are not valid yet. */
 	const int64_t days =
 		c->is_safe || site->seed / HOSTS % 2 == 0 ? 300 : -300;
-	/* A released member would renew its certificate for the future, and
-	 * cannot take that back: see raft-cert(1). */
-	const rk_id id = site->odd + (c->is_safe && site->with.release != NULL);
 
 	if (c->has_clocks)
-		member_set_clock(c, cluster_member(c, id),
+		member_set_clock(c, cluster_member(c, site->odd),
 				 is_wrong ? days * 86400 : 0);
-}
-
-void
-setup_upgrade(struct cluster *c, const struct site *site)
-{
-	struct member *m = cluster_member(c, site->odd);
-
-	if (!site->with.has[WITH_9A102BE] || m->release == NULL)
-		return;
-	member_kill(c, m, SIGTERM);
-	m->release = NULL;
-	member_start(c, m);
 }

@@ -20,7 +20,4 @@ void setup_lead(struct cluster *c, const struct site *site);
 
 void setup_set_clock(struct cluster *c, const struct site *site, bool is_wrong);
 
-/* Replace a member of the release without keys by one of this version. */
-void setup_upgrade(struct cluster *c, const struct site *site);
-
 #endif /* WORK_SETUP_H */

@@ -13,31 +13,7 @@ static const struct {
 	uint64_t percent;
 	const char *rules_out;
 } circumstances[WITH_COUNT] = {
-	/* It has no keys, so no work begins until the round has upgraded it. */
-	[WITH_9A102BE] = {"9a102be", 10,
-			  "458e4b4 3a34355c ab0cb360 6031d54f e08e1149 "
-			  "39ae3072 1678e84f 316a2708 d9f18caf witness certs "
-			  "rules size machine"},
-	/* A site that still has these must do without some features. Beside a
-	 * program, both refuse the record of a failed job. */
-	[WITH_458E4B4] =
-		{"458e4b4", 15,
-		 "3a34355c ab0cb360 6031d54f e08e1149 39ae3072 "
-		 "1678e84f 316a2708 d9f18caf certs rules delayed machine"},
-	[WITH_3A34355C] = {"3a34355c", 25,
-			   "ab0cb360 6031d54f e08e1149 39ae3072 1678e84f "
-			   "316a2708 d9f18caf machine"},
-	[WITH_AB0CB360] =
-		{"ab0cb360", 25,
-		 "6031d54f e08e1149 39ae3072 1678e84f 316a2708 d9f18caf"},
-	[WITH_6031D54F] = {"6031d54f", 25,
-			   "e08e1149 39ae3072 1678e84f 316a2708 d9f18caf"},
-	[WITH_E08E1149] = {"e08e1149", 25,
-			   "39ae3072 1678e84f 316a2708 d9f18caf"},
-	[WITH_39AE3072] = {"39ae3072", 25, "1678e84f 316a2708 d9f18caf"},
-	[WITH_1678E84F] = {"1678e84f", 25, "316a2708 d9f18caf"},
-	[WITH_316A2708] = {"316a2708", 25, "d9f18caf"},
-	[WITH_D9F18CAF] = {"d9f18caf", 35, ""},
+	[WITH_RELEASED] = {"released", 90, ""},
 	[WITH_WITNESS] = {"witness", 35, ""},
 	/* A proxy cannot pass on the certificate of a client. */
 	[WITH_NGINX] = {"nginx", 25, "certs"},
@@ -85,8 +61,6 @@ with_draw(struct with *w, uint64_t seed, const char *names)
 		len += (size_t)snprintf(w->names + len, sizeof w->names - len,
 					"%s%s", len > 0 ? "," : "",
 					circumstances[i].name);
-		if (i <= WITH_D9F18CAF)
-			w->release = circumstances[i].name;
 	}
 	/* In any order. */
 	return names == NULL || strlen(names) == strlen(w->names);

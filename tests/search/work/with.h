@@ -7,17 +7,7 @@
 #include <stdint.h>
 
 enum circumstance {
-	/* One member runs this release. */
-	WITH_9A102BE,
-	WITH_458E4B4,
-	WITH_3A34355C,
-	WITH_AB0CB360,
-	WITH_6031D54F,
-	WITH_E08E1149,
-	WITH_39AE3072,
-	WITH_1678E84F,
-	WITH_316A2708,
-	WITH_D9F18CAF,
+	WITH_RELEASED, /* One host runs the last release. */
 	WITH_WITNESS,
 	WITH_NGINX,   /* Hosts reach the members only through it. */
 	WITH_CERTS,   /* Each work has a certificate for its own keys. */
@@ -32,8 +22,7 @@ enum circumstance {
 
 struct with {
 	bool has[WITH_COUNT];
-	char names[128];     /* As for with_draw(). */
-	const char *release; /* Its commit; NULL: none. */
+	char names[128]; /* As for with_draw(). */
 };
 
 /* Draw them from the seed; or take `names`, such as `witness,far` or `none`.
