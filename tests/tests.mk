@@ -22,8 +22,6 @@ MAIN_BATS = $(patsubst %,tests/programs/%.bats,raft-append raft-append-keys raft
 	raft-snapshot raft-status raft-append-resume invitations commands http keys later cluster-failover cluster-snapshot library readme \
 	$(addprefix library/,arguments calls errors lock member python queue worker))
 MAIN_UNIT_BIN = $(filter-out %/test_outbound_lost,$(UNIT_BIN))
-# The commits of the releases, oldest first.
-RELEASES := $(shell awk '/^[0-9a-f]/ { print $$1 }' tests/system/released/releases.txt)
 # These take longest, and mostly wait for timers or the disk. So they begin first, and
 # what computes runs beside them.
 LONGEST = $(foreach name,raft-each-leases cluster-full cluster-transfer cluster-stress \

@@ -348,10 +348,9 @@ follower_id() {
 
 # Make member ID the leader. A transfer is refused until the leader has heard that
 # member, and given up if it is slow (7). If the election that it begins is slow, the
-# outcome is unknown (6). Members of 0.2.0 and earlier report success even if a third
-# member has won; tests with them set EARLY_MEMBERS.
+# outcome is unknown (6).
 lead_by() { # ID
-	repeat_after "6,7${EARLY_MEMBERS:+,$NOT_YET}" takes_over "$1"
+	repeat_after 6,7 takes_over "$1"
 }
 
 takes_over() { # ID
@@ -359,7 +358,7 @@ takes_over() { # ID
 	said=$(raft-member transfer "$1") || return
 	[[ $said == *" -> $1" ]] || {
 		printf '%s\n' "$said" >&2
-		return "$NOT_YET"
+		return 1
 	}
 }
 

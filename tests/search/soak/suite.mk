@@ -7,7 +7,7 @@
 
 # What the suites need, so that several can run at a time.
 suites: postgresql-deps
-	@sh tests/tools/deps.sh build test full released lint proof net page alerts recipes deb \
+	@sh tests/tools/deps.sh build test full lint proof net page alerts recipes deb \
 		system install
 	@$(MAKE) --no-print-directory suites-now
 

@@ -9,7 +9,7 @@ set -eu
 
 commit=$1 build=$2 tree=$3
 there=$tree/build/plain
-released=$(sh tests/system/released/build.sh "$commit")
+released=$(sh tests/system/released/build.sh)
 
 rm -rf "$tree"
 mkdir -p "$there/lib" "$there/tests"

@@ -2,7 +2,7 @@
 #
 # They run this tree's programs, library and Python module. SOME= takes that many
 # files, which SEED= chooses; FILES= names some, as in FILES='keys.bats library/lock.bats'.
-PREVIOUS = $(lastword $(RELEASES))
+PREVIOUS = $(shell sh tests/system/released/last.sh)
 PREVIOUS_TREE = $(abspath build/previous)
 PREVIOUS_B = $(PREVIOUS_TREE)/build/plain
 PREVIOUS_FILES = $(or $(FILES:%=tests/programs/%),\

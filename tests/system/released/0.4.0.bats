@@ -11,7 +11,7 @@
 #   wire/sent       what its leader then sent over a narrow link, and each reply
 #   expected        what the programs printed of all this then
 #
-# setup.bats describes the rest, and python.bats has a program for the module.
+# setup.bats describes the rest.
 
 # shellcheck disable=SC2016 # The command's own shell, or jq, expands them.
 
@@ -107,9 +107,4 @@ drain() { # GROUP STATUS [OPTION...]
 	jq -c '{type, term, zstd, of_term}' replies | diff wanted -
 	stop_all
 	raft-dump -J --all wire/2 | sha256sum | cmp - expected/wire.sum
-}
-
-@test "0.4.0: a C program for its new functions runs" {
-	serve_alone alone
-	run_c program-0.4.0.c
 }

@@ -15,8 +15,6 @@
 #                   prints after a restore; `fragment' has a file's cut last line
 #   wire, 2.conf    a follower, a full and a brief heartbeat, and their replies
 #   expected        what the programs printed of all this then
-#
-# python.bats has a program for the module.
 
 # shellcheck disable=SC2016 # They are jq's.
 
@@ -150,9 +148,4 @@ last_digest_gets_a_brief_reply() {
 	jq -cj '.[1] = 1' wire/brief | heartbeat # The digest of another reply.
 	[ "$(jq -c '[.request, .round]' reply)" = "$(jq -c '.[2:]' wire/brief)" ]
 	wait_for last_digest_gets_a_brief_reply
-}
-
-@test "0.5.0: a C program for its new functions runs" {
-	serve_alone alone
-	run_c program-0.5.0.c
 }

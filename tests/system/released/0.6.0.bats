@@ -146,8 +146,3 @@ print_inputs() { # BATCH OPTION...
 	curl -sSf -o body "$RAFT_ENDPOINTS/v1/log?$query&limit=39000&wait=0ms&partial=1&stream=1"
 	[ "$(grep -c '^{"index"' body)" -eq 39000 ]
 }
-
-@test "0.6.0: a C program for its new function runs" {
-	serve_alone alone
-	run_c program-0.6.0.c
-}

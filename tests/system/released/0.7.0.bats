@@ -21,8 +21,6 @@
 #
 # The states are used byte for byte. The unpacked files have other inodes, so only the
 # hashes of their content tell where they continue.
-#
-# python.bats has a program for the module.
 
 load sample
 
@@ -179,9 +177,4 @@ heartbeat_finds_the_margin() {
 	tar -xf "$BATS_TEST_DIRNAME/0.5.0.tar.xz" -C small ./wire ./2.conf
 	start 2 --config=small/2.conf -D small/wire/2
 	wait_for heartbeat_finds_the_margin
-}
-
-@test "0.7.0: a C program for its new functions runs" {
-	serve_alone alone
-	run_c program-0.7.0.c
 }

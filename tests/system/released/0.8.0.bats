@@ -13,8 +13,6 @@
 #   kept             a sole voter whose history was thinned twice; it was killed
 #   backup.snap.zst  a backup of `kept'
 #   expected         the runs, the queues in /v1/work, and the entries of audit/*
-#
-# python.bats has a program for the module.
 
 load sample
 
@@ -154,12 +152,4 @@ take_over() { # GROUP
 	raft-snapshot restore backup.snap.zst -D restored --id=1 --members="1=$(address_of 1)"
 	serve_alone restored "${RULES[@]}"
 	[ "$(data_at '/v1/log?key=audit/*')" = "$AUDIT" ]
-}
-
-@test "0.8.0: a C program for its new functions runs" {
-	serve_alone alone
-	run_c program-0.8.0.c jobs
-	stop_all
-	serve_alone kept "${RULES[@]}"
-	run_c program-0.8.0.c kept
 }

@@ -19,8 +19,6 @@
 #   kept             a sole voter whose history was thinned twice; it was killed
 #   backup.snap.zst  a backup of `kept'
 #   expected         the problems in /v1/work, the entries of audit/*, and the cut of `kept'
-#
-# python.bats has a program for the module.
 
 load sample
 
@@ -171,15 +169,4 @@ reads_kept() { # SOURCE
 	[ "$(http_status '/v1/log?_=1' -d x)" = 200 ]
 	[ "$(http_status '/v1/log?in=1h' -d x)" = 400 ]
 	[ "$(http_status '/v1/keys/a?at=2099-01-01T00:00:00Z' -X PUT -d x)" = 400 ]
-}
-
-@test "0.9.0: a C program for its new functions runs" {
-	serve_judged alone
-	run_c program-0.9.0.c jobs
-	stop_all
-	serve_alone kept "${RULES[@]}"
-	run_c program-0.9.0.c kept
-	stop_all
-	serve_alone kept '--keep=audit/*=forever,1GiB' '--keep=logs/*=forever,1GiB'
-	run_c program-0.9.0.c left
 }

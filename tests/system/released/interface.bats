@@ -42,7 +42,7 @@ options_of() { # PROGRAM
 		raft-setup --complete - | sed 's/^/option raft-setup /'
 		raft-setup --complete '' | sed 's/^/command raft-setup /'
 		raft-setup --complete authority '' | sed 's/^/command raft-setup authority /'
-		raft-ship --complete - | sed 's/^/option raft-ship /'
+		raft-ship --complete - | cut -f 1 | sed 's/^/option raft-ship /'
 	} >>facts
 	has_all 'option|command|setting' interface-6.txt <facts
 	has_all 'option|setting' interface-0.4.0.txt <facts

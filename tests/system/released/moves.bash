@@ -1,8 +1,14 @@
 # moves.bash - moving a cluster, and programs, from one version to the other
 #
-# For `load`. It needs OLD and NEW, as both.bash finds them.
+# For `load`. OLD has the programs of the last release, and NEW those of this version.
 
-load both
+load ../../programs/helpers
+
+setup_file() {
+	OLD=$(sh "$BATS_TEST_DIRNAME/build.sh")
+	NEW=$(dirname "$(command -v raft-node)")
+	export OLD NEW
+}
 
 teardown() {
 	[ -z "$appender" ] || kill "$appender" 2>/dev/null || true
@@ -86,7 +92,7 @@ pass_through_witness() { # FROM TO
 	start_with "$from" "$1"
 }
 
-# Move a cluster with a witness and all features of version 5 from FROM's programs to
+# Move a cluster with a witness, authors, signed heads and rules from FROM's programs to
 # TO's, in this order of the members, and then move member 1 back.
 move_with_witness() { # FROM TO ID ID ID
 	local exports id bin

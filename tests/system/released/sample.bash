@@ -108,12 +108,3 @@ status_of() { # ID PATH [CURL-OPTION...]
 status_for_boss() { # ID PATH [CURL-OPTION...]
 	status_of "$@" --cert tls/boss/cert.pem --key tls/boss/key.pem
 }
-
-# Compile a program of this directory with our library, and run it.
-run_c() { # FILE [ARG...]
-	local lib
-	lib=$(dirname "$(command -v raft-node)")/../lib
-	${RAFTKIT_CC:-cc} -o program "$BATS_TEST_DIRNAME/$1" \
-		-I"$BATS_TEST_DIRNAME/../../../lib/include" -L"$lib" -Wl,-rpath,"$lib" -lraftkit
-	ASAN_OPTIONS=detect_leaks=0 timeout 120 ./program "${@:2}"
-}

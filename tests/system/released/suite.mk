@@ -1,29 +1,22 @@
-# suite.mk - what was released goes on working: data, library, members, programs
+# suite.mk - stored data of all releases, and the interface and programs of the last one
 
-# These have samples of the released versions. `make check' runs the first list, and with
-# FULL=1 both.
+# `make check' runs the first list, and with FULL=1 both.
 MAIN_RELEASED = $(patsubst %,tests/system/released/%.bats,$(if $(SANITIZE),,python) \
 	format format-2 version-5 version-6 0.4.0 0.5.0)
-RELEASED = $(MAIN_RELEASED) $(patsubst %,tests/system/released/%,$(if $(SANITIZE),,abi.sh) \
-	interface.bats abbreviations.bats setup.bats kept.bats wrong_sums.bats 0.6.0.bats 0.7.0.bats \
-	0.8.0.bats 0.9.0.bats)
+RELEASED = $(MAIN_RELEASED) $(if $(SANITIZE),,tests/system/released/abi.sh) \
+	$(patsubst %,tests/system/released/%.bats,interface setup kept wrong_sums newer \
+	0.6.0 0.7.0 0.8.0 0.9.0 0.10.0 groups features ship-upgrade ship-many)
 
-# These run the released programs, which they build from this repository's history.
-MIXED = $(patsubst %,tests/system/released/%.bats,upgrade encrypt programs workers witness \
-	authors rights version-5-mixed version-6-mixed keep margin causes ship-many restore downgrade) \
-	tests/system/released/0.4.0-mixed.sh tests/system/released/0.5.0-mixed.sh \
-	tests/system/released/0.6.0-mixed.sh tests/system/released/0.7.0-mixed.sh \
-	tests/system/released/0.7.0-late.sh tests/system/released/0.7.0-kept.sh \
-	tests/system/released/0.8.0-mixed.sh tests/system/released/0.9.0-mixed.sh \
-	tests/system/released/ship-upgrade.bats
+# This runs the last release's programs, which it builds from this repository's history.
+MIXED = tests/system/released/mixed.bats
 
 check-released check-mixed:
-	@sh tests/tools/deps.sh build test full released
+	@sh tests/tools/deps.sh build test full
 	@$(MAKE) --no-print-directory $@-now
 
 check-released-now: TESTS = $(MIXED) $(RELEASED)
 check-mixed-now: TESTS = $(MIXED)
-check-released-now check-mixed-now: all $B/tests/programs/library/kept
+check-released-now check-mixed-now: all
 	@$(RUN_TESTS) --jobs $(JOBS) $(TESTS)
 
 .PHONY: check-released check-released-now check-mixed check-mixed-now
