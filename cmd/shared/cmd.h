@@ -45,9 +45,6 @@ struct cmd_spec {
 	int failure;
 	/* What follows the first argument is a command with its own options. */
 	bool runs_command;
-	/* It was released as a script. So --complete prints only the names of
-	 * options, and --key is checked only when the cluster is needed. */
-	bool was_script;
 };
 
 /* The largest id, index, or sequence number. */

@@ -17,7 +17,6 @@
 #include "shared/cmd.h"
 #include "shared/guess.h"
 #include "shared/hints.h"
-#include "shared/released.h"
 
 #define LEN(array)  (sizeof(array) / sizeof(array)[0])
 #define OPTIONS_MAX 80
@@ -54,49 +53,6 @@ fits(const char *word, const struct option *option)
 
 	return strncmp(word, "--", 2) == 0 && len > 2 &&
 	       strncmp(word + 2, option->name, len - 2) == 0;
-}
-
-/* The option that `word` stands for; NULL: none, or it is ambiguous. Of several
- * that fit, only those of the oldest release count. */
-static const struct option *
-find_long(const struct cmd *c, const struct option_set *o, const char *word)
-{
-	const struct option *option, *found = NULL;
-	size_t rank, oldest = SIZE_MAX;
-
-	for (option = o->longs; option->name != NULL; option++) {
-		if (!fits(word, option))
-			continue;
-		if (strlen(option->name) == strcspn(word + 2, "="))
-			return option;
-		rank = released_rank(c->spec->name, option->name);
-		if (rank < oldest)
-			found = option;
-		else if (rank == oldest && found != NULL &&
-			 found->val != option->val)
-			found = NULL;
-		oldest = rank < oldest ? rank : oldest;
-	}
-	return found;
-}
-
-/* getopt_long(), but with find_long() for what that takes to be ambiguous. */
-static int
-next_option(const struct cmd *c, const struct option_set *o, int argc,
-	    char **argv)
-{
-	int code = getopt_long(argc, argv, o->letters, o->longs, NULL);
-	struct option only[2] = {{.name = NULL}};
-	const struct option *meant;
-
-	if (code != '?' || optopt != 0)
-		return code;
-	meant = find_long(c, o, argv[optind - 1]);
-	if (meant == NULL)
-		return code;
-	only[0] = *meant;
-	optind--;
-	return getopt_long(argc, argv, o->letters, only, NULL);
 }
 
 /* ---- --help ---- */
@@ -277,8 +233,7 @@ offer(const struct word *w, const char *candidate, const char *about)
 }
 
 static void
-offer_options(const struct cmd *c, const struct word *w,
-	      const struct option_set *o)
+offer_options(const struct word *w, const struct option_set *o)
 {
 	const struct cmd_option *row;
 	char text[64];
@@ -291,9 +246,7 @@ offer_options(const struct cmd *c, const struct word *w,
 					 : "");
 		else
 			snprintf(text, sizeof text, "-%c", row->code);
-		if (row->code != 0 && c->spec->was_script)
-			puts(text);
-		else if (row->code != 0)
+		if (row->code != 0)
 			offer(w, text, find_row(o, row->code)->text);
 	}
 }
@@ -494,7 +447,8 @@ complete(struct cmd *c, const struct option_set *o, int argc, char **argv)
 	int option;
 
 	opterr = 0;
-	while ((option = next_option(c, o, argc, argv)) != -1) {
+	while ((option = getopt_long(argc, argv, o->letters, o->longs, NULL)) !=
+	       -1) {
 		if (optarg == NULL || option == '?' || option == ':')
 			continue;
 		row = find_row(o, option);
@@ -516,7 +470,7 @@ complete(struct cmd *c, const struct option_set *o, int argc, char **argv)
 	    strcmp(w.text, "-") != 0)
 		offer_arguments(c, &w, argc - optind, argv + optind);
 	else
-		offer_options(c, &w, o);
+		offer_options(&w, o);
 }
 
 /* ---- collecting options ---- */
@@ -653,11 +607,13 @@ static void
 refuse_value(const struct cmd *c, const struct option_set *o, const char *word,
 	     const char *complaint)
 {
-	const struct option *meant = find_long(c, o, word);
+	const struct option *option;
 
-	if (meant != NULL && meant->val == optopt)
-		cmd_usage(c, "option --%s %s%s", meant->name, complaint,
-			  data_hint(c));
+	for (option = o->longs; option->name != NULL; option++) {
+		if (option->val == optopt && fits(word, option))
+			cmd_usage(c, "option --%s %s%s", option->name,
+				  complaint, data_hint(c));
+	}
 }
 
 _Noreturn static void
@@ -769,8 +725,7 @@ handle_common(struct cmd *c, const struct option_set *o, int option)
 		return false;
 	if (commons[i].at != 0) {
 		store(c, i, optarg);
-		if (option == OPTION_KEY && strchr(o->letters, 'k') != NULL &&
-		    !c->spec->was_script)
+		if (option == OPTION_KEY && strchr(o->letters, 'k') != NULL)
 			cmd_check_key_file(c);
 	} else if (option == 't') {
 		c->client.timeout_ms = cmd_duration_ms(c, "--timeout", optarg);
@@ -804,7 +759,7 @@ cmd_option(struct cmd *c, int argc, char **argv)
 	}
 	opterr = 0;
 	for (;;) {
-		option = next_option(c, &o, argc, argv);
+		option = getopt_long(argc, argv, o.letters, o.longs, NULL);
 		/* With an optional value, -hv would not be two options. */
 		if (option == '?' && optopt == 'h' &&
 		    strcmp(argv[optind - 1], "--help=all") == 0) {

@@ -35,6 +35,9 @@ printed() { # COUNT: lines of the file indexes
 	[ "$(raft-append --vers)" = "$(raft-append --version)" ]
 	run -2 raft-append --ver
 	[ "${lines[0]%% (*}" = 'raft-append: option --ver is ambiguous: --verbose, --version' ]
+	# The age of an option does not decide.
+	run -2 raft-append --i=k=0 x
+	[[ ${lines[0]} == 'raft-append: option --i is ambiguous: --if, --in'* ]]
 }
 
 @test "raft-append: options that contradict each other exit 2" {

@@ -93,8 +93,6 @@ jobs_as_json() {
 	done
 	run -125 raft-each -J --latest cat
 	[[ $output == *'-J needs '* ]]
-	run -125 raft-each -g g --f x # This abbreviates --failed.
-	[[ $output == *"INDEX: 'x' is not a number"* ]]
 }
 
 @test "raft-each --batch: megabytes of jobs come in one reply, at any member" {

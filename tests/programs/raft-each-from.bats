@@ -172,13 +172,6 @@ append_later() { # DATA
 	done
 }
 
-@test "raft-each --from: --f and --fo keep their meaning" {
-	run -125 raft-each --f=x
-	[[ $output == *'--failed takes no value'* ]]
-	run -125 raft-each --fo
-	[[ $output == *'--format needs a value'* ]]
-}
-
 @test "raft-each --from: a client with some keys can use it" {
 	local index kept tls
 	cd "$BATS_TEST_TMPDIR"

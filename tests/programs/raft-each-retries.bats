@@ -431,5 +431,4 @@ start_busy_worker() {
 	for word in '' 0 256 '3,' x; do
 		run -125 raft-each -g g --drain --no-retry-on="$word" -- true
 	done
-	raft-each --table --drain --n -- true # As released: --null.
 }
