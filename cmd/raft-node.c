@@ -184,13 +184,9 @@ static void
 add_options(struct config *c)
 {
 	struct cmd_option row;
-	struct rk_error ignored;
 	struct rk_setting s;
 	size_t i;
 
-	/* It is listed only after it was set. */
-	(void)!rk_settings_set(c->settings, "compression", "yes", "default",
-			       &ignored);
 	for (i = 0; i < LEN(own); i++) {
 		row = own[i].row;
 		row.code = code_of(i);

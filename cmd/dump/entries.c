@@ -377,7 +377,6 @@ report_missing(const struct dump *d, const char *source, struct rk_error *err)
 				      .level = d->what.level}};
 	bool is_erased;
 
-	/* An older member refuses this read; then nothing was erased. */
 	probe.cmd.quiet = true;
 	is_erased = d->what.from == (int64_t)d->what.to &&
 		    entries_read(&probe, source, err) == RK_OK &&

@@ -65,7 +65,7 @@ print_meta(const struct cmd *c, const struct rk_reader_info *info,
 	meta_number(&t, "last", info->last, true);
 	meta_number(&t, "last_term", m->last_term, m->last_term != 0);
 	meta_number(&t, "committed", info->committed, true);
-	/* The two forms were released with these fields in different orders. */
+	/* The two forms have these fields in different orders. */
 	if (!c->json)
 		meta_snapshot(&t, &m->snapshot);
 	meta_number(&t, "torn_bytes", info->torn_bytes, info->torn_bytes != 0);

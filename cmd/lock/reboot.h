@@ -23,8 +23,8 @@ struct reboot {
 RK_CHECKED enum rk_code reboot_identify(struct reboot *r, struct rk_error *err);
 
 /* The lease to request for about `ms`. It is odd, which marks the entries of
- * programs that call reboot_enter(). The value cannot: older programs would not
- * release it. */
+ * programs that call reboot_enter(). The value has no such mark, as it must
+ * equal that of a stored lock. */
 uint64_t reboot_lease_ms(uint64_t ms);
 
 /* Keep the other programs of this host away from this cluster's lock `name`,

@@ -305,7 +305,7 @@ on_summary(void *user, const struct rk_work_row *row)
 }
 
 /* The time by a member's clock, which also dates the records. It is this host's
- * time if the member is too old, or refuses a client with some keys. */
+ * time if the member refuses a client with some keys. */
 static uint64_t
 cluster_now_ms(struct rk_client *client)
 {
@@ -406,7 +406,7 @@ on_row(void *user, const struct rk_work_row *row)
 	return false;
 }
 
-/* Get the member's findings. If it is too old, leaves the job out, or refuses a
+/* Get the member's findings. If it leaves the job out, or refuses a
  * client with some keys, apply its rules here. */
 static struct judgement
 judge(struct rk_client *client, const struct job *job)

@@ -321,8 +321,7 @@ print_groups(const struct cmd *c, struct rk_client *client,
 			 "%s",
 			 inexact, groups->count,
 			 w->summary.member == 0
-				 ? "the members are too old to count, or too "
-				   "busy"
+				 ? "the member is too busy or too old to count"
 				 : "their -k or position is not known");
 	return RK_OK;
 }
@@ -344,7 +343,7 @@ work_show_groups(const struct cmd *c, struct rk_client *client,
 	if (rc)
 		return cmd_fail(c, &err);
 	rc = work_get(&w, client, level, &err);
-	/* Older members have groups, but do not count their entries. */
+	/* A busy member refuses to count; the positions still give a bound. */
 	if (!rc || rc == RK_REJECTED)
 		rc = print_groups(c, client, &groups, &w, fields, &err);
 	cmd_groups_free(&groups);

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "net/status/census.h"
 #include "net/tls/cert_dir.h"
+#include "net/wire/codec_members.h"
 
 /* A member that the leader has not heard from for this long is not in touch
  * with it. */
@@ -99,23 +100,13 @@ offer_to_endpoints(struct sending *s)
 	}
 }
 
-static bool
-has_names(const struct lists *l)
-{
-	struct revocations r = {.count = 0};
-	const bool has = revocations_read(&r, &l->of[LIST_REVOKED]) &&
-			 revocations_have_names(&r);
-
-	revocations_close(&r);
-	return has;
-}
-
 /* A member has answered with the lists that it uses. Note if they lack
  * something, and add to the directory what they have in addition. */
 static enum rk_code
 compare_reply(const struct sending *s, struct delivery *d, struct slice body,
 	      struct rk_error *err)
 {
+	const struct rk_member_status *const m = &s->status->members[d - s->to];
 	struct lists theirs = {0};
 	const char *fault = NULL;
 	struct rk_error ignored;
@@ -125,10 +116,8 @@ compare_reply(const struct sending *s, struct delivery *d, struct slice body,
 		fault = "its reply is not a member's";
 	else if (!lists_cover(&theirs, &s->lists))
 		fault = "it has not accepted the lists";
-	else if ((s->flags & RK_CERT_REVOKING) != 0 && !theirs.by_name &&
-		 has_names(&s->lists))
-		fault = "it has an older version, and refuses only the "
-			"certificates in issued/";
+	else if (m->reachable && m->knows < VERSION_LEAST)
+		fault = m->error; /* It does not enforce revoked names. */
 	d->effect = fault != NULL ? RK_CERT_UNCONFIRMED : RK_CERT_STORED;
 	d->is_open = false;
 	if (fault != NULL)
@@ -274,11 +263,7 @@ judge_running(const struct sending *s, struct delivery *d,
 	} else {
 		d->is_open = d->call.call != NULL || (tells && may_spread(s)) ||
 			     s->had_calls;
-		if (!tells && d->call.call == NULL && may_spread(s))
-			error_set(&d->why, RK_UNREACHABLE,
-				  "it has an older version, and is not "
-				  "reachable from here");
-		else if (find_refusal(s) != NULL)
+		if (find_refusal(s) != NULL)
 			d->why = *find_refusal(s);
 	}
 }
@@ -428,7 +413,7 @@ send_to_all(struct sending *s, struct rk_error *err)
 static enum rk_code
 report(const struct sending *s, struct rk_error *err)
 {
-	size_t due = 0, done = 0, old = 0, answered = 0, i;
+	size_t due = 0, done = 0, answered = 0, i;
 
 	for (i = 0; i < s->status->count; i++) {
 		const rk_id id = s->status->members[i].id;
@@ -437,22 +422,20 @@ report(const struct sending *s, struct rk_error *err)
 
 		if (!is_due(s, i))
 			continue;
-		if (d->status == 404)
-			why = "it has an older version, and needs the files "
-			      "and SIGHUP";
 		if (d->effect == RK_CERT_STORED)
 			why = NULL;
 		due++;
 		done += why == NULL;
-		old += d->status == 404;
-		answered += d->status != 0 || d->effect == RK_CERT_STORED ||
+		/* With 404, the member has no certificates. */
+		answered += (d->status != 0 && d->status != 404) ||
+			    d->effect == RK_CERT_STORED ||
 			    d->effect == RK_CERT_IN_MEMORY;
 		if (s->on_fault != NULL)
 			s->on_fault(s->user, id, why);
 		if (s->on_effect != NULL)
 			s->on_effect(s->user, id, d->effect, why);
 	}
-	if (answered == old)
+	if (answered == 0)
 		return error_set(err, RK_UNREACHABLE,
 				 "no member can receive the lists");
 	if (done == due)

@@ -1,4 +1,4 @@
-/* side_call.c - single requests about the authority's lists. */
+/* side_call.c - single requests that leave the client's last reply alone. */
 
 #include "client/side_call.h"
 

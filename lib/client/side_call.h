@@ -1,5 +1,4 @@
-/* side_call.h - single requests about the authority's lists, which leave the
- * client's last reply alone. */
+/* side_call.h - single requests that leave the client's last reply alone. */
 
 #ifndef CLIENT_SIDE_CALL_H
 #define CLIENT_SIDE_CALL_H

@@ -16,8 +16,8 @@
 
 #define LATER_PREFIX "@later/"
 
-/* Released members accept and track any session, and would drop repeats that
- * the others apply. So this must be unlike any name that a client has chosen.
+/* Stored logs may have any session that a client has chosen, so this name is
+ * unlike a client's.
  */
 #define LATER_SESSION "._raftkit-later_."
 

@@ -43,8 +43,7 @@ struct rk_recent {
 };
 
 /* Query the leader, or, with `any`, the first member that replies. The caller
- * releases `*recent` with rk_recent_free(). RK_ABSENT: the member's version is
- * too old. */
+ * releases `*recent` with rk_recent_free(). */
 RK_CALL rk_client_recent(struct rk_client *c, bool any,
 			 struct rk_recent **recent, struct rk_error *err);
 RK_API void rk_recent_free(struct rk_recent *recent); /* Accepts NULL. */

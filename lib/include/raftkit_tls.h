@@ -185,8 +185,7 @@ enum rk_cert_effect {
 	RK_CERT_UNCONFIRMED /* It may still admit whoever was revoked. */
 };
 
-/* An older version, which cannot enforce the revocation of a name, counts as
- * unconfirmed. Only with this flag are members reported as down. */
+/* Only with this flag are members reported as down. */
 #define RK_CERT_REVOKING 1U
 /* Look for members until the timeout, even if all endpoints refuse. */
 #define RK_CERT_WAIT 2U

@@ -7,9 +7,9 @@
  * All entries before the first number are done. A range `FROM:TO@WORKER` is
  * claimed; entries from `next` on are not. WORKER is the index of the entry by
  * which a worker holds its own key. With 0, the range waits for a worker, and
- * its jobs may have run; with 1, none of them has. Released workers take that
- * for a worker that is lost. The last entry of a range is a job of the group,
- * unless it was erased or the group has changed its keys. */
+ * its jobs may have run; with 1, none of them has. The last entry of a range is
+ * a job of the group, unless it was erased or the group has changed its keys.
+ */
 
 #ifndef RECORDS_POSITION_H
 #define RECORDS_POSITION_H

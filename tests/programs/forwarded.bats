@@ -133,7 +133,7 @@ ask_as() { # DIR CURL-OPTION...
 			-H "Raft-Scope: $scope" -d x "$leader/v1/log")" -eq 403 ]
 	done
 	grep -q 'a client of member 1 has the scope none, and this needs' answer
-	# A member of a released version says nothing of its clients.
+	# This request names no client.
 	[ "$(ask_as member-1 -H 'Raft-Forwarded: 1' -d x "$leader/v1/log")" -eq 200 ]
 }
 

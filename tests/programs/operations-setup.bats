@@ -308,7 +308,7 @@ load ../system/operations/on_hosts
 		allow_setup host1 host2 host3
 		on host1 'raft-setup -q new && raft-setup invite >/mnt/invitation'
 		on host2 'raft-setup join - </mnt/invitation >/srv/said 2>&1 && ! grep keep /srv/said /etc/raftkit/2.conf'
-		# Members of 0.6.0 have no such field.
+		# A witness has no such field.
 		cat >mnt/raft-status <<-'script'
 			#!/bin/bash
 			set -o pipefail

@@ -62,20 +62,11 @@ is_fault() { # COUNT TEXT
 	is_fault 2 'cannot sign'
 }
 
-@test "playbook: a certificate that ends soon fails a run only if raft-status lacks --fields" {
+@test "playbook: a certificate that ends soon fails no run" {
 	skewed -358 raft-cert client --for=365d tls laptop
 	serve 1 tls "$one" --new-cluster
 	wait_for warns 'certificate of laptop expires'
 	verify 1
-
-	mkdir older
-	cat >older/raft-status <<-end
-		#!/bin/sh
-		case \$* in *--fields*) exit 2 ;; esac
-		exec "$(command -v raft-status)" "\$@"
-	end
-	chmod +x older/raft-status
-	PATH=$PWD/older:$PATH is_fault 1 'certificate of laptop expires'
 }
 
 @test "playbook: the time for a probe line begins when the shipper has tried all its logs" {

@@ -372,12 +372,12 @@ pause_group(struct group_change *c, struct rk_error *err)
 	if ((rc && rc != RK_ABSENT) ||
 	    group_state_workers(c->of.client, g, &c->workers, err))
 		return err->code;
-	if (c->workers.released == 0)
+	if (c->workers.teamless == 0)
 		return RK_OK;
 	error_set(err, RK_FAILED,
-		  "the group %s is paused, but %zu of its %zu workers have an "
-		  "older version, and go on",
-		  g->name, c->workers.released, c->workers.count);
+		  "the group %s is paused, but %zu of its %zu workers run "
+		  "raftkit 0.2.0 or older, and go on",
+		  g->name, c->workers.teamless, c->workers.count);
 	return error_hint(err, "stop or upgrade them");
 }
 

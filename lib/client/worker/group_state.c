@@ -143,7 +143,7 @@ note_worker(void *user, const struct rk_entry *entry)
 	if (range != NULL)
 		row->busy_with = range->from;
 	if (h.team.len == 0)
-		w->released++;
+		w->teamless++;
 	else
 		snprintf(row->team, sizeof row->team, "%.*s", (int)h.team.len,
 			 (const char *)h.team.data);

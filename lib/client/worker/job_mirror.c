@@ -71,7 +71,6 @@ line_of(const struct rk_entry *entry)
 		       : (struct line){.index = 0};
 }
 
-/* An older member has sent the data, and a newer one their digest. */
 bool
 job_mirror_has_data(const struct mirror_row *key, const struct rk_entry *entry)
 {
@@ -79,8 +78,7 @@ job_mirror_has_data(const struct mirror_row *key, const struct rk_entry *entry)
 	char text[LINE_DIGEST_BYTES];
 	const struct line brief = {.data = line_digest_text(&line, text)};
 
-	return key->digest == line_digest(&line) ||
-	       key->digest == line_digest(&brief);
+	return key->digest == line_digest(&brief);
 }
 
 /* ---- following the keys ---- */

@@ -71,7 +71,7 @@ struct job_record {
 	char team[JOB_TEAM_BYTES];
 	bool is_spared; /* A failing host has not used up its last try. */
 	/* A worker that notes its successes has seen a run of the job fail, end
-	 * early, or not start. Older workers drop this when they write. */
+	 * early, or not start. */
 	bool has_setback;
 	/* Of a running job: the run began this long before `written_ms`; and
 	 * its worker has held the job since the previous try. */

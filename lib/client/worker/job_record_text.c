@@ -9,9 +9,9 @@
  *   mail/out
  *   curl: (7) Failed to connect
  *
- * The first line of a job that waits ends with ` wait=2000 team=ID`, which
- * released workers ignore. That of a running job may have ` ran=5000` or
- * ` held` there. The last words may be ` setback` and ` spared`. */
+ * The first line of a job that waits ends with ` wait=2000 team=ID`. That of a
+ * running job may have ` ran=5000` or ` held` there. The last words may be `
+ * setback` and ` spared`. */
 
 #include "client/worker/job_record.h"
 

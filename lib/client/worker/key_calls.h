@@ -54,8 +54,7 @@ RK_CHECKED enum rk_code key_calls_write_all(struct rk_client *client,
 					    struct rk_error *err);
 
 /* Like key_calls_write_all(), to delete each key of which a line `KEY=INDEX` of
- * `conditions` names an entry. An older leader refuses this, and needs
- * key_calls_delete() for each key. */
+ * `conditions` names an entry. */
 RK_CHECKED enum rk_code key_calls_delete_all(struct rk_client *client,
 					     const char *conditions,
 					     struct rk_error *err);

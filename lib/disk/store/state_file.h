@@ -9,7 +9,7 @@
  * to SKIPS mark as skipped. SUM is the checksum of its replies (feed/kept.h).
  * BYTES and the lower 32 bits of CRC32C describe the rest of the file. The
  * upper 32 bits are the checksum of the header, computed with those bits zero.
- * Older versions write zero there, and ignore them. */
+ * Files of early releases have zero there. */
 
 #ifndef DISK_STORE_STATE_FILE_H
 #define DISK_STORE_STATE_FILE_H

@@ -1,6 +1,6 @@
 /* twin.h - a small JSON file that startup depends on, and its backup copy.
  *
- * DIR/NAME has no checksum, because released versions read it. DIR/NAME.copy
+ * DIR/NAME is plain JSON, without a checksum. DIR/NAME.copy
  * has a checksum followed by the same text, and is written first. */
 
 #ifndef DISK_STORE_TWIN_H

@@ -8,8 +8,7 @@
  *
  * A call grants nothing: the worker claims its jobs as usual (claims_api.h). A
  * poll is only delayed, and skips only entries that are claimed or are no jobs.
- * Whenever anything is unusual, the poll goes on like any other. So it does at
- * an older member, which ignores the parameters.
+ * Whenever anything is unusual, the poll goes on like any other.
  *
  * The polls wait at any member, and not only at the leader, as a follower has
  * too few connections to the leader to forward those of all its workers. */

@@ -241,7 +241,6 @@ put_line(const struct log_reader *reader, const uint8_t *text,
 	if (is_row && line->was != 0)
 		line_put_original(text, line, out);
 	else if (line->key.len != 0 && !reader->keys)
-		/* Older programs do not know keys, and would stop there. */
 		line_put_without_key(text, line, out);
 	else
 		bytes_append(out, text, line->len);

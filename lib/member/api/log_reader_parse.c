@@ -10,7 +10,7 @@
 #include "member/node/reply.h"
 #include "records/date.h"
 
-/* Older programs do not know erased entries, so these must be asked for. */
+/* The types of `all`. Erased entries and deletions must be asked for. */
 #define ALL_TYPES                                                              \
 	(1U << RK_ENTRY_DATA | 1U << RK_ENTRY_NOOP |                           \
 	 1U << RK_ENTRY_CONFIGURATION)
@@ -45,8 +45,8 @@ query_time(struct node *n, struct inbound_request *r, const char *name,
 	return false;
 }
 
-/* Older programs do not know authors, and would stop at the first one. All of
- * them send Raft-Wait-Ms with each read. */
+/* A reader that sends Raft-Wait-Ms, as the library does, must ask for authors.
+ * Any other gets them. */
 static bool
 wants_authors(const struct inbound_request *r)
 {
@@ -204,9 +204,9 @@ parse_by(struct node *n, struct inbound_request *r, struct log_reader *reader)
 	return true;
 }
 
-/* Older programs must not get kept entries: raft-dump unpacks the copies
- * itself, and workers would take the jobs in a gap for done. All of them send
- * Raft-Wait-Ms with each read. With `all`, the copies are shown as they are. */
+/* A reader that sends Raft-Wait-Ms, as the library does, must ask for kept
+ * entries. Workers do not ask, as they would take the jobs in a gap for done.
+ * With `all`, the copies are shown as they are. */
 static bool
 parse_kept(struct log_reader *reader, struct inbound_request *r)
 {

@@ -9,7 +9,6 @@
 #include "member/api/proxy.h"
 #include "member/cluster/members.h"
 #include "member/cluster/standing.h"
-#include "member/cluster/versions.h"
 #include "member/node/reply.h"
 
 /* The most calls at a time. Each needs one of the descriptors that are kept
@@ -22,16 +21,6 @@
 /* A witness gives up on a data member that does not lead and is silent for this
  * long. A followed log has a keepalive every 15 s. */
 #define SILENT_MS 20000
-
-/* Members that know this version limit a request to the keys in Raft-Keys. */
-#define VERSION_RIGHTS VERSION_AUTHORS
-
-/* What the head of a reply says of its sender; 0: nothing. */
-struct sender {
-	rk_id id;
-	rk_id leader;
-	rk_term term;
-};
 
 /* A read that is passed on. It is freed when it has neither a call nor a
  * stream. */
@@ -47,11 +36,10 @@ struct relay {
 	struct bytes waiting; /* What the client has not taken yet. */
 	bool is_paused;
 	bool is_cut;
-	struct sender sender;
+	rk_id sender; /* From the head of the reply; 0: it names none. */
 	/* The rest is for a witness. */
 	rk_id to;     /* The data member that it asks; 0: not a witness. */
 	rk_id leader; /* The data member that led then, or 0. */
-	rk_term term; /* Not 0: `to` must answer as this term's leader. */
 	size_t tries;
 	uint64_t heard_ms; /* When the call began, or last had data. */
 	bool can_resume; /* The client follows the log, and would ask again. */
@@ -153,26 +141,7 @@ is_own_header(struct slice line)
 static bool
 is_acceptable(const struct relay *y)
 {
-	const struct sender *s = &y->sender;
-
-	if (y->to == 0)
-		return true;
-	return s->id == y->to &&
-	       (y->term == 0 || (s->leader == y->to && s->term == y->term));
-}
-
-static void
-note_sender(struct sender *s, struct slice line)
-{
-	static const char id[] = "Raft-Node: ", leader[] = "Raft-Leader: ",
-			  term[] = "Raft-Term: ";
-
-	if (begins(line, id))
-		s->id = number_after(line, id);
-	else if (begins(line, leader))
-		s->leader = number_after(line, leader);
-	else if (begins(line, term))
-		s->term = number_after(line, term);
+	return y->to == 0 || y->sender == y->to;
 }
 
 static bool
@@ -206,6 +175,7 @@ on_header(void *user, struct slice line)
 {
 	static const char version[] = "HTTP/1.1 ";
 	static const char length[] = "Content-Length: ";
+	static const char node[] = "Raft-Node: ";
 	struct relay *y = user;
 
 	if (y->request == NULL)
@@ -213,7 +183,7 @@ on_header(void *user, struct slice line)
 	if (begins(line, version)) {
 		y->status = number_after(line, version);
 		y->length = y->headers.len = 0;
-		y->sender = (struct sender){.id = 0};
+		y->sender = 0;
 	} else if (begins(line, length)) {
 		y->length = number_after(line, length);
 	} else if (begins(line, "\r\n")) {
@@ -221,7 +191,8 @@ on_header(void *user, struct slice line)
 		    is_acceptable(y))
 			begin_stream(y);
 	} else if (!is_own_header(line)) {
-		note_sender(&y->sender, line);
+		if (begins(line, node))
+			y->sender = number_after(line, node);
 		bytes_append(&y->headers, line.data, line.len);
 	}
 }
@@ -261,7 +232,8 @@ data_leader(const struct node *n)
 }
 
 /* The leader; or else a data member, another one each second. Never `other`.
- * 0: there is none. */
+ * 0: there is none. A member that the cluster refuses for its version is left
+ * out, as it might ignore that the client is limited to some keys. */
 static rk_id
 choose_data_member(const struct node *n, rk_id other)
 {
@@ -271,11 +243,12 @@ choose_data_member(const struct node *n, rk_id other)
 	if (data_leader(n) != other && members_url(n, data_leader(n)) != NULL)
 		return data_leader(n);
 	for (i = 0; i < a->count; i++) {
-		rk_id id = a->members[(i + n->now_ms / 1000) % a->count].id;
+		const struct member_address *const m =
+			&a->members[(i + n->now_ms / 1000) % a->count];
 
-		if (id != other && !node_is_witness(n, id) &&
-		    members_url(n, id) != NULL)
-			return id;
+		if (m->id != other && m->knows >= VERSION_LEAST &&
+		    !node_is_witness(n, m->id) && members_url(n, m->id) != NULL)
+			return m->id;
 	}
 	return 0;
 }
@@ -465,18 +438,6 @@ relay_handle(struct node *n, struct inbound_request *r, const char *url)
 
 /* ---- at a witness ---- */
 
-/* Whether a data member might ignore that the client is limited to some keys.
- * Then only the leader is asked, as it has reported its version. It cannot have
- * been downgraded since, if it still leads in that term. */
-static bool
-needs_leader(const struct node *n, const struct inbound_request *r)
-{
-	struct who client;
-
-	inbound_client(r, &client);
-	return client.keys[0] != '\0' && n->addresses.version < VERSION_RIGHTS;
-}
-
 /* Start the first or the next call. False: there is no member to ask. */
 static bool
 ask_data_member(struct relay *y)
@@ -487,12 +448,6 @@ ask_data_member(struct relay *y)
 	if (to == 0 || y->tries++ >= n->addresses.count ||
 	    n->ending.is_stopping || n->ending.is_closing)
 		return false;
-	if (needs_leader(n, y->request)) {
-		if (to != data_leader(n) ||
-		    versions_reported(n, to) < VERSION_RIGHTS)
-			return false;
-		y->term = core_term(n->core);
-	}
 	y->to = to;
 	y->leader = data_leader(n);
 	y->heard_ms = n->now_ms;
@@ -519,10 +474,7 @@ relay_to_data_member(struct node *n, struct inbound_request *r)
 				inbound_header(r, "Raft-Wait-Ms") != NULL;
 		if (ask_data_member(y))
 			return;
-		refer(n, r,
-		      needs_leader(n, r) ? "no leader is known that can limit "
-					   "a client to its keys"
-					 : "no data member is available");
+		refer(n, r, "no data member is available");
 		relay_free(y);
 	}
 }

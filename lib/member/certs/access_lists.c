@@ -115,7 +115,7 @@ uses_own_lists(const struct node_settings *s)
 }
 
 /* The directory of certificates is preferred: its lists also hold for a
- * restored cluster, an older version, and the programs that use it. */
+ * restored cluster, and for the programs that use it. */
 static enum rk_code
 store(const struct lists_job *j, enum list_kind kind, const struct bytes *text,
       struct rk_error *err)
@@ -466,8 +466,7 @@ on_answer(void *user, struct outbound_call *call,
 	}
 	x->was_refused = problem_is(reply->body, PROBLEM_FORBIDDEN);
 	if (reply->status == 404) {
-		/* It begins an exchange itself when it is upgraded, or gets
-		 * certificates. */
+		/* It begins an exchange itself when it gets certificates. */
 		x->done = x->sent;
 	} else if (reply->status == 500) {
 		x->retry_ms = n->now_ms + REFUSED_MS;

@@ -31,7 +31,7 @@ bool access_lists_are_withheld(const struct node *n);
 
 /* POST /v1/access: offer `revoked` and `tokens` in base64. The member adopts
  * each list that the authority has signed and that extends its own. It returns
- * the lists in use, and `by_name`: whether it enforces revoked names. 500: they
+ * the lists in use, and `by_name`, which is always true. 500: they
  * are in use, but not stored. 404: the cluster has no certificates. */
 void access_lists_handle(struct node *n, struct inbound_request *r);
 /* GET /v1/revoked */

@@ -153,8 +153,7 @@ ask(struct node *n, const char *url, const struct bytes *cert,
 				       .headers = headers,
 				       .head = {body.data, body.len},
 				       .stall_ms = STALL_MS,
-				       /* Older members add the lists. */
-				       .max_reply_bytes = LISTS_BYTES,
+				       .max_reply_bytes = LIMIT_JSON_BYTES,
 				       .user = n,
 				       .done = on_answer});
 	bytes_close(&body);

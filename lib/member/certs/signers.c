@@ -93,7 +93,7 @@ on_answer(void *user, struct outbound_call *call,
 	if (reply->outcome != OUTBOUND_OK || s->node->ending.is_closing) {
 		end_asking(s, true);
 	} else if (reply->status != 200) {
-		/* Once it is upgraded and has the key, it asks us. */
+		/* Once it has the key, it asks us. */
 		end_asking(s, reply->status / 100 != 4);
 	} else {
 		bytes_append(&j.text, reply->body.data, reply->body.len);

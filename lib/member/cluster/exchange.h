@@ -2,7 +2,7 @@
  *
  * Entries and chunks are compressed while the link is narrow, if the member's
  * last answer to such a message has allowed it. A failure ends that permission,
- * as an older version may run there now. */
+ * as the member may have been restarted with another setting. */
 
 #ifndef MEMBER_CLUSTER_EXCHANGE_H
 #define MEMBER_CLUSTER_EXCHANGE_H

@@ -68,7 +68,7 @@ struct target {
 	unsigned unproven;   /* Probes that it has yet to pass in a row. */
 	char why[128];
 	struct peer_contacts said; /* To this member as its leader. */
-	bool has_said;             /* Older versions say nothing. */
+	bool has_said;             /* It has reported its probes. */
 };
 
 struct reach {

@@ -8,8 +8,7 @@
  * has trouble. A heartbeat lists the voters that answer the leader, and only
  * those are probed: a member that is down is no news. The reply has the
  * results. The leader leaves itself out of its list if a voter's probe has
- * failed, which makes the other voters check. With a leader of an older version
- * there are no probes. */
+ * failed, which makes the other voters check. */
 
 #ifndef MEMBER_CLUSTER_REACH_H
 #define MEMBER_CLUSTER_REACH_H

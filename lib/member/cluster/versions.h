@@ -27,7 +27,7 @@ RK_CHECKED enum rk_code versions_need(const struct node *n, uint64_t version,
  * member has reported. */
 void versions_record(const struct node *n, struct addresses *a);
 /* Whether this member would raise the version in order to record authors. By
- * default only a new cluster does: an upgraded one must be able to go back. */
+ * default only a new cluster does. */
 bool versions_want_authors(const struct node *n);
 /* For a leader that records authors: raise the version in `a`, for a new
  * configuration, if all present and future members have reported it. */

@@ -402,9 +402,9 @@ feed_may_forget(struct node *n, rk_index first, bool *may_come,
 		return error_hint(err, "let it save its state: --save and "
 				       "--load, see raft-node(1)");
 	}
-	if (states_need(n, first - 1, may_come, err))
-		return err->code;
 	*may_come = true;
+	if (states_need(n, first - 1, err))
+		return err->code;
 	return error_set(err, RK_REJECTED,
 			 "the leader's machine has only reached entry %" PRIu64,
 			 n->feed->done);

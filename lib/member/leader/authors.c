@@ -7,7 +7,7 @@
 #include "member/cluster/versions.h"
 #include "member/leader/changes.h"
 
-/* How long to wait for a silent member: it may have been downgraded. */
+/* How long to wait for a silent member to report its version. */
 #define SILENT_MS 500
 
 /* The longest time in a term for which entries wait for the version. */

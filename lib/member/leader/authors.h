@@ -1,9 +1,10 @@
 /* authors.h - whether the line of an entry may name its author.
  *
- * Older members refuse lines with an author. So the first entry that has one
- * follows a configuration, itself without an author, that raises the version in
- * use. Usually the leader has written one anyway (versions_allow_authors()).
- * Until that is possible, entries are appended without their authors. */
+ * Lines with an author need the cluster version VERSION_AUTHORS. So the first
+ * entry that has one follows a configuration, itself without an author, that
+ * raises the version in use. Usually the leader has written one anyway
+ * (versions_allow_authors()). Until that is possible, entries are appended
+ * without their authors. */
 
 #ifndef MEMBER_LEADER_AUTHORS_H
 #define MEMBER_LEADER_AUTHORS_H

@@ -5,8 +5,7 @@
  * the leader refuses such requests while the disks are almost full.
  *
  * Each member judges its own disk, and says in its messages whether it has
- * reached its margin (records/disk_margin.h). An older member never says so,
- * and counts as having space. */
+ * reached its margin (records/disk_margin.h). */
 
 #ifndef MEMBER_NODE_MARGIN_H
 #define MEMBER_NODE_MARGIN_H

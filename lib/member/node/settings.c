@@ -166,11 +166,6 @@ static const struct row rows[] = {
 	 "compress entries and snapshots on slow links", AT(compression)},
 };
 
-/* The raft-node of 0.3.0 makes an option of each setting that is listed, and
- * has no room for more than these. Later rows are listed once one of them is
- * set. */
-#define FIRST_ROWS 37
-
 /* A value and where it came from. */
 struct value {
 	char text[512];
@@ -182,7 +177,6 @@ struct settings {
 	struct value values[LEN(rows) + LIMIT_KEEP_RULES];
 	struct keep_rules rules;
 	struct unused_values unused;
-	bool lists_all; /* See FIRST_ROWS. */
 	char path[PATH_MAX];
 };
 
@@ -491,7 +485,6 @@ rk_settings_set(struct rk_settings *handle, const char *name, const char *text,
 				 name, text, rows[i].min, rows[i].max,
 				 rows[i].kind == KIND_DURATION ? " ms" : "");
 	replace(s, i, name, text, origin);
-	s->lists_all |= i >= FIRST_ROWS;
 	return RK_OK;
 }
 
@@ -501,17 +494,13 @@ rk_settings_get(const struct rk_settings *handle, size_t i,
 {
 	const struct settings *s = settings_of(handle);
 
-	if (i >= LEN(s->values))
-		return false;
-	if (i >= FIRST_ROWS && !s->lists_all)
-		i += LEN(rows) - FIRST_ROWS;
-	return describe(s, i, setting);
+	return i < LEN(s->values) && describe(s, i, setting);
 }
 
 const char *
 rk_settings_word(size_t i)
 {
-	return i < FIRST_ROWS ? value_words[rows[i].kind] : NULL;
+	return i < LEN(rows) ? value_words[rows[i].kind] : NULL;
 }
 
 enum rk_code

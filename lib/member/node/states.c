@@ -28,7 +28,6 @@ states_heard(struct node *n, const struct peer_message *m)
 	if (kept < LIMIT_MEMBERS)
 		s->items[s->count++] =
 			(struct saved_state){.id = m->message.from,
-					     .is_told = m->tells_saved,
 					     .is_heard = true,
 					     .upto = m->saved};
 }
@@ -40,9 +39,9 @@ find(const struct node *n, rk_id id)
 	size_t i;
 
 	if (id == n->self.id)
-		return (struct saved_state){id, true, true, n->self.saved};
+		return (struct saved_state){id, true, n->self.saved};
 	if (node_is_witness(n, id))
-		return (struct saved_state){id, true, true, LIMIT_NUMBER};
+		return (struct saved_state){id, true, LIMIT_NUMBER};
 	for (i = 0; i < s->count && s->term == core_term(n->core); i++) {
 		if (s->items[i].id == id)
 			return s->items[i];
@@ -71,16 +70,14 @@ states_exist(const struct node *n)
 	size_t i;
 
 	for (i = 0; i < s->count && s->term == core_term(n->core); i++) {
-		if (s->items[i].is_told && s->items[i].upto < LIMIT_NUMBER)
+		if (s->items[i].upto < LIMIT_NUMBER)
 			return true;
 	}
 	return n->self.saved < LIMIT_NUMBER;
 }
 
-/* The index up to which a majority of the voters with a machine has saved its
- * state; `later`: can save it, as far as is known. */
-static rk_index
-reached(const struct node *n, bool later)
+rk_index
+states_saved(const struct node *n)
 {
 	struct configuration c = core_configuration(n->core)->configuration;
 	struct quorum_value values[LIMIT_MEMBERS];
@@ -92,11 +89,9 @@ reached(const struct node *n, bool later)
 	configuration_members(&c, &members);
 	for (i = 0; i < members.count; i++) {
 		s = find(n, members.ids[i]);
-		exists |= s.is_told && s.upto < LIMIT_NUMBER &&
+		exists |= s.is_heard && s.upto < LIMIT_NUMBER &&
 			  configuration_is_voter(&c, s.id);
 		values[i] = (struct quorum_value){s.id, s.upto};
-		if (later && (s.is_told || !s.is_heard))
-			values[i].value = LIMIT_NUMBER;
 		if (s.upto == LIMIT_NUMBER) {
 			id_set_remove(&c.voters, s.id);
 			id_set_remove(&c.old, s.id);
@@ -107,48 +102,31 @@ reached(const struct node *n, bool later)
 		       : LIMIT_NUMBER;
 }
 
-rk_index
-states_saved(const struct node *n)
-{
-	return reached(n, false);
-}
-
 enum rk_code
-states_need(struct node *n, rk_index upto, bool *may_come, struct rk_error *err)
+states_need(struct node *n, rk_index upto, struct rk_error *err)
 {
 	const struct id_set *voters =
 		&core_configuration(n->core)->configuration.voters;
+	const rk_index saved = states_saved(n);
 	struct id_set lacking = {0};
 	char names[SPACE_NAMES_BYTES];
-	struct saved_state s;
-	size_t i;
 
-	*may_come = false;
-	if (states_saved(n) >= upto)
+	if (saved >= upto)
 		return RK_OK;
 	n->self.to_forget = upto;
-	*may_come = reached(n, true) >= upto;
-	for (i = 0; i < voters->count; i++) {
-		s = find(n, voters->ids[i]);
-		if (s.upto < upto && (*may_come || !s.is_told))
-			id_set_add(&lacking, s.id);
+	for (size_t i = 0; i < voters->count; i++) {
+		if (find(n, voters->ids[i]).upto < upto)
+			id_set_add(&lacking, voters->ids[i]);
 	}
 	space_name_members(&lacking, names);
-	if (*may_come) {
-		error_set(err, RK_REJECTED,
-			  "%s: the machine's state is not saved up to entry "
-			  "%" PRIu64 " yet",
-			  names, upto);
-		if (states_saved(n) == 0)
-			return error_hint(err, "try again soon");
-		return error_hint(err,
-				  "try again soon; entries before %" PRIu64
-				  " can be forgotten now",
-				  states_saved(n) + 1);
-	}
 	error_set(err, RK_REJECTED,
-		  "%s: an older version, which does not report whether the "
-		  "machine's state is saved",
-		  names);
-	return error_hint(err, "upgrade most members first");
+		  "%s: the machine's state is not saved up to entry %" PRIu64
+		  " yet",
+		  names, upto);
+	if (saved == 0)
+		return error_hint(err, "try again soon");
+	return error_hint(err,
+			  "try again soon; entries before %" PRIu64
+			  " can be forgotten now",
+			  saved + 1);
 }

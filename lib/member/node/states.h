@@ -24,7 +24,6 @@ struct states {
 	struct saved_state {
 		rk_id id;
 		bool is_heard;
-		bool is_told;  /* Older versions do not report it. */
 		rk_index upto; /* LIMIT_NUMBER: it has no machine. */
 	} items[LIMIT_MEMBERS];
 };
@@ -46,9 +45,8 @@ bool states_exist(const struct node *n);
 rk_index states_saved(const struct node *n);
 
 /* Make all members save their states up to the entry `upto`, if a majority has
- * not. RK_REJECTED: it has not yet, and `err` names those that have not;
- * `*may_come`: it will. */
+ * not. RK_REJECTED: it has not yet, and `err` names those that have not. */
 RK_CHECKED enum rk_code states_need(struct node *n, rk_index upto,
-				    bool *may_come, struct rk_error *err);
+				    struct rk_error *err);
 
 #endif /* MEMBER_NODE_STATES_H */

@@ -81,7 +81,7 @@ void witness_forget_leader(struct node *n, const char *leader);
 bool node_serves(const struct node *n);
 
 /* Whether this is a witness that must leave the election to the others. It
- * does not if `ev` tells it to take over: an older leader insists on that. */
+ * does not if `ev` tells it to take over. */
 bool witness_waits(const struct node *n, const struct event *ev);
 
 /* ---- on a witness ---- */

@@ -6,7 +6,7 @@
  * no handling, and no state outlasts a tick.
  *
  * The leader refuses each unusual step. The worker then writes the position
- * itself, as with an older leader, and finds out what is wrong. */
+ * itself, and finds out what is wrong. */
 
 #ifndef MEMBER_QUEUE_DISPATCH_H
 #define MEMBER_QUEUE_DISPATCH_H

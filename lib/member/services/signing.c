@@ -171,7 +171,8 @@ load(struct node *n, const struct key_entry *entry, struct rk_error *err)
 	if (chain_head_decode((struct slice){data.data, data.len},
 			      (struct slice){NULL, 0}, &s->head, &why) ||
 	    s->head.last >= s->index) {
-		/* Older versions let clients write this key. */
+		/* In logs of early releases, a client may have written this
+		 * key. */
 		trace_line(n->trace, TRACE_WARNING,
 			   "entry %" PRIu64 " is not a valid head: the next "
 			   "one covers the whole history",
@@ -261,7 +262,7 @@ is_due(const struct node *n)
 		       n->settings.sign_head_ms;
 }
 
-/* An older leader would erase entries without recording their hashes. */
+/* From VERSION_HEADS on, an erasure records the hashes of its entries. */
 static enum rk_code
 raise_version(struct node *n, struct rk_error *err)
 {

@@ -1,8 +1,8 @@
 /* with_state.h - add the saved state of the machine to a backup.
  *
  * Once entries are forgotten, a machine cannot start from the others alone.
- * Only a client that asks gets the state: members and released programs do not
- * know such snapshots.
+ * Only a client that asks gets the state: members do not install such
+ * snapshots.
  *
  * If this member has no state, the client tries the others. One that answers
  * neither the client nor this member within a second does not count. */

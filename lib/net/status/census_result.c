@@ -290,7 +290,7 @@ compare_members(const void *a, const void *b)
 	return x->id < y->id ? -1 : x->id > y->id;
 }
 
-/* Whether any member knows `id` as a witness: an older version does not. */
+/* Whether any member knows `id` as a witness. */
 static bool
 is_known_as_witness(const struct census *s, rk_id id)
 {

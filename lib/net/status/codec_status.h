@@ -13,7 +13,16 @@ const char *status_short_url(const char *url);
 RK_CHECKED enum rk_code status_read(struct slice text, json_t **root,
 				    struct rk_error *err);
 
-/* Fill `m` with what the member says about itself, except m->json. */
+/* The oldest release that works with this one is 0.RELEASE_LEAST.0. */
+#define RELEASE_LEAST 10
+
+#define STATUS_TOO_OLD_BYTES 80
+
+/* Whether the member runs an older release than that. If so, `why` names it. */
+bool status_is_too_old(const json_t *root, char why[STATUS_TOO_OLD_BYTES]);
+
+/* Fill `m` with what the member says about itself, except m->json. A release
+ * that is too old is its m->error, as its status may hide other problems. */
 RK_CHECKED enum rk_code status_decode(const json_t *root,
 				      struct rk_member_status *m,
 				      struct rk_error *err);

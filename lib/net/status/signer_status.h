@@ -9,7 +9,7 @@
 #include "base/limits.h"
 #include "raftkit.h"
 
-/* Who can issue certificates. Older members do not say. */
+/* Who can issue certificates. Members without certificates do not say. */
 struct signers {
 	rk_id ids[LIMIT_MEMBERS];
 	size_t count;

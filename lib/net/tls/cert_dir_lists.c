@@ -415,7 +415,7 @@ write_revoked(const char *dir, const struct authority *a,
 }
 
 /* Revoke the name, and count its certificates. Their serial numbers are for
- * older versions, and for programs such as curl. */
+ * programs such as curl. */
 static enum rk_code
 add_name(struct issued *all, const char *name, size_t *count,
 	 struct rk_error *err)

@@ -112,7 +112,6 @@ lists_decode(struct slice json, struct lists *l, struct rk_error *err)
 			rc = error_set(err, RK_USAGE, "%s is not base64",
 				       fields[kind]);
 	}
-	l->by_name = json_is_true(json_object_get(root, "by_name"));
 	json_decref(root);
 	return rc;
 }

@@ -6,9 +6,9 @@
  * its facts. So no old list, and none from another copy of the authority,
  * undoes a revocation.
  *
- * In `tokens`, the facts and the signature are comments, which older members
- * skip. A token that has a line `# issued HASH`, but no line of its own, is
- * revoked. The last line is `# signed BASE64`. */
+ * In `tokens`, the facts and the signature are comments. A token that has a
+ * line `# issued HASH`, but no line of its own, is revoked. The last line is `#
+ * signed BASE64`. */
 
 #ifndef NET_TLS_LISTS_H
 #define NET_TLS_LISTS_H
@@ -26,8 +26,6 @@ enum list_kind { LIST_REVOKED, LIST_TOKENS, LIST_KINDS };
 /* A list that does not exist is empty. */
 struct lists {
 	struct bytes of[LIST_KINDS];
-	/* Set by lists_decode(): the sender enforces revocations of names. */
-	bool by_name;
 };
 
 void lists_close(struct lists *l);

@@ -1,9 +1,8 @@
 /* revocations.h - the entries of a revocation list, and whom they revoke.
  *
  * An entry is the serial number of a certificate, or the revocation of a name.
- * The latter has the form of a serial number, too, so that older versions
- * accept it, merge it and pass it on; but they do not enforce it. It consists
- * of a prefix, a hash of the name, and a random mark.
+ * The latter has the form of a serial number, too, so that the list stays a
+ * valid CRL. It consists of a prefix, a hash of the name, and a random mark.
  *
  * A certificate has the marks of all revocations of its name that its signer
  * knew, and any other one revokes it. So no clock decides which came first, and

@@ -19,8 +19,9 @@ struct token {
 };
 
 /* In the line of a token that is limited to some keys, before the patterns.
- * Older versions ignore the rest of a line. So the hash of such a token also
- * covers its NUL, which no request can have: they never accept it. */
+ * The stored hash of such a token also covers its NUL, which no request can
+ * have. So a reader that ignores the rest of the line never accepts the token.
+ */
 #define TOKEN_KEYS " keys="
 void token_hash(const char *token, bool is_limited, uint8_t hash[SECRET_HASH]);
 

@@ -9,7 +9,7 @@
  *
  * The receiver fills in the rest, and handles the message as usual. If it
  * remembers another digest, as after a restart, the heartbeat is sent again in
- * full. Older versions send no digest, and so get no brief heartbeats. */
+ * full. */
 
 #ifndef NET_WIRE_CODEC_BRIEF_H
 #define NET_WIRE_CODEC_BRIEF_H

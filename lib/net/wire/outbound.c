@@ -345,7 +345,6 @@ transfer_explain(struct transfer *t, CURLcode result)
 	else if (result == CURLE_OPERATION_TIMEDOUT)
 		text = OUTBOUND_CONNECT_LATE;
 	else if (result == CURLE_SSL_CONNECT_ERROR)
-		/* Without a reason: released clients compare this text. */
 		text = OUTBOUND_NO_TLS;
 	else if (t->why[0] == '\0')
 		text = curl_easy_strerror(result);

@@ -13,9 +13,6 @@
 
 #define TYPE_PREFIX "/v1/problems/"
 
-/* Older members say it only by this hint, and older clients look for it. */
-#define ASK_ANOTHER "ask another member"
-
 struct problem {
 	int status;
 	enum rk_code code;
@@ -151,7 +148,7 @@ problem_encode_ask_another(struct bytes *out, const char *detail,
 			   const char *leader)
 {
 	encode(out, PROBLEM_INTERNAL, "none", true, detail, leader,
-	       ASK_ANOTHER);
+	       "ask another member");
 }
 
 /* The code for a reply without a problem object of ours. It did not come from a
@@ -271,9 +268,7 @@ bool
 problem_asks_another(struct slice body)
 {
 	json_t *root = parse(body);
-	const bool asks =
-		json_is_true(json_object_get(root, "ask_another")) ||
-		strcmp(json_optional_text(root, "hint"), ASK_ANOTHER) == 0;
+	const bool asks = json_is_true(json_object_get(root, "ask_another"));
 
 	json_decref(root);
 	return asks;

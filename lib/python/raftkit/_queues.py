@@ -34,7 +34,7 @@ class Queue:
     workers: list[str]
     oldest: float | None
     paused: bool
-    problems: list[Problem] | None
+    problems: list[Problem]
 
 
 def _known(number: int) -> int | None:
@@ -43,14 +43,12 @@ def _known(number: int) -> int | None:
 
 def _queue_of(row: _c.WorkRow) -> Queue:
     fields, oldest_ms = json.loads(text_of(row.json)), _known(row.oldest_ms)
-    problems = fields.get("problems")
     return Queue(
         left=_known(row.left), failed=_known(row.failed),
         workers=[text_of(host) for host in row.workers[:row.worker_count]],
         oldest=None if oldest_ms is None else oldest_ms / 1000,
         paused=bool(fields.get("paused")),
-        problems=None if problems is None else [
-            Problem(p["kind"], p["text"], p["message"] or "") for p in problems])
+        problems=[Problem(p["kind"], p["text"], p["message"] or "") for p in fields["problems"]])
 
 
 def _collect(queues: dict[str, Queue], raised: list[BaseException]) -> Generator[bool, Any, None]:

@@ -125,7 +125,8 @@ put_message(struct bytes *out, const char *text, const char *cluster)
 		from = at[5] - '0', at += 6;
 	bytes_printf(out,
 		     "\"cluster\":\"%s\",\"from\":%d,\"to\":%d,"
-		     "\"incarnation\":\"00000000000000a2\",\"protocol\":1%s",
+		     "\"incarnation\":\"00000000000000a2\",\"protocol\":1,"
+		     "\"knows\":6%s",
 		     cluster, from, to, at);
 }
 

@@ -8,10 +8,10 @@ tests:
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0 0 120 120 240 240 360 360}
       - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 0 60 60 180 180 300 300 420}
-      - {series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}', values: 0 1x6}
-      - {series: 'raftkit_job_failed{instance="h2",cluster="a",name="sync"}', values: 0 1x6}
-      - {series: 'raftkit_job_overdue{instance="h2",cluster="a",name="sync"}', values: 0 1x6}
-      - {series: 'raftkit_job_failed{instance="h2",cluster="a",name="backup"}', values: 0x7}
+      - {series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="failed"}', values: 0 1x6}
+      - {series: 'raftkit_job_problem{instance="h2",cluster="a",name="sync",kind="failed"}', values: 0 1x6}
+      - {series: 'raftkit_job_problem{instance="h2",cluster="a",name="sync",kind="overdue"}', values: 0 1x6}
+      - {series: 'raftkit_job_problem{instance="h2",cluster="a",name="backup",kind="failed"}', values: 0x7}
     alert_rule_test:
       - {eval_time: 5m, alertname: RaftkitJobFailed}
       - &fires
@@ -32,8 +32,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x7}
-      - {series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}', values: 0x7}
-      - {series: 'raftkit_job_overdue{instance="h1",cluster="a",name="sync"}', values: 1x7}
+      - {series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="failed"}', values: 0x7}
+      - {series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="overdue"}', values: 1x7}
     alert_rule_test:
       - *fires
 
@@ -42,8 +42,8 @@ tests:
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x7}
       - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 0x7}
-      - {series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}', values: 1 0x6}
-      - {series: 'raftkit_job_failed{instance="h2",cluster="a",name="sync"}', values: 1x7}
+      - {series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="failed"}', values: 1 0x6}
+      - {series: 'raftkit_job_problem{instance="h2",cluster="a",name="sync",kind="failed"}', values: 1x7}
     alert_rule_test:
       - {eval_time: 7m, alertname: RaftkitJobFailed}
 
@@ -52,17 +52,15 @@ tests:
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x7}
       - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 31536000x7}
-      - {series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}', values: 1x7}
-      - {series: 'raftkit_job_failed{instance="h2",cluster="a",name="sync"}', values: 0x7}
+      - {series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="failed"}', values: 1x7}
+      - {series: 'raftkit_job_problem{instance="h2",cluster="a",name="sync",kind="failed"}', values: 0x7}
     alert_rule_test:
       - *fires
 
-  - name: a job of every three minutes always fails, and each third report finds it running
+  - name: a job of every three minutes always fails
     interval: 1m
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x70}
-      - series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}'
-        values: 1 1 0 1 1 0 1 1 0
       - series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="failed"}'
         values: 1x8
       - series: 'raftkit_job_problem{instance="h1",cluster="a",name="backup",kind="failed"}'

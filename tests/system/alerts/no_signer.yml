@@ -11,7 +11,7 @@ tests:
       - {series: 'raftkit_can_sign{instance="h2"}', values: 0x310}
       - {series: 'raftkit_info{instance="h3",cluster="b",node="1"}', values: 1x310}
       - {series: 'raftkit_can_sign{instance="h3"}', values: 1x310}
-      # The signer of this one has an older version.
+      # One member of this cluster does not say whether it can sign.
       - {series: 'raftkit_info{instance="h4",cluster="c",node="1"}', values: 1x310}
       - {series: 'raftkit_info{instance="h5",cluster="c",node="2"}', values: 1x310}
       - {series: 'raftkit_can_sign{instance="h5"}', values: 0x310}

@@ -3,14 +3,14 @@ rule_files: [../../../cmd/files/share/raftkit/alerts.yml]
 evaluation_interval: 1m
 
 tests:
-  - name: one job runs for an hour, and two others for half an hour each
+  - name: one job hangs after an hour, and those of another queue do not
     interval: 1m
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x70}
-      - series: 'raftkit_queue_longest_run_seconds{instance="h1",cluster="a",name="mail"}'
-        values: 0+60x70
-      - series: 'raftkit_queue_longest_run_seconds{instance="h1",cluster="a",name="thumbs"}'
-        values: 0+60x30 0+60x30
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="mail",kind="hung"}'
+        values: 0x59 1x10
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="thumbs",kind="hung"}'
+        values: 0x70
     alert_rule_test:
       - {eval_time: 59m, alertname: RaftkitQueueJobHangs}
       - eval_time: 60m

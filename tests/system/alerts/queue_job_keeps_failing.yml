@@ -7,9 +7,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x70}
-      - series: 'raftkit_queue_stuck_jobs{instance="h1",cluster="a",name="mail"}'
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="mail",kind="stuck"}'
         values: 1x9
-      - series: 'raftkit_queue_stuck_jobs{instance="h1",cluster="a",name="thumbs"}'
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="thumbs",kind="stuck"}'
         values: 1 1 0x7
     alert_rule_test:
       - {eval_time: 4m, alertname: RaftkitQueueJobKeepsFailing}

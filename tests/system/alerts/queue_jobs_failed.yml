@@ -7,9 +7,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x70}
-      - series: 'raftkit_queue_failed_entries{instance="h1",cluster="a",name="mail"}'
-        values: 2x9
-      - series: 'raftkit_queue_failed_entries{instance="h1",cluster="a",name="thumbs"}'
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="mail",kind="failed"}'
+        values: 1x9
+      - series: 'raftkit_queue_problem{instance="h1",cluster="a",name="thumbs",kind="failed"}'
         values: 1 0x8
     alert_rule_test:
       - {eval_time: 4m, alertname: RaftkitQueueJobsFailed}

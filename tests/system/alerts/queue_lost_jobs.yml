@@ -7,8 +7,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x9}
-      - {series: 'raftkit_queue_lost{instance="h1",cluster="a",name="mail"}', values: 1x9}
-      - {series: 'raftkit_queue_lost{instance="h1",cluster="a",name="thumbs"}', values: 1 0x8}
+      - {series: 'raftkit_queue_problem{instance="h1",cluster="a",name="mail",kind="lost"}', values: 1x9}
+      - {series: 'raftkit_queue_problem{instance="h1",cluster="a",name="thumbs",kind="lost"}', values: 1 0x8}
     alert_rule_test:
       - {eval_time: 4m, alertname: RaftkitQueueLostJobs}
       - eval_time: 5m

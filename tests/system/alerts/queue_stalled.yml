@@ -8,9 +8,9 @@ tests:
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x40}
       - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 0+60x40}
-      - {series: 'raftkit_queue_stalled_seconds{instance="h1",cluster="a",name="mail"}', values: 0+60x40}
-      - {series: 'raftkit_queue_stalled_seconds{instance="h2",cluster="a",name="mail"}', values: 0+60x40}
-      - {series: 'raftkit_queue_stalled_seconds{instance="h1",cluster="a",name="thumbs"}', values: 3x40}
+      - {series: 'raftkit_queue_problem{instance="h1",cluster="a",name="mail",kind="stalled"}', values: 0x25 1x14}
+      - {series: 'raftkit_queue_problem{instance="h2",cluster="a",name="mail",kind="stalled"}', values: 0x25 1x14}
+      - {series: 'raftkit_queue_problem{instance="h1",cluster="a",name="thumbs",kind="stalled"}', values: 0x40}
     alert_rule_test:
       - {eval_time: 30m, alertname: RaftkitQueueStalled}
       - eval_time: 31m
@@ -31,8 +31,8 @@ tests:
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x9}
       - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 0x9}
-      - {series: 'raftkit_queue_stalled_seconds{instance="h1",cluster="a",name="mail"}', values: 2000 0x8}
-      - {series: 'raftkit_queue_stalled_seconds{instance="h2",cluster="a",name="mail"}', values: 2000x9}
+      - {series: 'raftkit_queue_problem{instance="h1",cluster="a",name="mail",kind="stalled"}', values: 1 0x8}
+      - {series: 'raftkit_queue_problem{instance="h2",cluster="a",name="mail",kind="stalled"}', values: 1x9}
     alert_rule_test:
       - {eval_time: 9m, alertname: RaftkitQueueStalled}
 

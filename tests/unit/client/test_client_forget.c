@@ -11,7 +11,8 @@
 
 #define FORGOTTEN                                                              \
 	"{\"changed\":true,\"dry_run\":false,\"first\":120001,"                \
-	"\"entries\":120000,\"bytes\":9007199254740991,\"index\":200007}"
+	"\"entries\":120000,\"bytes\":9007199254740991,\"index\":200007,"      \
+	"\"derived\":[]}"
 
 #define NOTHING_LEFT                                                           \
 	"{\"changed\":false,\"dry_run\":false,\"first\":120001,"               \
@@ -180,15 +181,6 @@ refusals_say_why_and_that_nothing_was_done(void **state)
 		 RK_ABSENT,
 		 "there is no entry 9",
 		 ""},
-		/* As members answer that do not know the resource. */
-		{{404, PROBLEM("not-found", "no such resource: /v1/forget")},
-		 RK_REJECTED,
-		 "older version",
-		 "nothing was forgotten"},
-		{{413, PROBLEM("too-large", "the body is larger")},
-		 RK_REJECTED,
-		 "older version",
-		 "nothing was forgotten"},
 		{{409, PROBLEM("conflict", "member 3 has an older version")},
 		 RK_REJECTED,
 		 "member 3",

@@ -19,9 +19,6 @@
 
 #define REFUSED PROBLEM("condition", "a has the index 9")
 #define NO_KEY  PROBLEM("not-found", "no such key: a")
-#define OLD     PROBLEM("not-found", "no such resource: /v1/keys")
-
-#define OLD_BODY PROBLEM("too-large", "the body is larger than allowed here")
 
 struct answer {
 	int status; /* -1: the connection breaks. */
@@ -221,34 +218,6 @@ condition_refused_after_a_cut_leaves_the_outcome_unknown(void **state)
 	part(&m);
 }
 
-static void
-older_member_is_named(void **state)
-{
-	static const struct answer answers[] = {
-		{413, "", OLD_BODY}, {404, "", OLD}, {0}};
-	const struct rk_keyed keyed = {.key = "a"};
-	struct rk_key_value value;
-	char text[160];
-	struct member m;
-
-	(void)state;
-	meet(&m, answers);
-	snprintf(text, sizeof text,
-		 "member 1 at %s has an older version, which has no keys",
-		 fake_server_url(m.server) + strlen("http://"));
-	assert_int_equal(append(&m, "1", &keyed), RK_REJECTED);
-	assert_string_equal(m.err.text, text);
-	assert_int_equal(rk_client_key_get(m.client, "a", RK_LINEARIZABLE, 0,
-					   10000, &value, &m.err),
-			 RK_REJECTED);
-	assert_string_equal(m.err.text, text);
-	assert_int_equal(
-		rk_client_key_renew(m.client, "a", 5, &m.there, &m.err),
-		RK_REJECTED);
-	assert_string_equal(m.err.text, text);
-	part(&m);
-}
-
 #define VALUE                                                                  \
 	{                                                                      \
 		200,                                                           \
@@ -416,7 +385,6 @@ main(void)
 		cmocka_unit_test(refused_condition_says_which_index_is_there),
 		cmocka_unit_test(
 			condition_refused_after_a_cut_leaves_the_outcome_unknown),
-		cmocka_unit_test(older_member_is_named),
 		cmocka_unit_test(get_gives_the_newest_entry),
 		cmocka_unit_test(get_gives_the_index_of_an_erased_entry),
 		cmocka_unit_test(get_waits_for_another_entry_or_for_the_first),

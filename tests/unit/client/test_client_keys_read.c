@@ -24,13 +24,6 @@
 	"{\"index\":9,\"term\":1,\"type\":\"delete\"," TIME                    \
 	",\"key\":\"b\",\"data\":\"\"}\n"
 
-#define OLD_TYPE                                                               \
-	"{\"type\":\"/v1/problems/bad-request\",\"detail\":"                   \
-	"\"type=delete: data, noop, configuration, gone or all\"}"
-#define OLD_PATH                                                               \
-	"{\"type\":\"/v1/problems/not-found\",\"detail\":"                     \
-	"\"no such resource: /v1/keys\"}"
-
 struct answer {
 	int status;
 	const char *body;
@@ -132,63 +125,16 @@ entries_come_with_their_keys(void **state)
 			    "/v1/log?authors=1&level=linearizable&keys=1"
 			    "&kept=0&type=data");
 	assert_string_equal(m.seen[1],
-			    "/v1/log?authors=1&level=linearizable&keys=1&gone=1"
-			    "&type=data,noop,configuration,delete&all=1");
+			    "/v1/log?authors=1&level=linearizable&keys=1"
+			    "&type=data,noop,configuration,gone,delete&all=1");
 	assert_string_equal(m.seen[2],
 			    "/v1/log?authors=1&level=linearizable&keys=1"
 			    "&key=jobs/%2A&kept=0&type=data,delete");
 }
 
-static void
-older_member_gives_all_entries_but_none_of_a_key(void **state)
-{
-	static const struct answer answers[] = {
-		{400, OLD_TYPE, 0}, {200, PLAIN, 0}, {400, OLD_TYPE, 0}, {0}};
-	static const struct answer table[] = {{404, OLD_PATH, 0}, {0}};
-	const struct rk_key_read one = {.key = "a"};
-	const struct rk_key_read latest = {.latest = true};
-	struct member m;
-
-	(void)state;
-	meet(&m, answers);
-	assert_int_equal(read_keys(&m, &every, &any), RK_OK);
-	assert_string_equal(m.came, "2- ");
-	assert_string_equal(m.seen[1],
-			    "/v1/log?authors=1&level=linearizable&keys=1&gone=1"
-			    "&type=data,noop,configuration&all=1");
-	assert_int_equal(read_keys(&m, &data, &one), RK_REJECTED);
-	assert_non_null(strstr(m.err.text, "has an older version"));
-	assert_string_equal(m.came, "");
-	part(&m);
-	assert_int_equal(m.count, 3);
-	meet(&m, table);
-	assert_int_equal(read_keys(&m, &data, &latest), RK_REJECTED);
-	assert_non_null(strstr(m.err.text, "has an older version"));
-	part(&m);
-}
-
-static void
-glob_that_an_older_member_refuses_gets_advice(void **state)
-{
-	static const struct answer answers[] = {
-		{400, "{}", 0}, {400, "{}", 0}, {0}};
-	const struct rk_key_read reads[] = {{.key = "a/*/b"},
-					    {.key = "a/*/b", .latest = true}};
-	struct member m;
-	size_t i;
-
-	(void)state;
-	meet(&m, answers);
-	for (i = 0; i < LEN(reads); i++) {
-		assert_int_equal(read_keys(&m, &data, &reads[i]), RK_USAGE);
-		assert_non_null(strstr(m.err.hint, "or write 'a/*'"));
-	}
-	part(&m);
-}
-
 /* Between the two answers, a has got a newer entry. */
 static void
-older_member_has_no_entries_of_an_author(void **state)
+entries_without_an_author_are_not_by_anybody(void **state)
 {
 	static const struct answer answers[] = {{200, PLAIN A B, 0}, {0}};
 	struct member m;
@@ -242,44 +188,12 @@ changes_of_the_table_come_from_the_log(void **state)
 		"&type=data,delete&follow=1&positions=1");
 }
 
-/* An older member that has forgotten the entries before 5, and is too busy for
- * any request about their copies. */
-static enum fake_action
-serve_no_copies(void *user, const struct fake_request *r, struct bytes *out)
-{
-	(void)user;
-	if (strstr(r->path, "@kept") != NULL ||
-	    strstr(r->path, "%40kept") != NULL)
-		fake_reply(out, 429, "", "");
-	else
-		fake_reply(out, 200, "Raft-Applied: 8\r\nRaft-First: 5\r\n", A);
-	return FAKE_REPLY;
-}
-
-static void
-busy_older_member_may_have_kept_entries(void **state)
-{
-	struct member m = {.server = fake_server_start(serve_no_copies, NULL),
-			   .left = UINT32_MAX};
-	const struct rk_client_options options = {
-		.endpoints = fake_server_url(m.server), .timeout_ms = 300};
-
-	(void)state;
-	assert_int_equal(rk_client_open(&options, &m.client, &m.err), RK_OK);
-	assert_int_not_equal(read_keys(&m, &data, &any), RK_OK);
-	part(&m);
-}
-
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(entries_come_with_their_keys),
-		cmocka_unit_test(
-			older_member_gives_all_entries_but_none_of_a_key),
-		cmocka_unit_test(glob_that_an_older_member_refuses_gets_advice),
-		cmocka_unit_test(older_member_has_no_entries_of_an_author),
-		cmocka_unit_test(busy_older_member_may_have_kept_entries),
+		cmocka_unit_test(entries_without_an_author_are_not_by_anybody),
 		cmocka_unit_test(table_that_was_cut_is_read_from_its_beginning),
 		cmocka_unit_test(changes_of_the_table_come_from_the_log),
 	};

@@ -205,49 +205,6 @@ write_to_a_stranger_is_unknown_or_goes_on(void **state)
 	assert_int_equal(delete_after_stranger(404), RK_REJECTED);
 }
 
-/* Loses the first batch, and then refuses it as a leader of 0.4.0 does. `user`
- * has the status for a single deletion. */
-static enum fake_action
-serve_older(void *user, const struct fake_request *r, struct bytes *out)
-{
-	const int *status = user;
-
-	if (r->number == 1)
-		return FAKE_CUT;
-	fake_reply(out, strcmp(r->method, "DELETE") == 0 ? *status : 400, "",
-		   "{\"term\":1,\"replayed\":false,\"runs\":[[5,1]]}");
-	return FAKE_REPLY;
-}
-
-static enum rk_code
-delete_after_failover(int status)
-{
-	static const char line[] = "{\"type\":\"delete\",\"key\":\"k\"}";
-	const struct rk_data entry = {line, sizeof line - 1};
-	const struct rk_batch batch = {&entry, 1, "session", 1, true};
-	const struct rk_keyed keyed = {.key = NULL};
-	struct fake_server *s = fake_server_start(serve_older, &status);
-	const struct rk_client_options options = {fake_server_url(s), 60000,
-						  NULL};
-	struct rk_client *client;
-	struct rk_error err;
-	enum rk_code rc;
-
-	assert_int_equal(rk_client_open(&options, &client, &err), RK_OK);
-	rc = rk_client_append_keyed(client, &batch, &keyed, NULL, NULL, &err);
-	rk_client_close(client);
-	fake_server_stop(s);
-	return rc;
-}
-
-static void
-lost_deletion_goes_singly_or_stays_unknown(void **state)
-{
-	(void)state;
-	assert_int_equal(delete_after_failover(200), RK_OK);
-	assert_int_equal(delete_after_failover(409), RK_UNKNOWN);
-}
-
 static void
 hint_that_is_out_of_reach_starves_no_endpoint(void **state)
 {
@@ -273,7 +230,6 @@ main(void)
 		cmocka_unit_test(unmarked_reply_that_ends_early_is_continued),
 		cmocka_unit_test(read_goes_past_a_stranger),
 		cmocka_unit_test(write_to_a_stranger_is_unknown_or_goes_on),
-		cmocka_unit_test(lost_deletion_goes_singly_or_stays_unknown),
 		cmocka_unit_test(hint_that_is_out_of_reach_starves_no_endpoint),
 	};
 

@@ -21,11 +21,12 @@ struct answer {
 };
 
 static struct answer
-	too_old = {404, PROBLEM("not-found", "no such resource: /v1/x", "")},
 	unknown = {404, PROBLEM("not-found", "session s is not known", "")},
 	expired = {410, PROBLEM("session-expired", "it has expired", "")},
 	no_machine = {404, PROBLEM("not-found", "no machine to ask", "")},
-	halted = {500, PROBLEM("internal", "halted", "ask another member")},
+	halted = {500,
+		  "{\"type\":\"/v1/problems/internal\",\"detail\":\"halted\","
+		  "\"outcome\":\"none\",\"ask_another\":true}"},
 	refused = {400, PROBLEM("bad-request", "type=x is wrong", "")},
 	no_leader = {503, PROBLEM("no-leader", "not the leader", "")},
 	seven = {200, "{\"last_seq\":7}"}, no_number = {200, "{}"};
@@ -106,9 +107,8 @@ static void
 last_number_is_given_only_if_a_member_knows_it(void **state)
 {
 	(void)state;
-	ask_last(&too_old, &seven, RK_OK, "");
-	ask_last(&too_old, &too_old, RK_REJECTED, "has an older version");
-	ask_last(&too_old, &expired, RK_REJECTED, "has expired");
+	ask_last(&seven, &seven, RK_OK, "");
+	ask_last(&expired, &expired, RK_REJECTED, "has expired");
 	ask_last(&unknown, &unknown, RK_ABSENT, "is not known");
 	ask_last(&no_number, &no_number, RK_FAILED, "last_seq");
 }
@@ -132,13 +132,11 @@ static void
 query_goes_to_a_member_with_a_working_machine(void **state)
 {
 	(void)state;
-	ask_machine(&too_old, &seven, RK_OK, "");
 	ask_machine(&no_machine, &seven, RK_OK, "");
 	ask_machine(&halted, &seven, RK_OK, "");
 	ask_machine(&halted, &halted, RK_FAILED, "halted");
 	ask_machine(&no_machine, &no_machine, RK_ABSENT, "no machine");
 	ask_machine(&no_machine, &refused, RK_USAGE, "type=x");
-	ask_machine(&too_old, &too_old, RK_REJECTED, "has no queries");
 }
 
 static void

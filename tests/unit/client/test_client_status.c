@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/cause.h"
 #include "base/clock.h"
 #include "fake_server.h"
 #include "raftkit.h"
@@ -130,8 +131,14 @@ serve_survey(struct member *from, struct bytes *out)
 		bytes_printf(&body, "%s{\"id\":%u,\"address\":\"%s\",",
 			     m > all ? "," : "", m->id, m->url);
 		if (why != NULL) {
-			bytes_printf(&body, "\"error\":\"%s\",\"status\":null",
-				     why);
+			bytes_printf(
+				&body,
+				"\"error\":\"%s\",\"cause\":\"%s\",\"status\":"
+				"null",
+				why,
+				cause_name(strcmp(why, "no answer in time") == 0
+						   ? CAUSE_LATE
+						   : CAUSE_REFUSED));
 		} else {
 			bytes_append_text(&body, "\"error\":null,\"status\":");
 			print_status(m, &body);

@@ -2,9 +2,6 @@
 
 #include "unit.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "fake_server.h"
 #include "raftkit_work.h"
 
@@ -15,14 +12,11 @@ struct answer {
 	const char *body;
 };
 
-static struct answer too_old = {
-	404, "{\"type\":\"/v1/problems/not-found\",\"detail\":\"no such "
-	     "resource: /v1/work\",\"outcome\":\"none\",\"retryable\":false}"};
-
 static struct answer complete = {
 	200, "{" TIME ",\"delayed\":3,\"truncated\":true,\"new\":1,"
-	     "\"jobs\":[{\"name\":\"j\",\"state\":\"lost\",\"status\":null}],"
-	     "\"queues\":[{\"name\":\"q\",\"left\":7,"
+	     "\"jobs\":[{\"name\":\"j\",\"state\":\"lost\",\"status\":null,"
+	     "\"problems\":[]}],"
+	     "\"queues\":[{\"name\":\"q\",\"left\":7,\"problems\":[],"
 	     "\"workers\":[{\"host\":\"a\"},{\"host\":\"b\"}]}],"
 	     "\"locks\":[{\"name\":\"l\",\"pid\":5}]}"};
 
@@ -69,50 +63,32 @@ check_row(void *user, const struct rk_work_row *row)
 	return ++rows->count < rows->most;
 }
 
-/* Ask two members that answer so. */
+/* Ask a member that answers so. */
 static enum rk_code
-ask(struct answer *first, struct answer *second, struct rows *rows,
-    struct rk_error *err)
+ask(struct answer *answer, struct rows *rows, struct rk_error *err)
 {
-	struct fake_server *a = fake_server_start(serve, first);
-	struct fake_server *b = fake_server_start(serve, second);
-	char endpoints[256];
-	const struct rk_client_options options = {.endpoints = endpoints,
-						  .timeout_ms = 60000};
+	struct fake_server *a = fake_server_start(serve, answer);
+	const struct rk_client_options options = {
+		.endpoints = fake_server_url(a), .timeout_ms = 60000};
 	struct rk_client *c;
 	enum rk_code rc;
 
-	snprintf(endpoints, sizeof endpoints, "%s,%s", fake_server_url(a),
-		 fake_server_url(b));
 	assert_int_equal(rk_client_open(&options, &c, err), RK_OK);
 	rc = rk_client_work(c, RK_LINEARIZABLE, check_row, rows, err);
 	rk_client_close(c);
 	fake_server_stop(a);
-	fake_server_stop(b);
 	return rc;
 }
 
 static void
-older_member_is_skipped(void **state)
+all_rows_are_delivered(void **state)
 {
 	struct rows rows = {.most = 9};
 	struct rk_error err;
 
 	(void)state;
-	assert_int_equal(ask(&too_old, &complete, &rows, &err), RK_OK);
+	assert_int_equal(ask(&complete, &rows, &err), RK_OK);
 	assert_int_equal(rows.count, 4);
-}
-
-static void
-older_member_is_named_if_there_is_no_other(void **state)
-{
-	struct rows rows = {.most = 9};
-	struct rk_error err;
-
-	(void)state;
-	assert_int_equal(ask(&too_old, &too_old, &rows, &err), RK_REJECTED);
-	assert_non_null(strstr(err.text, " at 127.0.0.1:"));
-	assert_non_null(strstr(err.text, "older version"));
 }
 
 static void
@@ -122,7 +98,7 @@ callback_stops_the_rows(void **state)
 	struct rk_error err;
 
 	(void)state;
-	assert_int_equal(ask(&complete, &complete, &rows, &err), RK_OK);
+	assert_int_equal(ask(&complete, &rows, &err), RK_OK);
 	assert_int_equal(rows.count, 2);
 }
 
@@ -141,7 +117,7 @@ malformed_reply_gives_no_row(void **state)
 	(void)state;
 	for (i = 0; i < LEN(bodies); i++) {
 		a.body = bodies[i];
-		assert_int_equal(ask(&a, &a, &rows, &err), RK_FAILED);
+		assert_int_equal(ask(&a, &rows, &err), RK_FAILED);
 		assert_int_equal(rows.count, 0);
 	}
 }
@@ -150,8 +126,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(older_member_is_skipped),
-		cmocka_unit_test(older_member_is_named_if_there_is_no_other),
+		cmocka_unit_test(all_rows_are_delivered),
 		cmocka_unit_test(callback_stops_the_rows),
 		cmocka_unit_test(malformed_reply_gives_no_row),
 	};

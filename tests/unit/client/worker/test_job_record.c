@@ -126,7 +126,7 @@ job_that_was_put_back_has_new_tries(void **state)
 /* Whether a copy of `copied` has the data `own`, if a member has sent the copy
  * whole or as a digest. */
 static bool
-matches(const char *own, const char *copied, bool as_digest)
+matches(const char *own, const char *copied)
 {
 	struct rk_entry e = {.index = 1,
 			     .term = 1,
@@ -141,8 +141,7 @@ matches(const char *own, const char *copied, bool as_digest)
 	line_encode(&copy, &e);
 	assert_true(line_scan(copy.data, copy.len, true, &line));
 	line_put_digest(copy.data, &line, &brief);
-	if (as_digest)
-		assert_true(line_scan(brief.data, brief.len, true, &line));
+	assert_true(line_scan(brief.data, brief.len, true, &line));
 	key.digest = line_digest(&line);
 	e.data = own;
 	e.len = strlen(own);
@@ -157,7 +156,7 @@ matches(const char *own, const char *copied, bool as_digest)
 }
 
 static void
-corrected_data_are_noticed_with_old_and_new_members(void **state)
+corrected_data_are_noticed(void **state)
 {
 	/* The last but one is the base64 of the last. */
 	static const char *const data[] = {"", "1.4", "1.5", "/w==", "\xff"};
@@ -165,10 +164,7 @@ corrected_data_are_noticed_with_old_and_new_members(void **state)
 	(void)state;
 	for (size_t i = 0; i < LEN(data); i++) {
 		for (size_t k = 0; k < LEN(data); k++) {
-			assert_int_equal(matches(data[i], data[k], false),
-					 i == k);
-			assert_int_equal(matches(data[i], data[k], true),
-					 i == k);
+			assert_int_equal(matches(data[i], data[k]), i == k);
 		}
 	}
 }
@@ -187,8 +183,7 @@ main(void)
 		cmocka_unit_test(
 			job_waits_no_longer_than_its_record_says_whatever_the_clock),
 		cmocka_unit_test(job_that_was_put_back_has_new_tries),
-		cmocka_unit_test(
-			corrected_data_are_noticed_with_old_and_new_members),
+		cmocka_unit_test(corrected_data_are_noticed),
 	};
 
 	return unit_run("job_record", tests, LEN(tests));

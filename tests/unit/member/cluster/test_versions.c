@@ -2,6 +2,8 @@
 
 #include "unit.h"
 
+#include <string.h>
+
 #include "member/cluster/members.h"
 #include "member/cluster/members_parts.h"
 #include "member/cluster/versions.h"
@@ -195,28 +197,33 @@ upgraded_members_are_recorded_one_by_one(void **state)
 	end(n);
 }
 
-/* The others may follow while an old member leads. */
 static void
-after_one_went_back_no_newer_version_is_recorded(void **state)
+a_member_that_went_back_is_recorded_so(void **state)
 {
-	static const uint64_t all[] = {CLUSTER_VERSION, CLUSTER_VERSION,
-				       CLUSTER_VERSION, CLUSTER_VERSION,
-				       CLUSTER_VERSION};
 	struct node *n = leader();
-	unsigned i;
 
 	(void)state;
-	hear_all(n, CLUSTER_VERSION);
+	hear_all(n, CLUSTER_VERSION + 1);
 	versions_record(n, &n->addresses);
-	recorded_are(n, all);
-	versions_note(n, 3, 1);
-	for (i = 0; i < 2; i++) {
-		versions_record(n, &n->addresses);
-		recorded_are(n, (uint64_t[]){0, 0, 1, 0, 0});
-	}
 	versions_note(n, 3, CLUSTER_VERSION);
 	versions_record(n, &n->addresses);
-	recorded_are(n, all);
+	assert_int_equal(n->addresses.members[2].knows, CLUSTER_VERSION);
+	assert_int_equal(n->addresses.members[3].knows, CLUSTER_VERSION + 1);
+	end(n);
+}
+
+static void
+a_member_that_is_too_old_is_refused_with_its_release(void **state)
+{
+	struct node *n = leader();
+	struct rk_error err;
+
+	(void)state;
+	assert_int_equal(versions_accept(n, 2, 1, &err), RK_REJECTED);
+	assert_non_null(strstr(err.text, "member 2 runs raftkit 0.1.0,"));
+	assert_int_equal(versions_accept(n, 3, 5, &err), RK_REJECTED);
+	assert_non_null(strstr(err.text, "member 3 runs raftkit 0.2.0,"));
+	assert_int_equal(versions_accept(n, 3, 6, &err), RK_OK);
 	end(n);
 }
 
@@ -249,14 +256,13 @@ an_older_member_gets_no_vote_in_a_newer_cluster(void **state)
 
 	(void)state;
 	versions_note(n, 2, 1);
-	versions_note(n, 4, 2);
-	assert_int_equal(versions_check(n, &w, &before, &after, &err), RK_OK);
-	after.addresses.version = 3;
+	versions_note(n, 4, 4);
 	assert_int_equal(versions_check(n, &w, &before, &after, &err),
 			 RK_REJECTED);
-	assert_string_equal(err.text, "the cluster uses version 3, and member "
-				      "4 only knows version 2");
-	versions_note(n, 4, 3);
+	assert_string_equal(err.text,
+			    "the cluster needs version 6, and member "
+			    "4 runs raftkit 0.1.0, which only knows version 4");
+	versions_note(n, 4, VERSION_LEAST);
 	assert_int_equal(versions_check(n, &w, &before, &after, &err), RK_OK);
 	end(n);
 }
@@ -270,12 +276,11 @@ an_older_member_does_not_join_a_newer_cluster(void **state)
 	struct rk_error err;
 
 	(void)state;
-	m.addresses.version = 3;
 	/* Somebody else adds it: it says its version later. */
 	assert_int_equal(versions_check(n, &w, &m, &m, &err), RK_OK);
 	w.incarnation[0] = 'a';
 	assert_int_equal(versions_check(n, &w, &m, &m, &err), RK_REJECTED);
-	w.version = 3;
+	w.version = VERSION_LEAST;
 	assert_int_equal(versions_check(n, &w, &m, &m, &err), RK_OK);
 	end(n);
 }
@@ -293,8 +298,9 @@ main(void)
 			a_silent_member_has_the_version_that_is_recorded),
 		cmocka_unit_test(a_silent_member_that_was_old_is_named),
 		cmocka_unit_test(upgraded_members_are_recorded_one_by_one),
+		cmocka_unit_test(a_member_that_went_back_is_recorded_so),
 		cmocka_unit_test(
-			after_one_went_back_no_newer_version_is_recorded),
+			a_member_that_is_too_old_is_refused_with_its_release),
 		cmocka_unit_test(a_member_that_never_started_does_not_count),
 		cmocka_unit_test(
 			an_older_member_gets_no_vote_in_a_newer_cluster),

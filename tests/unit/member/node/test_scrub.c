@@ -50,7 +50,6 @@ static struct {
 	/* The other's damaged log has the lines from this one to 20; 0: none.
 	 */
 	uint64_t first_unsure;
-	bool is_released;  /* The other members give only lines. */
 	uint64_t bad_page; /* It cannot be read until it is written; 0: none. */
 	int sync_error;
 	unsigned failing_reads;  /* So many of the next ones fail. */
@@ -310,9 +309,7 @@ answer(struct fixture *f)
 		at = f->ends[world.first_unsure - 1];
 	if (world.damaged && r.data != NULL)
 		f->lines.data[world.damaged]++;
-	if (world.to && world.is_released)
-		reply.status = 404;
-	else if (world.asks_unsure && world.first_unsure && world.from <= 20)
+	if (world.asks_unsure && world.first_unsure && world.from <= 20)
 		reply.body =
 			(struct slice){f->lines.data + at, f->ends[20] - at};
 	else if (r.data == NULL)
@@ -535,19 +532,6 @@ damaged_log_that_begins_within_the_piece_mends_the_history(void **state)
 	damage(f, f->ends[10] + 100);
 	world.damaged = f->ends[10] + 100;
 	world.first_unsure = 11;
-	steps(f, 20);
-	assert_true(is_whole(f));
-	assert_null(scrub_trouble(&f->node));
-}
-
-static void
-released_members_give_lines(void **state)
-{
-	struct fixture *f = *state;
-
-	world.is_released = true;
-	damage(f, 5);
-	damage(f, BLOCK);
 	steps(f, 20);
 	assert_true(is_whole(f));
 	assert_null(scrub_trouble(&f->node));
@@ -986,7 +970,6 @@ main(void)
 		TEST(copies_that_are_damaged_at_other_places_are_merged),
 		TEST(line_that_a_damaged_log_cannot_confirm_mends_the_history),
 		TEST(damaged_log_that_begins_within_the_piece_mends_the_history),
-		TEST(released_members_give_lines),
 		TEST(any_piece_of_a_member_alone_comes_from_its_log),
 		TEST(lost_entries_are_named_and_those_of_the_log_are_saved),
 		TEST(log_with_entries_of_a_lost_piece_is_kept_for_another_try),

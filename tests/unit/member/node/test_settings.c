@@ -22,14 +22,14 @@ value_of(const struct rk_settings *s, const char *name, const char **origin)
 }
 
 static void
-compression_is_listed_only_after_it_was_set(void **state)
+compression_is_listed_with_its_default(void **state)
 {
 	struct rk_settings *s = rk_settings_new();
 	struct rk_error err;
 	const char *origin;
 
 	(void)state;
-	assert_null(value_of(s, "compression", &origin));
+	assert_string_equal(value_of(s, "compression", &origin), "yes");
 	assert_int_equal(rk_settings_set(s, "compression", "no", "test", &err),
 			 RK_OK);
 	assert_string_equal(value_of(s, "compression", &origin), "no");
@@ -124,7 +124,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(compression_is_listed_only_after_it_was_set),
+		cmocka_unit_test(compression_is_listed_with_its_default),
 		cmocka_unit_test(defaults_are_valid_and_are_the_cores),
 		cmocka_unit_test(values_take_units_and_are_checked),
 		cmocka_unit_test(

@@ -41,14 +41,7 @@ static void
 hear(struct node *n, rk_id from, rk_index saved)
 {
 	states_heard(n, &(struct peer_message){.message.from = from,
-					       .tells_saved = true,
 					       .saved = saved});
-}
-
-static void
-hear_an_older_version(struct node *n, rk_id from)
-{
-	states_heard(n, &(struct peer_message){.message.from = from});
 }
 
 static void
@@ -56,7 +49,6 @@ entries_are_needed_until_a_majority_has_saved(void **state)
 {
 	struct node *n = leader_of_three();
 	struct rk_error err;
-	bool may_come;
 
 	(void)state;
 	n->self.saved = 500;
@@ -64,10 +56,9 @@ entries_are_needed_until_a_majority_has_saved(void **state)
 	hear(n, 2, 100);
 	hear(n, 4, 500); /* A learner is no voter. */
 	assert_int_equal(states_saved(n), 100);
-	assert_int_equal(states_need(n, 100, &may_come, &err), RK_OK);
+	assert_int_equal(states_need(n, 100, &err), RK_OK);
 	assert_int_equal(n->self.to_forget, 0);
-	assert_int_equal(states_need(n, 199, &may_come, &err), RK_REJECTED);
-	assert_true(may_come);
+	assert_int_equal(states_need(n, 199, &err), RK_REJECTED);
 	assert_int_equal(n->self.to_forget, 199); /* All are asked to save. */
 	assert_string_equal(err.text, "members 2, 3: the machine's state is "
 				      "not saved up to entry 199 yet");
@@ -75,7 +66,7 @@ entries_are_needed_until_a_majority_has_saved(void **state)
 				      "be forgotten now");
 	hear(n, 3, 300);
 	assert_int_equal(states_saved(n), 300);
-	assert_int_equal(states_need(n, 199, &may_come, &err), RK_OK);
+	assert_int_equal(states_need(n, 199, &err), RK_OK);
 	end(n);
 }
 
@@ -114,35 +105,12 @@ new_leader_has_to_hear_it_again(void **state)
 }
 
 static void
-older_versions_count_as_unsaved_and_are_named(void **state)
-{
-	struct node *n = leader_of_three();
-	struct rk_error err;
-	bool may_come;
-
-	(void)state;
-	n->self.saved = 500;
-	hear_an_older_version(n, 2);
-	hear(n, 3, 100);
-	assert_int_equal(states_need(n, 199, &may_come, &err), RK_REJECTED);
-	assert_true(may_come); /* By 3. */
-	hear_an_older_version(n, 3);
-	assert_int_equal(states_need(n, 199, &may_come, &err), RK_REJECTED);
-	assert_false(may_come);
-	assert_string_equal(err.text,
-			    "members 2, 3: an older version, which does not "
-			    "report whether the machine's state is saved");
-	end(n);
-}
-
-static void
 only_members_with_a_machine_count(void **state)
 {
 	struct node *n = leader_of_three();
 
 	(void)state;
 	n->self.saved = NO_MACHINE;
-	hear_an_older_version(n, 2);
 	assert_false(states_exist(n));
 	assert_int_equal(states_saved(n), NO_MACHINE);
 	hear(n, 2, NO_MACHINE);
@@ -180,7 +148,6 @@ main(void)
 		cmocka_unit_test(
 			both_majorities_of_a_joint_configuration_count),
 		cmocka_unit_test(new_leader_has_to_hear_it_again),
-		cmocka_unit_test(older_versions_count_as_unsaved_and_are_named),
 		cmocka_unit_test(only_members_with_a_machine_count),
 		cmocka_unit_test(
 			silent_voter_does_not_matter_if_only_a_learner_has_a_machine),

@@ -79,9 +79,8 @@ witness_has_no_state_to_save(void **state)
 
 	n->self.saved = 500;
 	addresses_set_witness(&n->addresses, 3, true);
-	states_heard(n, &(struct peer_message){.message.from = 2,
-					       .tells_saved = true,
-					       .saved = 100});
+	states_heard(n,
+		     &(struct peer_message){.message.from = 2, .saved = 100});
 	assert_true(states_are_known(n));
 	assert_int_equal(states_saved(n), 100);
 	mem_free(n);

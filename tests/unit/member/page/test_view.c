@@ -30,9 +30,12 @@ fill(struct fixture *f, const char *text)
 
 	*f = (struct fixture){.status = {.members = f->members, .count = 2}};
 	json_write_steal(&json,
-			 json_pack("{s:s, s:s, s:s, s:s}", "certificate_until",
-				   text, "error", text, "disk_warning", text,
-				   "keep_warning", text));
+			 json_pack("{s:s, s:s, s:s, s:s, s:s}",
+				   "certificate_until", text, "error", text,
+				   "disk_warning", text, "keep_warning", text,
+				   "keep_cause",
+				   strcmp(text, "the group a") == 0 ? "group"
+								    : "other"));
 	bytes_append_char(&json, '\0');
 	f->json = (char *)json.data;
 	m[0] = (struct rk_member_status){.id = 1,

@@ -138,7 +138,6 @@ saved_states_travel_with_heartbeats(void **state)
 					     &got, &err),
 			 RK_OK);
 	assert_int_equal(got.to_forget, 199);
-	assert_false(got.tells_saved);
 	peer_message_close(&got);
 	bytes_close(&body);
 
@@ -148,7 +147,6 @@ saved_states_travel_with_heartbeats(void **state)
 					   MESSAGE_HEARTBEAT, &peers_two, &got,
 					   &err),
 			 RK_OK);
-	assert_true(got.tells_saved);
 	assert_int_equal(got.saved, 300);
 	peer_message_close(&got);
 	bytes_close(&body);

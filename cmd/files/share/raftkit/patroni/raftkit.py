@@ -661,7 +661,7 @@ class Raftkit(dcs.AbstractDCS):
         prefix = path[1:]
         request = Request("GET", key_url("", prefix=prefix), {"Raft-End": "1"})
         reply = self._client.call(request, (200,), self._deadline())
-        # Older members do not mark the end.
+        # A short reply has no mark at its end, and a proxy may drop its length.
         if reply.body[-1:] not in (b"", b"\n"):
             raise RaftkitError("raftkit: the list of keys was cut off")
         entries = {}
