@@ -22,7 +22,8 @@ tests:
                 A job that fails now raises no alert. Run raft-status --metrics as its
                 crontab does: it says what is wrong. If it succeeds, check cron and
                 node_exporter on that host. If the cluster no longer exists, delete its
-                file in the directory of the metrics.
+                file in the directory of the metrics. A raft-status of 0.8.0 or older
+                reports no problems: upgrade it.
 
   - name: the only host that reported is gone
     interval: 1m
@@ -70,3 +71,17 @@ tests:
       - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 0+60x12}
     alert_rule_test:
       - {eval_time: 12m, alertname: RaftkitWorkNotReported}
+
+  - name: only the report of cluster b says whether its jobs have problems
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x12}
+      - {series: 'raftkit_job_failed{instance="h1",cluster="a",name="x"}', values: 0x12}
+      - {series: 'raftkit_queue_failed_entries{instance="h1",cluster="a",name="x"}', values: 0x12}
+      - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="b"}', values: 0+60x12}
+      - {series: 'raftkit_job_failed{instance="h2",cluster="b",name="x"}', values: 0x12}
+      - {series: 'raftkit_queue_failed_entries{instance="h2",cluster="b",name="x"}', values: 0x12}
+      - {series: 'raftkit_job_problem{instance="h2",cluster="b",name="x",kind="hung"}', values: 0x12}
+      - {series: 'raftkit_queue_problem{instance="h2",cluster="b",name="x",kind="hung"}', values: 0x12}
+    alert_rule_test:
+      - *fires
