@@ -10,8 +10,8 @@
  *   curl: (7) Failed to connect
  *
  * The first line of a job that waits ends with ` wait=2000 team=ID`. That of a
- * running job may have ` ran=5000` or ` held` there. The last words may be `
- * setback` and ` spared`. */
+ * running job may have ` ran=5000` or ` held` there. The last words may be
+ * ` setback` and ` spared`. */
 
 #include "client/worker/job_record.h"
 

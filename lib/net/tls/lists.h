@@ -7,8 +7,8 @@
  * undoes a revocation.
  *
  * In `tokens`, the facts and the signature are comments. A token that has a
- * line `# issued HASH`, but no line of its own, is revoked. The last line is `#
- * signed BASE64`. */
+ * line `# issued HASH`, but no line of its own, is revoked. The last line is
+ * `# signed BASE64`. */
 
 #ifndef NET_TLS_LISTS_H
 #define NET_TLS_LISTS_H

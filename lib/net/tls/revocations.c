@@ -147,14 +147,6 @@ revocations_add_name(struct revocations *r, const char *name)
 	return true;
 }
 
-bool
-revocations_have_names(const struct revocations *r)
-{
-	size_t at = position(r, NAME_PREFIX);
-
-	return next_mark(r, NAME_PREFIX, &at) != NULL;
-}
-
 size_t
 revocations_of(const struct revocations *r, const char *name,
 	       struct bytes *marks)

@@ -36,8 +36,6 @@ void revocations_add(struct revocations *r, const char *serial);
  * numbers. */
 bool revocations_add_name(struct revocations *r, const char *name);
 
-bool revocations_have_names(const struct revocations *r);
-
 /* The number of revocations of `name`. Their marks are appended to `marks`,
  * unless that is NULL. */
 size_t revocations_of(const struct revocations *r, const char *name,

@@ -156,6 +156,20 @@ read_that_would_lack_kept_entries_is_refused(void **state)
 	}
 }
 
+static void
+kept_entry_is_not_called_forgotten(void **state)
+{
+	const struct rk_read what = {.from = 2, .to = 2};
+	struct member m = {
+		.release = "0.7.0",
+		.status = 410,
+		.body = PROBLEM("forgotten", "entry 2 is forgotten")};
+
+	(void)state;
+	expect(&m, rk_client_read(start(&m), &what, no_entry, NULL, &m.err),
+	       RK_REJECTED, "raftkit 0.7.0 is too old");
+}
+
 static bool
 no_row(void *user, const struct rk_work_row *row)
 {
@@ -189,6 +203,18 @@ erasure_that_would_leave_copies_is_not_sent(void **state)
 	(void)state;
 	expect(&m, rk_client_forget(start(&m), &what, NULL, &m.err),
 	       RK_REJECTED, "raftkit 0.3.0 is too old");
+	assert_int_equal(m.changes, 0);
+}
+
+static void
+cut_that_would_spare_too_little_is_not_sent(void **state)
+{
+	const struct rk_forget what = {.before = 9};
+	struct member m = {.release = "0.7.0", .status = 200, .body = PLAN};
+
+	(void)state;
+	expect(&m, rk_client_forget(start(&m), &what, NULL, &m.err),
+	       RK_REJECTED, "raftkit 0.7.0 is too old");
 	assert_int_equal(m.changes, 0);
 }
 
@@ -250,6 +276,8 @@ main(void)
 		cmocka_unit_test(
 			client_that_may_not_read_the_status_is_refused_too),
 		cmocka_unit_test(read_that_would_lack_kept_entries_is_refused),
+		cmocka_unit_test(kept_entry_is_not_called_forgotten),
+		cmocka_unit_test(cut_that_would_spare_too_little_is_not_sent),
 		cmocka_unit_test(report_without_problems_is_refused),
 		cmocka_unit_test(erasure_that_would_leave_copies_is_not_sent),
 		cmocka_unit_test(plan_without_spared_entries_is_refused),
