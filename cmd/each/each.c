@@ -1,7 +1,7 @@
 /* each.c - run the command once.
  *
- * It gets the data of its job on standard input, and the other fields in its
- * environment. */
+ * It gets the data of its job on standard input or as arguments, and the other
+ * fields in its environment. */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -16,6 +17,15 @@
 #include "each/each.h"
 #include "shared/overtime.h"
 #include "shared/progress.h"
+
+/* The limits of execve(2): the pages of one argument; and the bytes of all
+ * arguments and variables, which are a quarter of the stack within these. */
+#define ARGUMENT_PAGES        32
+#define ARGUMENTS_LEAST_BYTES (128U << 10)
+#define ARGUMENTS_MOST_BYTES  (6U << 20)
+
+/* Room for the job's variables, the command's path, and its interpreter. */
+#define ARGUMENTS_SPARE_BYTES (16U << 10)
 
 static void
 set_variables(const struct rk_job *job, struct cmd_task *t)
@@ -78,6 +88,127 @@ write_input(int fd, const struct cmd *c, const struct rk_job *job,
 	return fclose(to) == 0 && is_written;
 }
 
+/* Entry `i` of the job as an argument, which the caller frees. A NUL follows
+ * its `*len` bytes. */
+static char *
+make_argument(const struct cmd *c, const struct rk_job *job,
+	      struct rk_worker *worker, size_t i, size_t *len)
+{
+	struct rk_entry entry = {.data = job->data, .len = job->len};
+	char *text = NULL;
+	FILE *const to = open_memstream(&text, len);
+
+	if (to == NULL ||
+	    (worker != NULL && !rk_worker_entry(worker, i, &entry)))
+		abort();
+	if (c->json)
+		print_json(to, &entry);
+	else if (c->format != NULL)
+		cmd_print_format(to, c->format, &entry, NULL);
+	else
+		fwrite(entry.data, 1, entry.len, to);
+	if (ferror(to) || fclose(to) != 0)
+		abort();
+	if (c->json)
+		text[--*len] = '\0'; /* Its newline. */
+	return text;
+}
+
+static size_t
+count_entries(const struct rk_job *job, const struct rk_worker *worker)
+{
+	return worker != NULL ? job->count : 1;
+}
+
+static bool
+write_arguments(int fd, const struct cmd *c, const struct rk_job *job,
+		struct rk_worker *worker)
+{
+	bool is_written = true;
+
+	for (size_t i = 0; is_written && i < count_entries(job, worker); i++) {
+		size_t len;
+		char *const text = make_argument(c, job, worker, i, &len);
+
+		is_written = cmd_write_all(fd, text, len + 1) == len + 1;
+		free(text);
+	}
+	return is_written;
+}
+
+/* What a list of strings takes of the limit for arguments and variables. */
+static size_t
+size_of_words(char *const *word)
+{
+	size_t size = 0;
+
+	for (; *word != NULL; word++)
+		size += strlen(*word) + 1 + sizeof *word;
+	return size;
+}
+
+static size_t
+arguments_limit(void)
+{
+	struct rlimit stack;
+
+	if (getrlimit(RLIMIT_STACK, &stack) < 0 ||
+	    stack.rlim_cur / 4 < ARGUMENTS_LEAST_BYTES)
+		return ARGUMENTS_LEAST_BYTES;
+	return stack.rlim_cur / 4 < ARGUMENTS_MOST_BYTES
+		       ? (size_t)(stack.rlim_cur / 4)
+		       : ARGUMENTS_MOST_BYTES;
+}
+
+static size_t
+count_arguments(const struct each *e, const struct rk_job *job,
+		struct rk_worker *worker, const char **why)
+{
+	const size_t limit = arguments_limit();
+	const size_t longest =
+		ARGUMENT_PAGES * (size_t)sysconf(_SC_PAGESIZE) - 1;
+	size_t used = ARGUMENTS_SPARE_BYTES + size_of_words(e->command) +
+		      size_of_words(environ);
+	size_t i;
+
+	for (i = 0; i < count_entries(job, worker); i++) {
+		size_t len;
+		char *const text = make_argument(e->cmd, job, worker, i, &len);
+		const bool has_nul = strlen(text) < len;
+
+		free(text);
+		used += len + 1 + sizeof text;
+		if (has_nul || len > longest || used > limit) {
+			*why = has_nul ? "the job has a NUL byte, so it cannot "
+					 "be an argument; leave out --arg, or "
+					 "add -J"
+				       : "the job is too large for an "
+					 "argument; leave out --arg";
+			break;
+		}
+	}
+	return i;
+}
+
+size_t
+each_count_fitting(const struct each *e, const struct rk_job *job,
+		   struct rk_worker *worker, const char **why)
+{
+	size_t i = 0;
+
+	if (e->gives_arguments)
+		return count_arguments(e, job, worker, why);
+	if (worker == NULL || e->options.batch == 1 || e->cmd->json ||
+	    e->cmd->format != NULL)
+		return count_entries(job, worker);
+	while (i < job->count &&
+	       memchr(job->entries[i].data, '\n', job->entries[i].len) == NULL)
+		i++;
+	*why = "the job has a newline, which would split it in a batch; add "
+	       "-J, --format or --arg";
+	return i;
+}
+
 static bool
 end_with_newline(int fd)
 {
@@ -97,7 +228,9 @@ each_make_task(const struct each *e, const struct rk_job *job,
 	t->input = memfd_create("entry", MFD_CLOEXEC);
 	if (t->input < 0)
 		return false;
-	if (write_input(t->input, e->cmd, job, worker) &&
+	t->has_arguments = e->gives_arguments;
+	if ((t->has_arguments ? write_arguments(t->input, e->cmd, job, worker)
+			      : write_input(t->input, e->cmd, job, worker)) &&
 	    (!e->adds_newline || end_with_newline(t->input)) &&
 	    lseek(t->input, 0, SEEK_SET) == 0)
 		return true;
@@ -128,8 +261,15 @@ each_run_alone(const struct each *e, const struct rk_job *job,
 {
 	const uint64_t began_ms = cmd_boot_ms();
 	struct cmd_result r;
+	const char *why;
 
 	cmd_progress_end();
+	if (each_count_fitting(e, job, NULL, &why) == 0) {
+		cmd_warn(e->cmd, "entry %" PRIu64 ": %s", job->index, why);
+		/* As waitpid() reports that exit status. */
+		return (struct cmd_result){.status = CMD_STATUS_NOT_EXECUTABLE
+						     << 8};
+	}
 	if (!each_make_task(e, job, NULL, task))
 		return (struct cmd_result){.error = errno};
 	r = cmd_task_run(task, e->command);

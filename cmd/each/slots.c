@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "each/each.h"
 #include "each/slots.h"
 #include "shared/hold.h"
 
@@ -20,6 +21,7 @@ struct parent {
 	size_t started, running;
 	sigset_t signals, before;
 	bool is_stopping;
+	bool has_failed_jobs; /* A slot has ended with that status. */
 	int status; /* Of the first slot that failed, as from waitpid(2). */
 };
 
@@ -104,7 +106,9 @@ reap(struct parent *p)
 				continue;
 			p->pids[i] = 0;
 			p->running--;
-			if (status != 0)
+			if (status == EACH_STATUS_FAILED_JOBS << 8)
+				p->has_failed_jobs = true;
+			else if (status != 0)
 				fail(p, status);
 		}
 	}
@@ -125,6 +129,8 @@ forward(struct parent *p, const siginfo_t *info)
 _Noreturn static void
 exit_as_slot(const struct parent *p)
 {
+	if (p->status == 0 && p->has_failed_jobs)
+		exit(EACH_STATUS_FAILED_JOBS);
 	if (!WIFSIGNALED(p->status))
 		exit(WEXITSTATUS(p->status));
 	prctl(PR_SET_DUMPABLE, 0); /* Avoid a second core file. */

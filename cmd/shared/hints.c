@@ -18,9 +18,9 @@ static const struct hint {
 	 "the exit status is always 124 if the lock is held; see --no-wait"},
 	{"raft-lock", " -s --shared ",
 	 "there are no shared locks, but --slots=N allows N holders"},
-	{"raft-each", " -I -i --replace {} ",
-	 "the job is on standard input; to get it as an argument: raft-each "
-	 "... -- xargs -0r COMMAND --"},
+	{"raft-each", " -I -i --replace ",
+	 "there is no placeholder like that of xargs; --arg gives the job as "
+	 "the command's last argument"},
 	{"raft-each", " -n -L --max-args ",
 	 "each command gets one job; --batch=N gives it N"},
 	{"raft-dump", " -r --reverse ",

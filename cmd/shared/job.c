@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -82,6 +83,56 @@ spawn(char **command, struct cmd_task *task, const struct cmd_job *j,
 	return child > 0 ? error : errno;
 }
 
+/* The words of `command`, followed by the arguments that this takes out of the
+ * file `fd`. The caller frees the list, and with it the arguments. NULL: see
+ * errno. */
+static char **
+take_arguments(char *const *command, int fd)
+{
+	size_t count = 0, len, room;
+	char **words, *text;
+	struct stat s;
+
+	if (fstat(fd, &s) < 0)
+		return NULL;
+	len = (size_t)s.st_size;
+	while (command[count] != NULL)
+		count++;
+	room = count + len + 1; /* Each argument has at least one byte. */
+	words = calloc(1, room * sizeof *words + len + 1);
+	if (words == NULL)
+		return NULL;
+	text = (char *)(words + room);
+	if (pread(fd, text, len, 0) != s.st_size || ftruncate(fd, 0) < 0) {
+		free(words);
+		errno = EIO;
+		return NULL;
+	}
+	memcpy(words, command, count * sizeof *words);
+	for (char *at = text; at < text + len; at += strlen(at) + 1)
+		words[count++] = at;
+	return words;
+}
+
+/* As spawn(), but with the task's arguments, if it has any. */
+static int
+spawn_task(char **command, struct cmd_task *task, const struct cmd_job *j,
+	   pid_t *pid)
+{
+	char **words;
+	int error;
+
+	if (!task->has_arguments)
+		return spawn(command, task, j, pid);
+	*pid = 0;
+	words = take_arguments(command, task->input);
+	if (words == NULL)
+		return errno;
+	error = spawn(words, task, j, pid);
+	free(words);
+	return error;
+}
+
 int
 cmd_result_status(const struct cmd_result *r)
 {
@@ -98,7 +149,7 @@ cmd_task_run(struct cmd_task *task, char **command)
 	struct cmd_result r = {.status = 0};
 	pid_t pid;
 
-	r.error = spawn(command, task, NULL, &pid);
+	r.error = spawn_task(command, task, NULL, &pid);
 	while (pid != 0 && waitpid(pid, &r.status, 0) < 0 && errno == EINTR)
 		continue;
 	return r;
@@ -129,7 +180,7 @@ cmd_job_start(struct cmd_job *j, const char *fence, const struct cmd_task *task)
 	putenv(j->variable);
 	free(previous);
 	j->task = *task; /* The environment points to it. */
-	error = spawn(j->command, &j->task, j, &j->pid);
+	error = spawn_task(j->command, &j->task, j, &j->pid);
 	if (j->pid != 0) {
 		/* The parent creates the group too: a signal for the group may
 		 * arrive before the child has done so. */

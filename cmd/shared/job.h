@@ -26,6 +26,9 @@ struct cmd_task {
 	 * of the program. */
 	int errors;
 	bool merges_output; /* `errors` is its standard output, too. */
+	/* `input` is a file of further arguments, each followed by NUL. It is
+	 * emptied before the command starts. */
+	bool has_arguments;
 	/* For cmd_task_run(): it gets SIGTERM if the program dies. */
 	bool ends_with_program;
 	/* `NAME=VALUE`, or "". The environment points to these strings, so a

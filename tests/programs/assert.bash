@@ -39,3 +39,13 @@ prints_nothing() { # COMMAND [ARG...]
 		return 1
 	}
 }
+
+# Whether COMMAND exits with STATUS. Unlike `run', this leaves its output alone.
+expect_status() { # STATUS COMMAND [ARG...]
+	local rc=0
+	"${@:2}" || rc=$?
+	[ "$rc" -eq "$1" ] || {
+		printf 'exit status %d, but expected %d: %s\n' "$rc" "$1" "${*:2}" >&2
+		return 1
+	}
+}

@@ -16,7 +16,7 @@ teardown() {
 
 # Let the group set its jobs aside, with their data as the message.
 fail_jobs() { # GROUP KEY
-	raft-each -q -g "$1" -k "$2" --drain -- sh -c 'cat >&2; exit 1' 2>/dev/null
+	expect_status 1 raft-each -q -g "$1" -k "$2" --drain -- sh -c 'cat >&2; exit 1' 2>/dev/null
 }
 
 forget_all() {

@@ -73,11 +73,11 @@ compresses() {
 	for example in "$(command_with raft-each.1 '-g zip -j2')" \
 		"$(help_command_with raft-each gzip | draining | sed 's/-g zip/-g help/')"; do
 		touch -- "${names[@]}"
-		paste_in <<<"$example"
+		expect_status 1 paste_in <<<"$example"
 		for name in "${names[@]}"; do rm -- "$name.gz"; done
 		[ "$(echo ./*)" = './blank ./one' ]
 	done
-	failed_indexes zip | cmp - ../index/nul
+	failed_indexes zip | cmp - <(cat ../index/{empty,nul})
 }
 
 @test "awkward: raft-each compresses the files that are queued, and no others" {
@@ -91,12 +91,13 @@ passes_arguments() {
 	printf '#!/bin/sh\nprintf "%%s\\0" "$#" "$@" >>got\n' >fetch
 	chmod +x fetch
 	# shellcheck disable=SC2016 # The backquotes are Markdown's.
-	grep -o 'raft-each[^`]*./fetch' "$DOCUMENTS/README.md" | draining | paste_in
-	{ printf '1\0%s\0' "${names[@]}" && printf '%s\0' 2 n l; } | sort -z | cmp - <(sort -z got)
+	grep -o 'raft-each[^`]*./fetch' "$DOCUMENTS/README.md" | draining | expect_status 1 paste_in
+	printf '1\0%s\0' "${names[@]}" '' | sort -z | cmp - <(sort -z got)
+	failed_indexes workers | cmp - ../index/nul
 
 	touch -- "${names[@]}"
 	command_with README 'wc -l' | paste_in
-	failed_indexes count | cmp - ../index/nul
+	failed_indexes count | cmp - <(cat ../index/{empty,nul})
 }
 
 @test "awkward: the workers of README and the guide get each job as an argument" {
@@ -115,7 +116,7 @@ downloads() {
 		printf 'http://127.0.0.1:%s/%s?' "$port" "${entry##*/}" | cat - "$entry" |
 			raft-append -1 -k jobs >"../index/${entry##*/}"
 	done
-	block_with raft-each.1 urls.txt | draining | paste_in
+	block_with raft-each.1 urls.txt | draining | expect_status 1 paste_in
 	[ "$(<moved)" = moved ]
 	failed_indexes workers >failed
 	grep -xf ../index/two-lines failed

@@ -135,8 +135,8 @@ programs() {
 	run -2 raft-append -J <<<'{"message":"hello"}'
 	[[ $output == *'leave out -J'* ]]
 	raft-append -k jobs a
-	run -0 raft-each -k jobs -g a --drain -- true '{}.bak'
-	[[ $output == *'xargs -0'* ]]
+	run -125 raft-each -k jobs -g a --drain -- true '{}.bak'
+	[[ $output == *--arg* ]]
 	[ "$(raft-each -k jobs -g b --drain -- xargs -0 -I '{}' echo '{}' 2>&1)" = a ]
 	run -0 raft-lock busy -- raft-lock --release busy
 	[[ $output == *'the lock stays held'* ]]

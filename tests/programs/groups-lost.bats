@@ -182,7 +182,7 @@ state_of() { # GROUP
 	raft-status --work -J | holds '.left == 1'
 	: >"$RAFT_CLUSTER_DIR/options"
 	raft-cluster restart 1
-	wait "$worker"
+	expect_status 1 wait "$worker"
 	worker=
 	raft-each -g g --failed -J | holds ".index == $job"
 	[ "$(cat out)" = run ]
@@ -198,7 +198,7 @@ state_of() { # GROUP
 @test "groups: --remove says that failed jobs stay, and how to delete them" {
 	cluster_start 1
 	raft-append --print=none -k jobs a b
-	raft-each -q -k jobs -g w --drain -- false
+	expect_status 1 raft-each -q -k jobs -g w --drain -- false
 	run -0 raft-each -g w --remove
 	[[ $output == *'leaves 2 failed jobs'* ]]
 	eval "${output##*: }"

@@ -198,7 +198,7 @@ has_two_waiting() {
 
 make_failed() {
 	raft-append -k jobs 1 2
-	raft-each -g g -k jobs --tries=1 --drain -- false || [ $? -eq 123 ]
+	raft-each -g g -k jobs --tries=1 --drain -- false || [ $? -eq 1 ]
 }
 
 @test "POST /v1/claims/{group}: raft-each runs each job once" {

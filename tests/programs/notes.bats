@@ -62,10 +62,10 @@ on_terminal() { # COMMAND
 
 @test "notes: on a terminal, the first worker of a group says how jobs arrive" {
 	run -0 on_terminal 'raft-each -g g -j3 --drain true'
-	[[ ${lines[0]} == *'standard input'*--newline*'xargs -0'* ]]
-	[ "$(grep -c xargs <<<"$output")" = 1 ]
+	[[ ${lines[0]} == *'standard input'*--newline*--arg* ]]
+	[ "$(grep -c -e --arg <<<"$output")" = 1 ]
 	run -0 on_terminal 'raft-each -g g --drain true; raft-each -g h --drain --newline true'
-	[[ $output != *xargs* ]]
+	[[ $output != *--arg* ]]
 	is_silent raft-each -g i --drain true
 }
 

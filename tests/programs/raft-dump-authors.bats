@@ -131,7 +131,7 @@ prints() { # WORDS ARG...
 		raft-each -k conf -g g --drain -- "${job[@]}" | xargs
 	}
 	conf=$(raft-dump -k conf --by=alice --format=%i) own=$(raft-dump -k own --format=%i)
-	raft-each -k conf -g g --drain -- false
+	expect_status 1 raft-each -k conf -g g --drain -- false
 	# Other data than the original's, and an original that is no job.
 	as alice2 -k "g/failed/$conf" forged
 	as alice2 -k "g/failed/$own" a3

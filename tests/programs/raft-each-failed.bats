@@ -15,13 +15,17 @@ drain() { # [OPTION...]
 	raft-each -g g -k jobs --drain "$@" -- sh
 }
 
-# Start workers until one exits with 0, as a service manager does. The jobs find
+# Start workers until one exits with 1 for a failed job, as a service manager does. The jobs find
 # their worker in $WORKER, and end it (137, 143) or its helper process (125).
 drain_as_service() { # [OPTION...]
 	for _ in {1..20}; do
 		sh -c 'WORKER=$$ exec raft-each "$@"' sh \
-			-g g -k jobs --drain "$@" -- sh 3>&- && return
-		[[ $? == @(125|137|143) ]] || return
+			-g g -k jobs --drain "$@" -- sh 3>&- && return 1
+		case $? in
+		1) return 0 ;;
+		125 | 137 | 143) ;;
+		*) return 1 ;;
+		esac
 	done
 	return 1
 }
@@ -41,7 +45,7 @@ keys_of_jobs() {
 	cluster_start 1
 	first=$(raft-append -k jobs 'printf "one\n\033[1mtwo\r\n\n" >&2; exit 7')
 	raft-append -k jobs --print=none 'echo fine >&2' 'kill -9 $$' 'seq 99999 >&2; printf %0300d 0 >&2; exit 1'
-	run -0 --separate-stderr drain
+	run -1 --separate-stderr drain
 	[[ $stderr == $'one\n\033[1mtwo\r\n\n'"raft-each: entry $first failed"*fine*$'\n99999\n'* ]]
 	[ "$(failed .index)" = "$first,$((first + 2)),$((first + 3))" ]
 	[ "$(failed '"\(.reason) \(.status) \(.signal)"')" = "status 7 7 null,signal 9 null 9,status 1 1 null" ]
@@ -51,16 +55,16 @@ keys_of_jobs() {
 	[[ ${lines[1]} =~ $first\ +20[0-9T:.-]+Z\ +"$(uname -n)"\ +status\ 7\ .*'\x1b[1mtwo'$ ]]
 
 	run -3 raft-each -g typo --failed
-	run -125 raft-each -g '*' --drop
+	run -125 raft-each -g '*' --drop --all
 	run -125 raft-each -g g --drop --retry
-	run -125 raft-each -g g --drop -k jobs
+	run -125 raft-each -g g --drop --all -k jobs
 	run -125 raft-each --remove
 	[[ $output == *'--remove takes only -g GROUP'* ]]
 	run -3 raft-each -g g --drop "$first" 999
 	[[ $output == *"no failed job 999"* ]]
 	raft-each --drop "$first" -g g -- $((first + 3))
 	[ "$(failed .data)" = 'kill -9 $$' ]
-	raft-each -g g --drop
+	raft-each -g g --drop --all
 	prints_nothing keys_of_jobs
 }
 
@@ -68,7 +72,7 @@ keys_of_jobs() {
 	cluster_start 1
 	raft-append -k jobs '(until [ -e "$OUT.go" ]; do sleep 0.1; done; echo late >&2) &
 		echo early >&2; exit 1'
-	drain 2>"$OUT.err" 3>&-
+	expect_status 1 drain 2>"$OUT.err" 3>&-
 	[ "$(failed .message)" = early ]
 	touch "$OUT.go"
 	wait_for grep -x late "$OUT.err"
@@ -79,7 +83,7 @@ keys_of_jobs() {
 	local a b
 	cluster_start 1
 	a=$(raft-append -k jobs "$job") b=$(raft-append -k jobs "$job")
-	drain
+	expect_status 1 drain
 	raft-each -g other --drain -- true
 	touch "$OUT.$a"
 	for _ in 1 2 3; do raft-each -g g --retry 3>&- & done
@@ -88,7 +92,7 @@ keys_of_jobs() {
 	prints_nothing raft-each -g other --drain -- cat
 	# The jobs outlive their entries.
 	raft-forget --yes --before="$((b + 1))"
-	drain -j3 --tries=2
+	expect_status 1 drain -j3 --tries=2
 	[ "$(failed .index)" = "$b" ]
 	run -3 raft-each -g g --retry "$a"
 	raft-forget --yes --force --before="$(raft-append x)"
@@ -109,7 +113,7 @@ keys_of_jobs() {
 	cluster_start 1
 	for ((n = 1; status == 137; n++)); do
 		raft-append -k jobs "[ -e \"\$OUT.$n\" ] && echo $n >>\"\$OUT\""
-		drain
+		expect_status 1 drain
 		touch "$OUT.$n"
 		status=0
 		ASAN_OPTIONS=detect_leaks=0 strace -qqq -o /dev/null -e trace=sendto -e signal=none \
@@ -128,28 +132,28 @@ keys_of_jobs() {
 	cluster_start 1
 	first=$(raft-append -k jobs false)
 	raft-append -k jobs false
-	drain
-	raft-each -g g/sub -k jobs --drain -- sh
+	expect_status 1 drain
+	expect_status 1 raft-each -g g/sub -k jobs --drain -- sh
 	raft-each -g g/sub --retry
 	raft-each -g g --retry "$first"
 	raft-each -g g --remove
 	[ "$(keys_of_jobs | grep -c g/sub/)" -eq 4 ]
 	raft-each -g g/sub --remove
 	[ "$(raft-dump --latest --raw -k 'g/failed/*')" = false ]
-	raft-each -g g --drop
+	raft-each -g g --drop --all
 	prints_nothing keys_of_jobs
 }
 
 @test "raft-each --retry: does not repeat what a new group of that name has done" {
 	cluster_start 1
 	raft-append -k jobs '[ -e "$OUT.up" ] && echo sent >>"$OUT"' false
-	drain
+	expect_status 1 drain
 	raft-each -g g --remove
 	touch "$OUT.up"
-	drain
+	expect_status 1 drain
 	[ "$(failed '"\(.reason): \(.data)"')" = 'status 1: false' ]
 	raft-each -g g --retry
-	drain
+	expect_status 1 drain
 	[ "$(cat "$OUT")" = sent ]
 }
 
@@ -157,10 +161,10 @@ keys_of_jobs() {
 	local before
 	cluster_start 1
 	raft-append -k jobs false
-	drain
+	expect_status 1 drain
 	before=$(raft-dump --latest -k @each/g --format=%i)
 	raft-each -g g --retry
-	drain
+	expect_status 1 drain
 	[ "$(raft-dump --latest -k @each/g --format=%i)" -gt "$before" ]
 }
 
@@ -181,7 +185,7 @@ keys_of_jobs() {
 		[ "$(grep -c poison "$OUT")" -le 3 ]
 		grep -v poison "$OUT" | sort -nu | cmp - <(seq 30)
 		[ "$(failed '"\(.reason): \(.data)"')" = "worker lost: $poison" ]
-		raft-each -g g --drop
+		raft-each -g g --drop --all
 	done
 }
 

@@ -43,7 +43,7 @@ jobs_as_json() {
 @test "raft-each -J: a job that is repeated, postponed or put back has the same input" {
 	start_with_jobs
 	jobs_as_json >want
-	drain g -J --batch=9 --tries=2 sh -c 'cat; false' | cmp - <(cat want want)
+	expect_status 1 drain g -J --batch=9 --tries=2 sh -c 'cat; false' | cmp - <(cat want want)
 	raft-each -g g --retry
 	drain g -J --batch=9 cat | cmp - want
 	drain h -J --batch=9 --tries=2 --backoff=10ms sh -c 'cat; ! mkdir tried' |
@@ -53,7 +53,7 @@ jobs_as_json() {
 @test "raft-each -J: a job that was corrected or forgotten lacks only its author" {
 	start_with_jobs
 	jobs_as_json | sed 's/,"by":[^,]*//' >want
-	drain g --batch=9 false
+	expect_status 1 drain g --batch=9 false
 	raft-append -k "g/failed/$first" corrected
 	raft-each -g g --retry "$first"
 	drain g -J cat | cmp - <(sed -n s/one/corrected/p want)
@@ -72,7 +72,7 @@ jobs_as_json() {
 @test "raft-each -J: an invalid key in the record of a forgotten job is left out" {
 	cluster_start 1
 	first=$(raft-append -k jobs/a one)
-	drain g false
+	expect_status 1 drain g false
 	raft-dump --latest --raw -k "@each-job/g/$first" | sed 's,jobs/a,&\t,' |
 		curl -fsS --data-binary @- "$(url_of 1)/v1/keys/@each-job/g/$first?reserved=1"
 	raft-forget --yes --before="$(raft-append last)"

@@ -91,7 +91,7 @@ append_later() { # DATA
 	raft-append -k app 1
 	index=$(raft-append -k app 2)
 	raft-append -k app 3
-	raft-each -k app -g g --tries=1 --drain -- grep -v 3
+	expect_status 1 raft-each -k app -g g --tries=1 --drain -- grep -v 3
 	raft-each -g g --remove
 	takes '2 3' g --from="$index"
 }

@@ -65,8 +65,8 @@ load each
 @test "raft-each: what has failed in one group is no new work for another" {
 	cluster_start 1
 	raft-append bad
-	for group in a b a b; do
-		raft-each --drain -g "$group" -- sh -c 'cat >>"$OUT"; exit 1'
+	for group in a:1 b:1 a:0 b:0; do
+		expect_status "${group#*:}" raft-each --drain -g "${group%:*}" -- sh -c 'cat >>"$OUT"; exit 1'
 	done
 	[ "$(cat "$OUT")" = badbad ]
 	# Unless that is what it is for.

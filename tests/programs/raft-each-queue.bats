@@ -72,14 +72,14 @@ load queue
 	local index
 	index=$(raft-append -k jobs always)
 	add twice
-	each --drain --batch=2 --tries=3 --backoff=300ms,500ms -- sh -c '
+	expect_status 1 each --drain --batch=2 --tries=3 --backoff=300ms,500ms -- sh -c '
 		jobs=$(xargs); echo "$(date +%s%3N) $RAFT_INDEX $RAFT_KEY $jobs" >>out
 		[ "$jobs" = twice ]'
 	[ "$(cut -d ' ' -f 4- out | sort | paste -sd,)" = 'always,always,always twice,twice' ]
 	grep " $index jobs always" out |
 		awk 'NR > 1 && $1 - last < (NR == 2 ? 300 : 500) - 20 { exit 1 } { last = $1 } END { exit NR != 3 }'
 	[ "$(failed .data)" = always ]
-	raft-each -g g --drop
+	raft-each -g g --drop --all
 	prints_nothing keys_of_jobs
 	run -125 each --backoff=1s -- true
 	run -125 each --tries=2 --backoff=2s,1s -- true
@@ -108,7 +108,7 @@ load queue
 	run -3 raft-each -g g --pause
 	run -3 raft-each -g g --resume
 	add bad
-	each --drain -- false
+	expect_status 1 each --drain -- false
 	raft-each -g g --pause
 	raft-each -g g --pause
 	raft-each -g g --retry
@@ -158,12 +158,12 @@ load queue
 
 @test "queue: --drain looks behind entries that are no jobs, also after a retried one" {
 	add a
-	each --drain -- false
+	expect_status 1 each --drain -- false
 	raft-append -k jobs --delete
 	add b
 	raft-each -g g --retry
 	[ "$(each --drain -- cat)" = ab ]
-	raft-each -g all --drain -- grep -q b
+	expect_status 1 raft-each -g all --drain -- grep -q b
 	add c
 	raft-each -g all --retry
 	[ "$(raft-each -g all --drain -- cat)" = ac ]
@@ -211,7 +211,7 @@ load queue
 		run -141 perl -e 'pipe R, W; close R; open STDOUT, ">&W"; open STDERR, ">&W"; exec @ARGV' \
 			raft-each -g g -k jobs --drain -- sh -c 'echo >>out; echo lost'
 	done
-	each --drain -- sh -c 'echo >>out'
+	expect_status 1 each --drain -- sh -c 'echo >>out'
 	has_lines 10
 	queue '.left == 0 and .failed == 1'
 }
@@ -227,7 +227,7 @@ requests() { # COMMAND [ARG...]
 	needs_strace
 	count=$(rounds 500 300) # One request changes up to 256 jobs.
 	{ seq $((count - 1)); printf 'bin\0ary\n'; } | add
-	each --drain --batch=500 -- false 2>/dev/null
+	expect_status 1 each --drain --batch=500 -- false 2>/dev/null
 	[ "$(requests raft-each -g g --failed -J)" -le 50 ]
 	holds -s "length == $count" out
 	holds -s 'all(.key == "jobs" and .status == 1) and .[7].data == "8"' out
@@ -236,8 +236,8 @@ requests() { # COMMAND [ARG...]
 	each -j2 --drain -- grep -a '' >>'done'
 	tr '\0' - <'done' | sort -n | cmp - <(echo bin-ary; seq $((count - 1)))
 	seq "$count" | add
-	each --drain --batch=500 -- false 2>/dev/null
-	[ "$(requests raft-each -g g --drop)" -le 50 ]
+	expect_status 1 each --drain --batch=500 -- false 2>/dev/null
+	[ "$(requests raft-each -g g --drop --all)" -le 50 ]
 	prints_nothing raft-dump --latest -k 'g/failed/*'
 	prints_nothing keys_of_jobs
 }
@@ -288,11 +288,11 @@ os.execvp("raft-each", sys.argv[1:])' raft-each -g g -k jobs -j3 --drain -- \
 	[[ $(<screen) != *'timeout(1)'*'waiting for the cluster'* ]]
 }
 
-@test "newline: a loop of read gets the hint without a terminal" {
+@test "newline: a loop of read is refused without a terminal" {
 	echo 'while IFS= read -r x; do :; done' >job
-	run -0 raft-each -g a -k jobs --drain -- sh -c "$(<job)"
+	run -125 raft-each -g a -k jobs --drain -- sh -c "$(<job)"
 	[[ $output == *'add --newline'* ]]
-	run -0 raft-each -g b -k jobs --drain -- sh job
+	run -125 raft-each -g b -k jobs --drain -- sh job
 	[[ $output == *'add --newline'* ]]
 	run -0 raft-each -g c -k jobs --drain --newline -- sh job
 	[[ $output != *newline* ]]

@@ -112,7 +112,7 @@ start_busy_worker() {
 
 @test "brake: bad jobs do not hold up a good one while the sound host retries a long job" {
 	add long
-	each --drain -- false
+	expect_status 1 each --drain -- false
 	raft-each -g g --retry
 	start_worker -- sh -c "echo >sound; $WAIT"
 	wait_for test -s sound
@@ -193,9 +193,9 @@ start_busy_worker() {
 	postpone 2 1h
 	raft-forget --yes --erase "$erased"
 	raft-each -g g --waiting --retry
-	each --drain --tries=2 --backoff=1h -- sh -c 'cat >>out; exit 1'
+	expect_status 1 each --drain --tries=2 --backoff=1h -- sh -c 'cat >>out; exit 1'
 	[ "$(<out) $(failed .data)" = 'a a' ]
-	raft-each -g g --drop
+	raft-each -g g --drop --all
 	prints_nothing keys_of_jobs
 }
 
@@ -274,7 +274,7 @@ start_busy_worker() {
 	# Without an index, these are about the jobs that are set aside.
 	prints_nothing failed .data
 	raft-each -g g --retry
-	raft-each -g g --drop
+	raft-each -g g --drop --all
 	run -3 raft-each -g g --drop "$a" 9999
 	[ "$(waiting .data)" = a,b,c ]
 
@@ -290,7 +290,7 @@ start_busy_worker() {
 @test "waiting: --waiting hurries or drops all of them with few requests, and no failed job" {
 	local before
 	add aside
-	each --drain -- false
+	expect_status 1 each --drain -- false
 	seq 300 | add
 	postpone 300 1h
 	before=$(requests)
@@ -305,7 +305,7 @@ start_busy_worker() {
 	seq 300 | add
 	postpone 300 1h
 	before=$(requests)
-	raft-each -g g --waiting --drop
+	raft-each -g g --waiting --drop --all
 	[ $(($(requests) - before)) -le 20 ]
 	queue '.left == 0'
 	[ "$(failed .data)" = aside ]
@@ -355,7 +355,7 @@ start_busy_worker() {
 @test "failed jobs: a worker's start does not download them" {
 	local bytes
 	seq -f %01000.0f 2000 | add
-	each --batch=500 --drain -- false 2>/dev/null
+	expect_status 1 each --batch=500 --drain -- false 2>/dev/null
 	add new
 	strace -f -o calls -e trace=recvfrom raft-each -g g -k jobs --drain -- true
 	bytes=$(awk '$NF ~ /^[0-9]+$/ { n += $NF } END { print n }' calls)
@@ -375,7 +375,7 @@ start_busy_worker() {
 @test "retry: a job whose data were corrected keeps its key and time" {
 	local index work='echo "$RAFT_KEY $RAFT_TIME" >>out; grep ^v'
 	index=$(raft-append -k jobs 1.4)
-	each --drain -- sh -c "$work"
+	expect_status 1 each --drain -- sh -c "$work"
 	raft-append -k "g/failed/$index" v1.4
 	[ "$(failed .key)" = jobs ]
 	raft-each -g g --retry
@@ -387,10 +387,10 @@ start_busy_worker() {
 	local work=(raft-each -g g -k jobs --drain --tries=2 '--no-retry-on=3,4' --no-retry-on=5
 		-- sh -c 'read -r n; echo $n >>ran; echo "no $n" >&2; exit $n')
 	add 3 4 5 6
-	"${work[@]}"
+	expect_status 1 "${work[@]}"
 	[ "$(xargs <ran)" = '3 4 5 6 6' ]
 	raft-each -g g --retry
-	"${work[@]}"
+	expect_status 1 "${work[@]}"
 	[ "$(sort ran | xargs)" = '3 3 4 4 5 5 6 6 6 6' ]
 	[ "$(raft-each -g g --failed -J | jq -r '.status, .message' | xargs)" = \
 		'3 no 3 4 no 4 5 no 5 6 no 6' ]
@@ -398,7 +398,7 @@ start_busy_worker() {
 
 @test "no-retry-on: a whole batch fails without a backoff" {
 	add a b c
-	raft-each -g g -k jobs --drain --batch=3 --tries=9 --backoff=1ms --no-retry-on=3 \
+	expect_status 1 raft-each -g g -k jobs --drain --batch=3 --tries=9 --backoff=1ms --no-retry-on=3 \
 		-- sh -c 'xargs >>ran; exit 3'
 	[ "$(cat ran)" = 'a b c' ]
 	[ "$(raft-each -g g --failed -J | jq -r .data | xargs)" = 'a b c' ]
@@ -406,7 +406,7 @@ start_busy_worker() {
 
 @test "no-retry-on: a job that has waited fails for good" {
 	add a
-	raft-each -g g -k jobs --drain --tries=9 --backoff=1ms --no-retry-on=2 \
+	expect_status 1 raft-each -g g -k jobs --drain --tries=9 --backoff=1ms --no-retry-on=2 \
 		-- sh -c 'echo >>ran; exit $(wc -l <ran)'
 	raft-each -g g --failed -J | holds '.status == 2'
 	prints_nothing raft-each -g g --waiting -J
@@ -414,11 +414,11 @@ start_busy_worker() {
 
 @test "no-retry-on: the host does not count as failing" {
 	add a b c
-	raft-each -g g -k jobs --drain --no-retry-on=1 -- false
+	expect_status 1 raft-each -g g -k jobs --drain --no-retry-on=1 -- false
 	raft-dump --raw -k '@each/@workers/*' >leases
 	fails grep failing leases
 	add d e f
-	raft-each -g g -k jobs --drain -- false
+	expect_status 1 raft-each -g g -k jobs --drain -- false
 	raft-dump --raw -k '@each/@workers/*' | grep failing
 }
 

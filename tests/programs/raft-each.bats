@@ -84,7 +84,7 @@ load each
 	raft-append 1
 	index=$(raft-append bad)
 	raft-append 2
-	run -0 --separate-stderr raft-each --drain -g a --tries=3 -- sh -c '
+	run -1 --separate-stderr raft-each --drain -g a --tries=3 -- sh -c '
 		read -r x || true; echo "$x" >>"$OUT"; [ "$x" != bad ]'
 	[ "$(paste -sd' ' "$OUT")" = "1 bad bad bad 2" ]
 	[[ $stderr == *"entry $index failed with status 1; kept as a/failed/$index"* ]]
@@ -116,7 +116,7 @@ load each
 	raft-append --print=none 'exit 126' ./missing 'kill $$' 'kill -9 $$' 'echo 2 >>"$OUT"'
 	for options in -ga '-gb --tries=2'; do
 		: >"$OUT"
-		run -0 --separate-stderr raft-each --drain $options -- sh
+		run -1 --separate-stderr raft-each --drain $options -- sh
 		[ "$(paste -sd' ' "$OUT")" = "1 2" ]
 		[[ $stderr == *"entry $((first + 1)) failed with status 126; kept as "* ]]
 		[[ $stderr == *"entry $((first + 2)) failed with status 127; kept as "* ]]

@@ -68,7 +68,7 @@ deliver_withheld() {
 	wait_for has_lines 1 withheld
 	touch go
 	wait_for queue '.failed == 1 and .claims == []'
-	raft-each -g g --drop
+	raft-each -g g --drop --all
 	deliver_withheld
 	prints_nothing keys_of_jobs
 }
@@ -118,7 +118,7 @@ deliver_withheld() {
 
 @test "causes: a failed job has its message, and begins anew when it is put back" {
 	add a
-	each --drain --tries=3 -- sh -c 'printf "caf\351 \033[31m\n" >&2; exit 9'
+	expect_status 1 each --drain --tries=3 -- sh -c 'printf "caf\351 \033[31m\n" >&2; exit 9'
 	queue '.retrying == [] and .last_failed.message == "caf\ufffd \u001b[31m"'
 	run -1 raft-status --work
 	[[ $output == *'1 failed job; the last, job '*', failed with status 9 on '*' \x1b[31m'$'\n  '*'--failed -g g'* ]]

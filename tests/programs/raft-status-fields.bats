@@ -122,7 +122,7 @@ has_sent_all_but() { # VIEW [NAME...]
 @test "fields: the known names are those of jobs, queues, locks and groups" {
 	cluster_start 1
 	add a
-	each --drain -- false
+	expect_status 1 each --drain -- false
 	add b
 	start_worker --tries=9 -- sh -c 'echo >>out; [ $(wc -l <out) -gt 1 ] || exit; '"$WAIT"
 	raft-once sync -- true

@@ -318,8 +318,8 @@ start_once() { # ARGUMENT...
 
 @test "healthy: a bad job was dropped, and the queue is idle for a week" {
 	add a busy b
-	drain --no-retry-on=75
-	raft-each -g g --drop
+	expect_status 1 drain --no-retry-on=75
+	raft-each -g g --drop --all
 	is_ok
 	later $((7 * DAY))
 	add c

@@ -177,7 +177,7 @@ count_entries() { # KEY
 	raft-each -g g --warn-after=1d
 	ahead 61
 	problems_are outage
-	raft-each -g h -k jobs --warn-after=1d --drain -- false
+	expect_status 1 raft-each -g h -k jobs --warn-after=1d --drain -- false
 	raft-status --work -J | holds 'select(.name == "h").problems[0].kind == "failed"'
 }
 
@@ -215,7 +215,7 @@ count_entries() { # KEY
 
 @test "problems: the advice for a failed job repeats no finished one" {
 	add good bad
-	each --drain -- sh -c 'grep -q good && echo >>out'
+	expect_status 1 each --drain -- sh -c 'grep -q good && echo >>out'
 	raft-status --work -J | jq -r '.problems[0].advice[].command' >advice
 	sh -e advice
 	problems_are

@@ -143,7 +143,7 @@ ran_the_same() {
 	raft-each -k jobs -g count --drain -- true
 	prints_nothing sh -c "$check"
 	raft-append -k jobs two
-	raft-each -k jobs -g count --drain -- false
+	expect_status 1 raft-each -k jobs -g count --drain -- false
 	[ -n "$(sh -c "$check")" ]
 }
 

@@ -139,8 +139,8 @@ lists_backends() {
 	# No job names these files, though a part of a job does.
 	for name in n nl x one blank dos ../x; do gzip </dev/null >"mnt/in/$name"; done
 	append_set convert
-	drain "$(unit_command '-g convert')"
-	[ "$(failures)" = 12 ]
+	expect_status 1 drain "$(unit_command '-g convert')"
+	[ "$(failures)" = 13 ]
 	[ "$(find mnt/out -type f -printf x)" = xxxxxxxxxxx ]
 	for file in mnt/in/*.gz mnt/in/.txt.gz; do
 		name=${file##*/}
@@ -167,10 +167,9 @@ passes_jobs() { # TEXT
 }
 
 factors() {
-	drain "$(block '-g factor')"
+	expect_status 1 drain "$(block '-g factor')"
 	[ "$(raft-dump --latest -k 'result/*' --format='%k=%d')" = 'result/$(id)"=6: 2 3' ]
-	# The empty job runs nothing.
-	[ "$(failures)" = 27 ]
+	[ "$(failures)" = 28 ]
 }
 
 @test "recipes: factor-worker fails each job that is not an id and a number" {

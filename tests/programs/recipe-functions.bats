@@ -144,7 +144,7 @@ call() {
 		submit("fits", "'x' * (2**20 - 2)")
 		same(len(result("fits")), 2**20 - 2)
 	END
-	raft-each -g tasks --drop
+	raft-each -g tasks --drop --all
 	call <<<'same(raftkit.failed("tasks"), [])'
 }
 

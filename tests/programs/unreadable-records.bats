@@ -267,7 +267,7 @@ waiting_scene() { # HOW
 
 failed_scene() { # HOW PREFIX
 	job=$(raft-append -k jobs bad)
-	each -q --drain -- "${JOB[@]}"
+	expect_status 1 each -q --drain -- "${JOB[@]}"
 	spoil "$1" "$2$job"
 	read_all
 	run_census 1 raft-status --work --plugin

@@ -25,7 +25,7 @@ put() { # KEY DATA
 	work_is '[.jobs, .queues, .locks, .delayed, .truncated]' '[[],[],[],0,false]'
 
 	raft-append --print=none -k mail/a good bad good
-	raft-each --drain --tries=1 -g mailers -k 'mail/*' -- grep -q good
+	expect_status 1 raft-each --drain --tries=1 -g mailers -k 'mail/*' -- grep -q good
 	raft-each --drain -g all -- true
 	work_is '[.queues[] | [.name, .key, .left, .failed, .oldest]]' \
 		'[["all","",0,0,null],["mailers","mail/*",0,1,null]]'

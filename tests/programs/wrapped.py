@@ -229,7 +229,7 @@ class Cell:
         return at_exit
 
     def recorded(self, status: int) -> tuple[int, Optional[str]]:
-        """The status of the command, and its message. raft-each exits 0 if a job fails."""
+        """The status of the command, and its message. raft-each exits 1 for any failed job."""
         if self.wrapper == EACH and (failed := call(EACH, "-g", self.name, "--failed", "-J")):
             job = json.loads(failed)
             return job.get("status") or 128 + job["signal"], job["message"]

@@ -240,6 +240,7 @@ begin(struct worker *w, const char *group, struct rk_error *err)
 	    worker_take_lease(w, err))
 		return err->code;
 	w->cutter.name = w->lease.name;
+	w->opened = w->lease.entry;
 	if (join(w, err) == RK_OK)
 		return RK_OK;
 	if (!is_transient(err->code) || rk_client_cancelled(w->client))
@@ -402,10 +403,25 @@ rk_worker_entry(struct rk_worker *worker, size_t i, struct rk_entry *entry)
 	return true;
 }
 
+void
+rk_worker_shorten(struct rk_worker *worker, size_t count)
+{
+	struct worker *w = worker_of(worker);
+
+	if (w->job.is_running && count > 0 && count < w->job.count)
+		worker_describe_job(w, count);
+}
+
 bool
 rk_worker_is_drained(const struct rk_worker *worker)
 {
 	return worker_of(worker)->is_drained;
+}
+
+bool
+rk_worker_has_new_failures(const struct rk_worker *worker)
+{
+	return worker_of(worker)->has_new_failures;
 }
 
 void

@@ -137,6 +137,8 @@ struct worker {
 	bool is_beginning;  /* The group still needs its first position. */
 	bool has_inherited; /* A failed job is older than the group. */
 	bool is_drained;
+	rk_index opened;       /* The entry of its first lease. */
+	bool has_new_failures; /* Set with `is_drained`. */
 
 	struct worker_lease lease;
 	struct group_state group;
@@ -264,6 +266,13 @@ void worker_leave_gate(struct worker *w);
  * their entries again. Find out whether there are such jobs. */
 RK_CHECKED enum rk_code worker_find_inherited(struct worker *w,
 					      struct rk_error *err);
+
+/* Find out whether a job of the group was set aside after `w->opened`. */
+RK_CHECKED enum rk_code worker_find_new_failures(struct worker *w,
+						 struct rk_error *err);
+
+/* Keep only the first `count` entries in the running job, and describe it. */
+void worker_describe_job(struct worker *w, size_t count);
 
 /* ---- worker_retries.c ---- */
 

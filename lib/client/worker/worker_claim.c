@@ -326,7 +326,11 @@ check_drained(struct worker *w, struct rk_error *err)
 		return RK_OK;
 	if (worker_update_retries(w, true, err))
 		return err->code;
-	w->is_drained = !worker_may_have_retries(w);
+	if (worker_may_have_retries(w))
+		return RK_OK;
+	if (worker_find_new_failures(w, err))
+		return err->code;
+	w->is_drained = true;
 	return RK_OK;
 }
 

@@ -106,12 +106,12 @@ class _Tasks:
             task.cancel()
 
 
-async def run_on_loop(work: Callable[[Handler, threading.Event], object], handler: Handler,
-                      stop: threading.Event | None) -> None:
+async def run_on_loop(work: Callable[[Handler, threading.Event], int | None], handler: Handler,
+                      stop: threading.Event | None) -> int | None:
     """Return or raise only when work() and all tasks have ended, unless cancelled twice."""
     own_stop = _Stop(stop)
     tasks = _Tasks(handler, own_stop)
-    result: Future[object] = Future()
+    result: Future[int | None] = Future()
 
     def run() -> None:
         try:
@@ -128,4 +128,4 @@ async def run_on_loop(work: Callable[[Handler, threading.Event], object], handle
         own_stop.set()
         tasks.cancel()
         await asyncio.wait([ended, *tasks.running.values()])
-    ended.result()
+    return ended.result()

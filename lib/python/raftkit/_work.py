@@ -215,7 +215,7 @@ class Worker:
         self._mutex = mutex()
         self._handle, self._is_closed = c_void_p(), False
         self._lock: Lock | None = None
-        self.has_drained = self.claims_singly = False
+        self.has_drained = self.has_new_failures = self.claims_singly = False
 
     def _log(self) -> None:
         while self._notices:
@@ -274,7 +274,9 @@ class Worker:
         with self._mutex():
             if self._lock is not None:
                 self._lock._forget()
-            self.has_drained |= self._is_drained()
+            if self._is_drained():
+                self.has_drained = True
+                self.has_new_failures = lib.rk_worker_has_new_failures(self._handle)
             handle, self._handle = self._handle, c_void_p()
             self._pool.workers.discard(self)
             try:

@@ -578,7 +578,9 @@ on_exit(struct judge *j, const struct event *e)
 		check_hasty(j, e);
 	if (w->kind != WORK_EACH && w->kind != WORK_LATEST)
 		return;
-	if (w->is_draining && e->status == 0)
+	/* Status 1 also means that a group is drained, with a failed job. */
+	if (w->is_draining &&
+	    (e->status == 0 || (w->kind == WORK_EACH && e->status == 1)))
 		check_drained(j, e);
 	else if (e->status == 0)
 		report(j, VIOLATION_STATUS, e, "status 0 without --drain");

@@ -210,7 +210,7 @@ shown_drops(const struct site *site, char why[SHOWN_WHY_BYTES])
 	for (w = site->works; w < site->works + WORKS; w++) {
 		if (w->kind != WORK_EACH)
 			continue;
-		ask_group(&drop, site, w, "--drop -q");
+		ask_group(&drop, site, w, "--drop --all -q");
 		if (!has(&drop, "exit 0"))
 			return false;
 	}

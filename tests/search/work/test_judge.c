@@ -662,17 +662,27 @@ success_that_is_not_recorded_is_found(void **state)
 }
 
 static void
-drain_that_leaves_a_job_is_found(void **state)
+drain_early(struct fixture *f, uint64_t status)
 {
-	struct fixture *f = *state;
-
 	f->works[2].is_draining = true;
 	add_jobs(f, 1, 2);
 	tell(f, EVENT_START, EACH, 10, 0, 0);
 	run(f, EACH, 10, 1, 0);
-	tell(f, EVENT_EXIT, EACH, 10, 0, 0);
+	tell(f, EVENT_EXIT, EACH, 10, 0, status);
 	run(f, EACH, 11, 2, 0);
 	expect(f, VIOLATION_DRAINED);
+}
+
+static void
+drain_that_leaves_a_job_is_found(void **state)
+{
+	drain_early(*state, 0);
+}
+
+static void
+failed_drain_that_leaves_a_job_is_found(void **state)
+{
+	drain_early(*state, 1);
 }
 
 static void
@@ -884,6 +894,7 @@ main(void)
 		TEST(success_of_what_was_not_done_is_found),
 		TEST(success_that_is_not_recorded_is_found),
 		TEST(drain_that_leaves_a_job_is_found),
+		TEST(failed_drain_that_leaves_a_job_is_found),
 		TEST(record_of_a_success_that_never_was_is_found),
 		TEST(success_after_a_lost_lock_is_found),
 		TEST(success_of_an_append_that_the_log_lacks_is_found),

@@ -21,7 +21,7 @@ tests:
               summary: Jobs of queue mail of cluster a have failed.
               description: >-
                 raft-each --failed lists them, with their messages. Correct the cause and
-                run raft-each --retry, or delete them with raft-each --drop.
+                run raft-each --retry, or delete them with raft-each --drop --all.
 
   - name: the cluster's finding raises this alert alone
     interval: 1m

@@ -168,7 +168,7 @@ is_healthy() {
 
 @test "site: a job of a queue has failed" {
 	add a
-	each --drain -- false
+	expect_status 1 each --drain -- false
 	is_sick RaftkitQueueJobsFailed 'queue g: 1 failed job; *--failed -g g; *--retry -g g' '1 entry failed'
 }
 
@@ -232,7 +232,7 @@ is_healthy() {
 
 @test "site: a failed job was put back" {
 	add a
-	each --drain -- false
+	expect_status 1 each --drain -- false
 	later 4320
 	raft-each -g g --retry
 	later 1

@@ -66,7 +66,7 @@ drain() { # GROUP STATUS [OPTION...]
 	serve_alone alone
 	prints_as_it_did work 1 raft-status --work -J
 	prints_as_it_did spared 0 raft-each -g spared --waiting -J
-	drain spared 1
+	expect_status 1 drain spared 1
 	[ "$(paste -sd , spared)" = 'spared 1,spared 2' ]
 	raft-each -g spared --failed -J |
 		holds -s 'map(.data) == ["is set aside", "spared 1", "spared 2"]'

@@ -90,7 +90,7 @@ take_over() { # GROUP
 	[ "$(take_over slow)" = first ]
 	[ "$(take_over stuck)" = again ]
 	raft-each -g refused --retry
-	raft-each -q -g refused -k refused --tries=9 --no-retry-on=64,65 --drain -- \
+	expect_status 1 raft-each -q -g refused -k refused --tries=9 --no-retry-on=64,65 --drain -- \
 		sh -c 'cat >>tries; exit 65'
 	[ "$(<tries)" = bad ]
 	raft-each -g refused --failed -J | holds -s 'length == 1'

@@ -63,7 +63,7 @@ setup() {
 
 # Workers of both versions serve one group, which the programs in OTHER manage.
 share_queue() { # MEMBER OTHER
-	local bin pid workers=()
+	local bin workers=()
 	PATH=$1:$PATH cluster_start 1
 	"$1/raft-each" -g g -k jobs --drain -- true
 	"$2/raft-each" -g g --pause
@@ -76,8 +76,10 @@ share_queue() { # MEMBER OTHER
 	wait_for awk '/is paused/ { n++ } END { exit n < 2 }' said
 	[ ! -e tries ]
 	"$2/raft-each" -g g --resume
-	for pid in "${workers[@]}"; do
-		wait "$pid"
+	# Only a worker of this version reports the failed job with its status.
+	for bin; do
+		if [ "$bin" = "$OLD" ]; then wait "${workers[0]}"; else expect_status 1 wait "${workers[0]}"; fi
+		workers=("${workers[@]:1}")
 	done
 	sort -n tries | cmp - <(seq 100 | sed 50p)
 	"$2/raft-each" -g g --retry

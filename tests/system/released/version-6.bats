@@ -108,7 +108,7 @@ NOTE_JOB=(sh -c 'awk 1 >>"$0"; exit "$1"')
 	sort -n claims | cmp - <(seq 30 40)
 
 	# This job has used one of its tries.
-	raft-each -g due -k due --tries=3 --backoff=10ms --drain -- "${NOTE_JOB[@]}" due 1
+	expect_status 1 raft-each -g due -k due --tries=3 --backoff=10ms --drain -- "${NOTE_JOB[@]}" due 1
 	[ "$(paste -sd , due)" = 'is due,is due' ]
 
 	# Its command could not start.

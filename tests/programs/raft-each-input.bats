@@ -1,0 +1,147 @@
+#!/usr/bin/env bats
+# raft-each: --arg, jobs that the command cannot get, and success only where there is one.
+
+# shellcheck disable=SC2016 # The command's own shell expands them.
+
+load helpers
+load awkward
+load queue
+
+# It prints the number of its arguments, each of them, and its input.
+SHOW=(sh -c 'printf "%s\0" "$#" "$@"; cat' sh)
+
+add_bytes() { # COUNT
+	head -c "$1" /dev/zero | tr '\0' x | add -1
+}
+
+@test "arg: each awkward job is one argument, also in a batch, and one with NUL fails alone" {
+	local entry
+	awkward_entries set
+	for entry in set/*; do
+		add -1 <"$entry"
+		[ "$entry" != set/nul ] || continue
+		{ printf '1\0' && cat "$entry" && printf '\0'; } >>single
+		{ cat "$entry" && printf '\0'; } >>all
+	done
+	expect_status 1 each --drain --tries=3 --arg -- "${SHOW[@]}" >out
+	cmp out single
+	[[ $(failed '"\(.status) \(.message)"') == '126 the job has a NUL byte'*--arg*-J ]]
+	expect_status 1 raft-each -g h -k jobs --drain --batch=99 --arg -- printf '%s\0' >out
+	cmp out all
+	raft-each -g h --failed -J | holds -s 'length == 1'
+	[ ! -e ran ]
+}
+
+@test "arg: -J and --format shape each argument, and a job keeps its own status" {
+	add a $'b\nc'
+	[ "$(each --drain --batch=2 --arg --format='%k=%d' -- printf '<%s>')" = $'<jobs=a><jobs=b\nc>' ]
+	raft-each -g h -k jobs --drain --batch=2 --arg -J -- jq -n '$ARGS.positional' --args |
+		holds 'all(endswith("}")) and map(fromjson.data) == ["a", "b\nc"]'
+	add 42
+	run -1 each --drain --arg -- sh -c 'exit "$1"' sh
+	[ "$(failed .status)" = 42 ]
+	run -127 raft-each -g i -k jobs --drain --arg -- ./missing
+	run -125 each --arg --newline -- true
+	run -125 raft-each --table --arg -- true
+}
+
+@test "arg: a job that is too large fails alone, and a batch that is too large is split" {
+	local longest=$((32 * $(getconf PAGESIZE) - 1))
+	ulimit -s 2048 # So all arguments may have 512 KiB.
+	add first
+	add_bytes 600000
+	for _ in {1..12}; do add_bytes 100000; done
+	expect_status 1 each --drain --batch=99 --arg -- sh -c 'for job; do echo "${#job}"; done' sh >out
+	[ "$(uniq -c out | xargs)" = '1 5 12 100000' ]
+	[[ $(failed '"\(.data | length) \(.message)"') == '600000 the job is too large'*--arg ]]
+	((longest < 400000)) || return 0 # With larger pages, the limit for all is the lower one.
+	add_bytes "$longest"
+	add_bytes $((longest + 1))
+	run -1 --separate-stderr each --drain --arg -- sh -c 'echo "${#1}"' sh
+	[ "$output" = "$longest" ]
+	queue '.left == 0 and .failed == 2'
+}
+
+@test "arg: --latest gives the newest entry of each key as an argument" {
+	add old 'a b'
+	raft-each --latest -k jobs --drain --arg -- "${SHOW[@]}" | cmp - <(printf '1\0a b\0')
+	printf 'n\0l' | add -1
+	run -126 raft-each --latest -k jobs --drain --arg -- true
+	[[ $output == *'has a NUL byte'* ]]
+}
+
+@test "batch: a job of two lines fails alone, unless an option keeps the jobs apart" {
+	add a b $'c\nd' e $'f\n' g
+	expect_status 1 each --drain --batch=9 --tries=2 -- sh -c 'cat >>out; ! mkdir tried 2>/dev/null'
+	[ "$(uniq out | sort -u | xargs)" = 'a b e g' ]
+	raft-each -g g --failed -J | holds -s 'map(.data) == ["c\nd", "f\n"] and
+		all(.message | endswith("-J, --format or --arg"))'
+	raft-each -g g --retry
+	[ "$(each --drain --batch=9 --format='<%d>' -- cat)" = $'<c\nd><f\n>' ]
+}
+
+@test "input: a command that would miss its jobs creates no group, but may join one" {
+	local option group=0 loop='while read -r job; do :; done'
+	add a
+	run -125 each --drain --from=1 -j2 -- sh -c "$loop"
+	[[ $output == *--newline* ]]
+	run -125 each --drain --batch=2 -- mkdir '{}'
+	[[ $output == *--arg* && ! -e '{}' ]]
+	run -3 raft-each -g g --failed
+	for option in --newline --format=%d -J --arg; do
+		prints_nothing raft-each -g "g$((++group))" -k jobs --drain "$option" -- sh -c "$loop" '{}' 2>>said
+		prints_nothing raft-each -g "g$group" -k jobs --drain -- sh -c "$loop" '{}' 2>>said
+	done
+	[ ! -s said ]
+	[ "$(each --drain -- timeout 60 xargs -0r sh -c "$loop; echo \"\$1\"" sh)" = a ]
+}
+
+@test "drop: it needs an index or --all, also for jobs that wait" {
+	local index
+	index=$(raft-append -k jobs a)
+	add b
+	expect_status 1 each --drain -- false
+	run -125 raft-each -g g --drop
+	[[ $output == *'add --all'* ]]
+	run -125 raft-each -g g --waiting --drop
+	run -125 raft-each -g g --drop --all "$index"
+	run -125 raft-each -g g --remove --all
+	[ "$(failed .data)" = a,b ]
+	run -0 raft-each -g g --remove
+	eval "${output##*: }"
+	prints_nothing raft-dump --latest -k 'g/failed/*'
+}
+
+@test "drain: the status is 1 if a job has failed meanwhile on any worker, but not before" {
+	local first
+	add bad
+	start_worker --drain --tries=1 -- sh -c "echo >began; $WAIT; exit 7"
+	first=$worker
+	wait_for test -e began
+	start_worker --drain -j2 -- true
+	wait_for queue '.workers | length == 3'
+	touch go
+	ends_with 1 "$first"
+	ends_with 1 "$worker"
+	add good
+	each --drain -j2 -- true
+	add twice
+	each --drain --tries=2 -- sh -c '! mkdir tried'
+}
+
+@test "drain: the status is right after the entries from its start were forgotten" {
+	local status
+	for status in 1 0; do
+		rm -f began go
+		add quick
+		start_worker --drain -- sh -c "echo >began; $WAIT; exit $status"
+		wait_for test -e began
+		raft-each -g g --pause
+		add next
+		touch go
+		wait_for queue '.left == 1 and .claims == []'
+		raft-forget --yes --before="$(raft-dump -k jobs -n 1 --format=%i)"
+		raft-each -g g --resume
+		ends_with "$status" "$worker"
+	done
+}
