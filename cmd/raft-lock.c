@@ -256,9 +256,6 @@ acquire(struct lock *l)
 
 	if (l->wait_ms != CMD_NEVER)
 		cmd_hold_set_deadline(&l->hold, cmd_boot_ms() + l->wait_ms);
-	else if (l->cmd.has_timeout && l->cmd.client.timeout_ms != 0)
-		l->hold.wait_note = "waiting for the lock; -w limits this "
-				    "wait, and --timeout only each request";
 	if (l->hold.lease.is_kept)
 		rc = prepare_kept(l, &is_busy, &err);
 	if (!rc && l->slots > 1)

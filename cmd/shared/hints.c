@@ -16,6 +16,8 @@ static const struct hint {
 	 "for a shell command: raft-lock NAME -- sh -c COMMAND"},
 	{"raft-lock", " -E --conflict-exit-code ",
 	 "the exit status is always 124 if the lock is held; see --no-wait"},
+	{"raft-lock", " --timeout --timeou --timeo --time --tim --ti ",
+	 "--max-wait limits the wait for the lock, and -t each request"},
 	{"raft-lock", " -s --shared ",
 	 "there are no shared locks, but --slots=N allows N holders"},
 	{"raft-each", " -I -i --replace ",

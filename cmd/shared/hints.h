@@ -4,7 +4,8 @@
 #define SHARED_HINTS_H
 
 /* The advice for an option or argument that `program` has refused, such as
- * `-P` or `--tail`; NULL: there is none. */
+ * `-P` or `--tail`; NULL: there is none. A common option that has advice is
+ * refused, too. */
 const char *hints_find(const char *program, const char *word);
 
 #endif /* SHARED_HINTS_H */

@@ -262,9 +262,6 @@ cmd_hold_wait(struct cmd_hold *h, uint64_t until_ms)
 void
 cmd_hold_note_waiting(struct cmd_hold *h)
 {
-	if (h->wait_note != NULL)
-		cmd_note(h->cmd, "%s", h->wait_note);
-	h->wait_note = NULL;
 	cmd_progress(h->cmd, "waiting for the lock");
 }
 

@@ -76,7 +76,6 @@ struct cmd_hold {
 	bool is_borrower;  /* Its locks come from cmd_hold_borrow(). */
 	bool is_cancelled; /* A call was cancelled: the client is unusable. */
 	char holder[HOLDER_BYTES]; /* HOST PID */
-	const char *wait_note;     /* To print when a wait begins; or NULL. */
 };
 
 /* Tell the user that another process has the lock. */
@@ -104,7 +103,7 @@ void cmd_hold_wait(struct cmd_hold *h, uint64_t until_ms);
 void cmd_hold_set_deadline(struct cmd_hold *h, uint64_t at_ms);
 
 /* Acquire the lock. If it is held, wait until the deadline, unless `no_wait`.
- * Each answer of the cluster must arrive within --timeout. After a failure
+ * Each answer of the cluster must arrive within the timeout. After a failure
  * `h->lease.other` is the holder, if any. RK_FAILED with `h->idle_signal`:
  * interrupted. Call cmd_hold_release() in any case. */
 RK_CHECKED enum rk_code cmd_hold_acquire(struct cmd_hold *h, bool no_wait,

@@ -506,6 +506,16 @@ own_row(const struct cmd_spec *spec, const char *name)
 	return NULL;
 }
 
+/* A program lacks a common option that its users would misunderstand. */
+static bool
+is_refused(const struct cmd_spec *spec, const char *name)
+{
+	char word[NAME_BYTES];
+
+	snprintf(word, sizeof word, "--%s", name);
+	return hints_find(spec->name, word) != NULL;
+}
+
 static void
 collect_options(struct option_set *o, const struct cmd_spec *spec)
 {
@@ -529,6 +539,8 @@ collect_options(struct option_set *o, const struct cmd_spec *spec)
 		    (commons[i].group & spec->groups) == 0)
 			continue;
 		row = commons[i].row;
+		if (is_refused(spec, row.name))
+			continue;
 		own = own_row(spec, row.name);
 		if (own != NULL)
 			row.text = own->text;
@@ -728,7 +740,7 @@ handle_common(struct cmd *c, const struct option_set *o, int option)
 		if (option == OPTION_KEY && strchr(o->letters, 'k') != NULL)
 			cmd_check_key_file(c);
 	} else if (option == 't') {
-		c->client.timeout_ms = cmd_duration_ms(c, "--timeout", optarg);
+		c->client.timeout_ms = cmd_duration_ms(c, "-t", optarg);
 		c->has_timeout = true;
 	} else {
 		if (option == 'h')

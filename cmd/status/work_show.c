@@ -74,27 +74,20 @@ fail_stale(const struct cmd *c, bool was_printed)
 
 /* ---- the table ---- */
 
-/* Whether the row's state has capitals, which decide the exit status. */
-static bool
-is_failure(const struct work_row *row)
-{
-	return row->has_failed || row->is.overdue || row->stuck > 0 ||
-	       work_has_failed_entries(&row->is);
-}
-
 static bool
 needs_attention(const struct work_row *row)
 {
-	return is_failure(row) || row->problems != 0;
+	return row->problems != 0 || row->has_failed || row->is.overdue ||
+	       row->stuck > 0 || work_has_failed_entries(&row->is);
 }
 
 static size_t
-count_rows(const struct work *w, bool (*counts)(const struct work_row *row))
+count_troubles(const struct work *w)
 {
 	size_t count = 0, i;
 
 	for (i = 0; i < w->count; i++)
-		count += counts(&w->rows[i]);
+		count += needs_attention(&w->rows[i]);
 	return count;
 }
 
@@ -152,8 +145,7 @@ size_t
 work_print(const struct cmd *c, const struct work *w, size_t most)
 {
 	struct table t = {.has_colour = c->has_colour};
-	size_t room = most > 0 ? most - 1 : 0,
-	       troubles = count_rows(w, needs_attention);
+	size_t room = most > 0 ? most - 1 : 0, troubles = count_troubles(w);
 	size_t others = room > troubles ? room - troubles : 0, lines, i;
 	const struct work_row *row;
 
@@ -180,7 +172,7 @@ print_object(const struct work *w, const char *kind, const struct work_row *row,
 	fields_begin_row(&out);
 	/* The member's fields follow, without the opening brace. */
 	fprintf(out.to, "{\"kind\":\"%s\",\"ok\":%s,\"stale\":%s,%s", kind,
-		is_failure(row) ? "false" : "true",
+		needs_attention(row) ? "false" : "true",
 		w->is_stale ? "true" : "false", row->json + 1);
 	fields_end_row(&out, fields);
 }
@@ -218,7 +210,7 @@ print_all(const struct cmd *c, const struct work *w, const char *fields)
 	else if (w->summary.truncated && is_table)
 		cmd_warn(c, "there are too many rows to show all; those that "
 			    "need attention were preferred");
-	return count_rows(w, is_failure) > 0 ? RK_FAILED : RK_OK;
+	return w->is_partial || count_troubles(w) > 0 ? RK_FAILED : RK_OK;
 }
 
 int

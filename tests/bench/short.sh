@@ -7,7 +7,7 @@ short_commands() { # ROW [DIRECTORY/]
 		$1-append ${2-}raft-append x
 		$1-lock ${2-}raft-lock name -- true
 		$1-once ${2-}raft-once name{} -- true
-		$1-notdue ${2-}raft-once name -- true
+		$1-notdue ${2-}raft-once -q name -- true
 	end
 }
 

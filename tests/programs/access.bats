@@ -417,7 +417,7 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	web raft-append -k web/failed/1 mine
 	[ "$(web raft-dump --raw)" = mine ]
 	one=$(raft-append -k db/pay secret1) two=$(raft-append -k db/pay secret2)
-	expect_status 1 raft-each -g web -k db/pay --drain -- sh -c 'cat >&2; exit 1'
+	expect_status 1 raft-each -g web -k db/pay --drain --message -- sh -c 'cat >&2; exit 1'
 	raft-each -g web --retry "$two"
 	web raft-append -k web/a mine
 	as web "$at/v1/log?"{all,raw,keys} "$at/v1/keys?"{all,raw,prefix=web/failed/} >seen

@@ -16,7 +16,7 @@ teardown() {
 
 # Let the group set its jobs aside, with their data as the message.
 fail_jobs() { # GROUP KEY
-	expect_status 1 raft-each -q -g "$1" -k "$2" --drain -- sh -c 'cat >&2; exit 1' 2>/dev/null
+	expect_status 1 raft-each -q -g "$1" -k "$2" --drain --message -- sh -c 'cat >&2; exit 1' 2>/dev/null
 }
 
 forget_all() {
@@ -33,7 +33,7 @@ is_delivered() { # KEY
 
 # Start a worker whose command notes its job in `out`, waits for `go`, and fails.
 start_worker() { # OPTION...
-	raft-each -g g -k jobs --drain "$@" -- sh -c \
+	raft-each -g g -k jobs --drain "$@" --message -- sh -c \
 		'tee -a out >&2; until [ -e go ]; do sleep 0.1; done; exit 1' 2>err 3>&- &
 	worker=$!
 	wait_for test -s out

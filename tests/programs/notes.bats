@@ -74,18 +74,6 @@ on_terminal() { # COMMAND
 	[[ $output == *'jobs done so far: 2'* ]]
 }
 
-@test "notes: a wait for a lock with only --timeout names -w" {
-	local waiter
-	raft-lock name -- sh -c 'touch held; while [ -e held ]; do sleep 0.1; done' 3>&- &
-	wait_for test -e held
-	raft-lock --timeout=60 name true 2>said 3>&- &
-	waiter=$!
-	wait_for grep -e '-w limits this wait' said
-	rm held
-	wait "$waiter"
-	is_silent raft-lock --timeout=60 name true
-}
-
 @test "notes: one date for --since and --until, or an impossible time, is explained" {
 	run -0 raft-dump --since=2026-01-01 --until=2026-01-01
 	[[ $output == *'a date alone means 00:00'* ]]

@@ -45,7 +45,7 @@ keys_of_jobs() {
 	cluster_start 1
 	first=$(raft-append -k jobs 'printf "one\n\033[1mtwo\r\n\n" >&2; exit 7')
 	raft-append -k jobs --print=none 'echo fine >&2' 'kill -9 $$' 'seq 99999 >&2; printf %0300d 0 >&2; exit 1'
-	run -1 --separate-stderr drain
+	run -1 --separate-stderr drain --message
 	[[ $stderr == $'one\n\033[1mtwo\r\n\n'"raft-each: entry $first failed"*fine*$'\n99999\n'* ]]
 	[ "$(failed .index)" = "$first,$((first + 2)),$((first + 3))" ]
 	[ "$(failed '"\(.reason) \(.status) \(.signal)"')" = "status 7 7 null,signal 9 null 9,status 1 1 null" ]
@@ -68,11 +68,23 @@ keys_of_jobs() {
 	prints_nothing keys_of_jobs
 }
 
+@test "raft-each: without --message, no output of a failed job is stored" {
+	cluster_start 1
+	raft-append -k jobs 'printf "%s-%s\n" pass word | tee /dev/stderr; exit 7'
+	run drain --tries=2 --backoff=1ms
+	[[ $output == *pass-word* ]]
+	[ "$(failed '"\(.status) \(.host) \(.message)"')" = "7 $HOSTNAME null" ]
+	run -1 grep -r pass-word "$RAFT_CLUSTER_DIR/1"
+	run -125 raft-each --latest --message true
+	[[ $output == *'--message needs -g GROUP and a command'* ]]
+	run -125 raft-each -g g --remove --message
+}
+
 @test "raft-each: a background process that keeps standard error does not hold the worker" {
 	cluster_start 1
 	raft-append -k jobs '(until [ -e "$OUT.go" ]; do sleep 0.1; done; echo late >&2) &
 		echo early >&2; exit 1'
-	expect_status 1 drain 2>"$OUT.err" 3>&-
+	expect_status 1 drain --message 2>"$OUT.err" 3>&-
 	[ "$(failed .message)" = early ]
 	touch "$OUT.go"
 	wait_for grep -x late "$OUT.err"

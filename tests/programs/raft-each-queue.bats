@@ -190,30 +190,23 @@ load queue
 
 @test "queue: the output of a job keeps its order in one file" {
 	add job job
-	each --drain -- sh -c 'for i in $(seq 1 2 199); do echo $i; echo $((i + 1)) >&2; done' >out 2>&1
+	each --message --drain -- sh -c 'for i in $(seq 1 2 199); do echo $i; echo $((i + 1)) >&2; done' >out 2>&1
 	cmp out <(seq 200; seq 200)
 	add job
-	each --drain -- sh -c 'echo out; echo error >&2' >out 2>errors
+	each --message --drain -- sh -c 'echo out; echo error >&2' >out 2>errors
 	[ "$(cat out errors | xargs)" = 'out error' ]
 }
 
-@test "queue: a job whose output cannot be written is not done" {
-	add a b
-	run -125 bash -c 'trap "" XFSZ; ulimit -f 1; raft-each -g g -k jobs --drain -- seq 1000 >out 2>&1'
-	run -141 perl -e 'pipe R, W; close R; open STDOUT, ">&W"; open STDERR, ">&W"; exec @ARGV' \
-		raft-each -g g -k jobs --drain -- echo lost
-	[ "$(each --drain -- cat)" = ab ]
-}
-
-@test "queue: a job whose output is always lost is not repeated for ever" {
-	add a
-	for _ in {1..10}; do
+@test "queue: with --message, lost output stops the worker, and its job keeps its result" {
+	add a b c d
+	run -125 bash -c 'trap "" XFSZ; ulimit -f 1
+		raft-each -g g -k jobs --message --drain -- seq 1000 >out 2>&1'
+	for status in 0 3; do
 		run -141 perl -e 'pipe R, W; close R; open STDOUT, ">&W"; open STDERR, ">&W"; exec @ARGV' \
-			raft-each -g g -k jobs --drain -- sh -c 'echo >>out; echo lost'
+			raft-each -g g -k jobs --message --tries=1 --drain -- sh -c "echo lost; exit $status"
 	done
-	expect_status 1 each --drain -- sh -c 'echo >>out'
-	has_lines 10
-	queue '.left == 0 and .failed == 1'
+	[ "$(failed '.data + .message')" = clost ]
+	[ "$(each --drain -- cat)" = d ]
 }
 
 # Print how many requests COMMAND sends.

@@ -23,7 +23,7 @@ has_postponed() { # COUNT
 
 # Let the jobs of the group fail once, and wait for DUR.
 postpone() { # COUNT DUR
-	start_worker --tries=10 --backoff="$2" --batch="$1" -- sh -c 'echo down >&2; exit 1' 2>log
+	start_worker --tries=10 --backoff="$2" --batch="$1" --message -- sh -c 'echo down >&2; exit 1' 2>log
 	wait_for has_postponed "$1"
 	kill "$worker"
 	ends_with 143 "$worker"
@@ -385,7 +385,7 @@ start_busy_worker() {
 
 @test "no-retry-on: only these statuses end the tries, also of a job that was put back" {
 	local work=(raft-each -g g -k jobs --drain --tries=2 '--no-retry-on=3,4' --no-retry-on=5
-		-- sh -c 'read -r n; echo $n >>ran; echo "no $n" >&2; exit $n')
+		--message -- sh -c 'read -r n; echo $n >>ran; echo "no $n" >&2; exit $n')
 	add 3 4 5 6
 	expect_status 1 "${work[@]}"
 	[ "$(xargs <ran)" = '3 4 5 6 6' ]

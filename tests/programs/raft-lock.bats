@@ -238,6 +238,21 @@ threads_of() { # PID
 		'sleep 1000 & exec raft-lock a -- sh -c "kill -9 \$PPID; sleep 1000"'
 }
 
+@test "raft-lock: --timeout, which in flock limits the wait, is refused however it is written" {
+	local option
+	cluster_start 1
+	for option in --timeout=1 --timeou=1 --timeo=1 --time=1 --tim=1 --ti=1 --timeout; do
+		run -125 raft-lock "$option" 1 touch ran
+		[[ $output == *'--max-wait limits the wait'*' -t '* ]]
+		run -125 raft-lock name "$option" -- touch ran
+	done
+	[ ! -e ran ]
+	prints_nothing raft-lock -t 1m name true
+	prints_nothing raft-lock --request-timeout=1m name true
+	run -0 raft-lock --complete --t
+	[[ $output == *--ttl* && $output != *--timeout* ]]
+}
+
 @test "raft-lock: run by its path, it leaves its name out of the guard's command line" {
 	cluster_start 1
 	# shellcheck disable=SC2016 # For that shell.

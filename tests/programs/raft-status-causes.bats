@@ -87,7 +87,7 @@ deliver_withheld() {
 
 @test "causes: a job that keeps failing holds up its worker, also during a try" {
 	add a
-	start_worker --drain --tries=1000 -- sh -c "$FOURTH_WAITS"
+	start_worker --drain --tries=1000 --message -- sh -c "$FOURTH_WAITS"
 	wait_for has_lines 4
 	queue '.retrying | map([.tries, .message, .stuck]) == [[3, "db|down", true]]'
 	run -1 --separate-stderr raft-status --work
@@ -105,20 +105,20 @@ deliver_withheld() {
 
 @test "causes: a job with a backoff is shown with its message, and holds up nobody" {
 	add a
-	start_worker --tries=9 --backoff=1ms -- sh -c "$FOURTH_WAITS"
+	start_worker --tries=9 --backoff=1ms --message -- sh -c "$FOURTH_WAITS"
 	wait_for has_lines 4
 	queue '.retrying | map([.tries, .message, .stuck]) == [[3, "db|down", false]]'
 	raft-status --work
 	wait_for queue '.running | length == 1'
 	seq 12 | add
-	start_worker --tries=9 --backoff=1h --batch=12 -- sh -c 'echo later >&2; exit 1'
+	start_worker --tries=9 --backoff=1h --batch=12 --message -- sh -c 'echo later >&2; exit 1'
 	wait_for queue '.left == 13 and .claims == [] and
 		(.retrying | map(select(.message == "later" and .pid == null)) | length == 10)'
 }
 
 @test "causes: a failed job has its message, and begins anew when it is put back" {
 	add a
-	expect_status 1 each --drain --tries=3 -- sh -c 'printf "caf\351 \033[31m\n" >&2; exit 9'
+	expect_status 1 each --drain --tries=3 --message -- sh -c 'printf "caf\351 \033[31m\n" >&2; exit 9'
 	queue '.retrying == [] and .last_failed.message == "caf\ufffd \u001b[31m"'
 	run -1 raft-status --work
 	[[ $output == *'1 failed job; the last, job '*', failed with status 9 on '*' \x1b[31m'$'\n  '*'--failed -g g'* ]]
@@ -129,7 +129,24 @@ deliver_withheld() {
 	queue '.retrying[0].stuck'
 }
 
-@test "causes: an hour's run or wait warns the plugin, and is only named by --work" {
+@test "causes: a failure without its output names the host, and --message" {
+	local hint="look for the output on $HOSTNAME, or let"
+	run -3 raft-once quiet -- sh -c 'echo why >&2; exit 3'
+	run -137 raft-once killed -- sh -c 'kill -9 $$'
+	run -3 raft-once --message told -- sh -c 'echo why >&2; exit 3'
+	add a
+	run raft-each -g quiet -k jobs --drain -- sh -c 'echo why >&2; exit 3'
+	run raft-each -g told -k jobs --message --drain -- sh -c 'echo why >&2; exit 3'
+	raft-status --work -J | holds -s 'map(select(.problems[0].advice[0].purpose |
+		contains("--message")).name) | sort == ["killed", "quiet", "quiet"]'
+	run -1 raft-status --work
+	[[ $output == *"job quiet: FAILED, status 3 on $HOSTNAME"$'\n'"  $hint raft-once --message "* ]]
+	[[ $output == *"failed with status 3 on $HOSTNAME"$'\n'"  $hint raft-each --message "* ]]
+	start_worker --tries=1000 -- false
+	wait_for queue '.problems[0] | .kind == "stuck" and (.advice[0].purpose | contains("--message"))'
+}
+
+@test "causes: an hour's run or wait is a problem for the plugin and for --work" {
 	ln -s 0 days
 	skewed "$PWD/days" raft-cluster restart 1
 	each --drain -- true
@@ -140,7 +157,7 @@ deliver_withheld() {
 	ln -sfn 1 days
 	run_census 1 raft-status --work --plugin
 	[[ $output == 'RAFT WARNING - queue g: 1 job has waited 24h'*' without a worker; '* ]]
-	run -0 raft-status --work
+	run -1 raft-status --work
 	[[ $output == *$'without a worker\n'* ]]
 	raft-each -g g --pause
 	ln -sfn 120m days
@@ -152,9 +169,9 @@ deliver_withheld() {
 	ln -sfn 2 days
 	run_census 1 raft-status --work --plugin
 	[[ $output == 'RAFT WARNING - queue g: job '*' runs on '*'(24h'* ]]
-	run -0 raft-status --work
+	run -1 raft-status --work
 	[[ $output == *' runs on '* ]]
-	run -3 raft-once backup -- sh -c 'printf "%01000d\nrefused\n" 0 >&2; exit 3'
+	run -3 raft-once --message backup -- sh -c 'printf "%01000d\nrefused\n" 0 >&2; exit 3'
 	run_census 1 raft-status --work --plugin
 	[[ $output == 'RAFT WARNING - job backup: FAILED, status 3 on '*'0; refused (and 1 more;'* ]]
 }
@@ -188,7 +205,7 @@ put_records() { # PREFIX COUNT DATA
 	[ -z "$stderr" ]
 	put_records @once/n 16384 "$finished"
 	for form in '' -J; do
-		run -0 --separate-stderr raft-status --work $form
+		run -1 --separate-stderr raft-status --work $form
 		[[ $stderr == *'too many rows to check all; some that need attention may be missing' ]]
 	done
 }
@@ -199,7 +216,7 @@ put_records() { # PREFIX COUNT DATA
 	RAFT_CLUSTER_DIR+=2
 	SAFE=1 cluster_start 1
 	raft-cert client -q --keys='other/*' "$RAFT_TLS" other
-	run -1 raft-once --every=1d backup -- sh -c 'echo secret >&2; exit 1'
+	run -1 raft-once --message --every=1d backup -- sh -c 'echo secret >&2; exit 1'
 	raft-status --work 2>&1 | grep secret
 	for as_other in 'raft-status --work' 'raft-status --work --plugin' 'raft-once --list -J' \
 		'raft-once --check backup' 'raft-once --every=1d backup true'; do

@@ -69,7 +69,7 @@ has_sent_all_but() { # VIEW [NAME...]
 
 @test "fields: a string is escaped, and has no quotes" {
 	cluster_start 1
-	run -7 raft-once sync -- sh -c 'printf "a\tb\n\"c]},\" \\\\n \033 \303\251\n" >&2; exit 7'
+	run -7 raft-once --message sync -- sh -c 'printf "a\tb\n\"c]},\" \\\\n \033 \303\251\n" >&2; exit 7'
 	run -1 --separate-stderr raft-status --work --fields=message,name,status,ok
 	[ "$output" = 'a\tb\n"c]}," \\n \x1b é'$'\tsync\t7\tfalse' ]
 	[ -z "$stderr" ]

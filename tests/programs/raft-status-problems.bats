@@ -38,11 +38,13 @@ count_entries() { # KEY
 	problems_are
 	ahead 180
 	problems_are backlog
-	run -0 raft-status --work
+	run -1 raft-status --work
 	[[ $output == *$'no worker\n  start a worker, or if that wait is normal: raft-each --warn-after=6h -g g; '* ]]
-	raft-status --work -J | holds '.ok and .problems[0].limit_ms == 10800000'
+	raft-status --work -J | holds '.ok == false and .problems[0].limit_ms == 10800000'
 	eval "$(raft-status --work -J | jq -r '.problems[0].advice[0].command')"
 	problems_are
+	run -0 raft-status --work --fields=ok
+	[ "$output" = true ]
 	raft-each -g g --warn-after=0
 	ahead 100000
 	problems_are
@@ -151,7 +153,7 @@ count_entries() { # KEY
 @test "problems: an outage is found although a job has succeeded after the first failure" {
 	add bad good
 	seq 40 | add
-	start_worker --tries=1000 --backoff=50ms,100ms -- sh -c "grep -q good || { $DOWN; }"
+	start_worker --tries=1000 --backoff=50ms,100ms --message -- sh -c "grep -q good || { $DOWN; }"
 	wait_for problems_are outage
 	# With so many jobs, the record of a running one has no message.
 	for _ in {1..20}; do
@@ -238,7 +240,7 @@ count_entries() { # KEY
 @test "problems: one dead receiver does not warn between its tries, nor during one" {
 	ahead 0
 	add a
-	start_worker --tries=1000 --backoff=5h,5h -- sh -c '[ ! -s out ] || '"{ touch began; $WAIT; }; $DOWN"
+	start_worker --tries=1000 --backoff=5h,5h --message -- sh -c '[ ! -s out ] || '"{ touch began; $WAIT; }; $DOWN"
 	wait_for queue '.retrying[0].pid == null and .retrying[0].tries == 1'
 	ahead 120
 	problems_are
@@ -337,12 +339,12 @@ count_entries() { # KEY
 	raft-once --check sync
 }
 
-@test "problems: a job stays failed while it runs again, and the old metric and status stay" {
+@test "problems: a job stays failed while it runs again, except for raftkit_job_failed" {
 	raft-once --every=1d sync -- true
 	run -1 raft-once --force sync -- false
 	raft-once --force sync -- sh -c "echo >>out; $WAIT" 3>&- &
 	wait_for has_lines 1
-	run -0 raft-status --work --metrics=.
+	run -1 raft-status --work --metrics=.
 	[[ $output == *'job sync: its previous run failed, '* ]]
 	grep -x 'raftkit_job_failed{.*} 0' ./*.prom
 	grep -x 'raftkit_job_problem{.*,name="sync",kind="failed"} 1' ./*.prom

@@ -177,6 +177,8 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 		grep -Ex "raftkit_${name}_seconds\{.*\} [0-9]{10}" ./*.prom
 	done
 	raft-once --every=1d backup -- true
+	run -1 raft-status --work
+	raft-each -k mail -g mailers --drain -- true
 	raft-status --work
 }
 

@@ -9,8 +9,8 @@ setup() {
 	cluster_start 1
 }
 
-compare() { # WRAPPER
-	python3 -B "$BATS_TEST_DIRNAME/wrapped.py" "$1" 3>&-
+compare() { # WRAPPER [--message]
+	python3 -B "$BATS_TEST_DIRNAME/wrapped.py" "$@" 3>&-
 }
 
 @test "wrapped: a command under raft-once differs from the bare one only as listed" {
@@ -23,4 +23,12 @@ compare() { # WRAPPER
 
 @test "wrapped: a command under raft-each differs from the bare one only as listed" {
 	compare raft-each
+}
+
+@test "wrapped: with raft-once --message, only the pipe makes a difference" {
+	compare raft-once --message
+}
+
+@test "wrapped: with raft-each --message, only the pipe makes a difference" {
+	compare raft-each --message
 }

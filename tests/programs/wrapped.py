@@ -1,9 +1,9 @@
-"""wrapped.py WRAPPER - compare a command under WRAPPER with the same command alone.
+"""wrapped.py WRAPPER [--message] - compare a command under WRAPPER with the same command alone.
 
 A row is something that commands do (wrapped_command.py), and a column is where their
 outputs go. Each cell compares the exit status, the number of runs, what the command has
 seen, its output, and how much of that had arrived at the exit. Exits 1 if a cell differs
-that DIFFERENCES does not list, or if a failed run lacks its message.
+that DIFFERENCES does not list, or if a failed run has the wrong message.
 
 It needs a cluster, and writes into the current directory.
 """
@@ -58,27 +58,30 @@ ROWS = {
 }
 
 ONCE, LOCK, EACH = "raft-once", "raft-lock", "raft-each"
+OPTIONS = sys.argv[2:]
+HAS_MESSAGE = OPTIONS == ["--message"]
 
 # The cells that may differ: wrappers, rows, columns, and the reason.
 DIFFERENCES = [
     ([ONCE, LOCK, EACH],
      ["sets O_NONBLOCK", "fsync", "lseek", "opens /dev/stderr", "leaves a daemon"], ["closed"],
      "a closed output is opened, so that no connection gets its number"),
-    ([ONCE, EACH], ["sets O_NONBLOCK", "lseek"], NULLS,
-     "the output goes through a pipe, as the message is a failure's only trace"),
-    ([ONCE, EACH], ["JOURNAL_STREAM", "opens /dev/stderr"], ["socket+"],
-     "the output goes through a pipe, as the message cannot be read back from a socket"),
-    ([EACH],
-     ["sets O_NONBLOCK", "fsync", "lseek", "appends to log by name", "reads its own log",
-      "full disk, checks"], FILES,
-     "a log file gets a pipe, as its last line may be that of another worker's job"),
-    ([EACH], ["full disk, ignores"], [">f+", ">>f+"],
-     "the job could not see that its standard output was lost, so it runs again"),
-    ([EACH], ["large output", "sets O_NONBLOCK", "isatty"], ["tty+"],
-     "a terminal gets a pipe for standard error, so that --failed has the message"),
-    ([EACH], ["reader leaves, 1 line", "reader leaves, endless"], STREAMS,
-     "a reader that leaves must not make one job after the other fail"),
 ]
+if HAS_MESSAGE:
+    DIFFERENCES += [
+        ([ONCE, EACH], ["sets O_NONBLOCK", "lseek"], NULLS, "a pipe takes the place of /dev/null"),
+        ([ONCE, EACH], ["JOURNAL_STREAM", "opens /dev/stderr"], ["socket+"],
+         "a pipe takes the place of the socket"),
+        ([ONCE, EACH],
+         ["sets O_NONBLOCK", "fsync", "lseek", "appends to log by name", "reads its own log",
+          "full disk, checks"], FILES, "a pipe takes the place of the log file"),
+        ([ONCE, EACH], ["large output", "sets O_NONBLOCK", "isatty"], ["tty+"],
+         "a pipe takes the place of the terminal, for standard error"),
+        ([EACH], ["full disk, ignores"], [">f+", ">>f+"],
+         "the job could not see that its standard output was lost, so the worker exits 125"),
+        ([EACH], ["reader leaves, 1 line", "reader leaves, endless"], STREAMS,
+         "a reader that leaves must not make one job after the other fail"),
+    ]
 
 OWN_LINES = re.compile(rb"(<\d>)?raft-(once|lock|each): .*\n(  .*\n)*")
 
@@ -119,8 +122,9 @@ class Cell:
         self.name, self.wrapper, self.row, self.column = name, wrapper, row, column
         self.folder = Path(name).resolve()
         self.log = self.folder / "log"
-        self.prefix = {None: [], ONCE: [ONCE, name, "--"], LOCK: [LOCK, name, "--"],
-                       EACH: [EACH, "-g", name, "-k", name, "--tries=1", "--drain", "--"]}[wrapper]
+        self.prefix = {None: [], ONCE: [ONCE, *OPTIONS, name, "--"], LOCK: [LOCK, name, "--"],
+                       EACH: [EACH, *OPTIONS, "-g", name, "-k", name, "--tries=1", "--drain",
+                              "--"]}[wrapper]
         # The ends that this test reads, and what has arrived. Standard error's is the last.
         self.got: dict[int, bytes] = {}
 
@@ -261,23 +265,26 @@ def may_differ(wrapper: str, row: str, column: str) -> bool:
                for wrappers, rows, columns, _ in DIFFERENCES)
 
 
-def wanted_message(wrapper: str, row: str, column: str) -> Optional[str]:
+def wanted_message(wrapper: str, row: str) -> Optional[str]:
     """The last line of the message of a failed run; "": it has none. None: any will do."""
-    is_unseen = wrapper == ONCE and column in ("tty+", "fifo+")
     if wrapper != LOCK and row in ("fails", "enlarges its pipe"):
-        return "" if is_unseen else "the cause"
-    if wrapper != LOCK and row == "dies by a signal":
-        return "the command was killed by signal 9" if wrapper == ONCE else "last words"
+        return "the cause" if HAS_MESSAGE else ""
+    if wrapper == ONCE and row == "dies by a signal":
+        return "the command was killed by signal 9"
+    if wrapper == EACH and row == "dies by a signal":
+        return "last words" if HAS_MESSAGE else ""
     return None
 
 
 def check(wrapper: str, number: int, row: str, column: str) -> list[str]:
     bare = Cell(f"bare{number}", None, row, column).observe()
     seen = Cell(f"wrapped{number}", wrapper, row, column).observe()
-    wanted = wanted_message(wrapper, row, column)
+    wanted = wanted_message(wrapper, row)
     faults = []
     if bare.runs != 1:
         faults.append(f"the command does not run by itself: {bare}")
+    if seen.runs != 1:
+        faults.append(f"the command has run {seen.runs} times")
     if seen != bare and not may_differ(wrapper, row, column):
         faults.append(f"it differs\n  bare: {bare}\n  wrapped: {seen}")
     if wanted is not None and (seen.message or "").rpartition("\n")[2] != wanted:
@@ -295,4 +302,4 @@ def main(wrapper: str) -> int:
     return 1 if faults else 0
 
 
-sys.exit(main(*sys.argv[1:]))
+sys.exit(main(sys.argv[1]))

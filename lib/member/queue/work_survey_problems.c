@@ -26,6 +26,7 @@ struct problem_text {
 	struct bytes text;
 	char message[RUN_MESSAGE_BYTES + 1];
 	struct bytes advice; /* A JSON array without its end. */
+	struct bytes remark; /* It goes before the next advice's purpose. */
 };
 
 static struct problem_text
@@ -57,6 +58,7 @@ end(struct problem_text *t, struct bytes *out)
 	bytes_append_text(out, "]}");
 	bytes_close(&t->text);
 	bytes_close(&t->advice);
+	bytes_close(&t->remark);
 }
 
 static void
@@ -82,11 +84,23 @@ advise(struct problem_text *t, const char *purpose, const char *program,
 		bytes_printf(&command, " %s",
 			     rk_shell_word(argument, word, sizeof word));
 	bytes_append_char(&command, '\0');
+	bytes_append(&t->remark, purpose, strlen(purpose) + 1);
 	json_put_open(&t->advice, NULL, '{');
-	survey_put_text(&t->advice, "purpose", purpose);
+	survey_put_text(&t->advice, "purpose", (const char *)t->remark.data);
 	survey_put_text(&t->advice, "command", (const char *)command.data);
 	bytes_append_char(&t->advice, '}');
 	bytes_close(&command);
+	bytes_close(&t->remark);
+}
+
+/* The cluster has none of a failed command's output. */
+static void
+refer_to_host(struct problem_text *t, const char *host, const char *program)
+{
+	bytes_printf(&t->remark,
+		     "look for the output on %s, or let %s --message store its "
+		     "end; ",
+		     host[0] != '\0' ? host : "its host", program);
 }
 
 static const char *
@@ -146,6 +160,10 @@ describe_job(struct problem_text *t, const struct job_facts *j,
 		bytes_append_text(&t->text, " ago");
 	}
 	snprintf(t->message, sizeof t->message, "%s", run->message);
+	if (kind == FINDING_FAILED && j->state == RUN_FAILED &&
+	    (run->message[0] == '\0' ||
+	     strncmp(run->message, RUN_KILLED, strlen(RUN_KILLED)) == 0))
+		refer_to_host(t, run->host, "raft-once");
 }
 
 static void
@@ -207,6 +225,15 @@ say_host(struct problem_text *t, const struct job_record *r)
 	bytes_printf(&t->text, " on %s", r->host[0] != '\0' ? r->host : "?");
 }
 
+static void
+take_message(struct problem_text *t, const struct job_record *r)
+{
+	snprintf(t->message, sizeof t->message, "%s", r->message);
+	if (r->message[0] == '\0' &&
+	    (r->end == JOB_STATUS || r->end == JOB_SIGNAL))
+		refer_to_host(t, r->host, "raft-each");
+}
+
 /* Say why a job's last try has not succeeded. */
 static void
 say_setback(struct problem_text *t, const struct work_record *job)
@@ -226,7 +253,7 @@ say_setback(struct problem_text *t, const struct work_record *job)
 	if (r.message[0] == '\0' && r.failed > 0 &&
 	    job_record_describe(&r, end))
 		bytes_printf(&t->text, "; it %s", end);
-	snprintf(t->message, sizeof t->message, "%s", r.message);
+	take_message(t, &r);
 }
 
 static void
@@ -310,10 +337,11 @@ describe_queue(struct problem_text *t, const struct queue *q,
 		bytes_append_text(&t->text, "a worker is held up, as ");
 		say_setback(t, c->stuck);
 	} else if (kind == FINDING_FAILED) {
+		const struct job_record last = attempt_record(&q->failure);
+
 		bytes_printf(&t->text, "%" PRIu64 " failed job%s",
 			     c->facts.failed, plural(c->facts.failed));
-		snprintf(t->message, sizeof t->message, "%s",
-			 attempt_record(&q->failure).message);
+		take_message(t, &last);
 	} else if (kind == FINDING_HUNG) {
 		say_long_run(t, c->longest);
 	} else {

@@ -37,7 +37,7 @@ call() { # FUNCTION
 	awk '/^### Failed jobs/ { on = 1 } on && /^```/ && ++on > 2 { exit } on == 2 && !/^```/' \
 		"$ROOT/man/raftkit-python.7.md" >tidy.py
 	raft-append -k names TimeoutError ValueError KeyError
-	run raft-each -g greeters -k names --tries=1 --drain -- sh -c 'cat >&2; exit 1'
+	run raft-each -g greeters -k names --tries=1 --drain --message -- sh -c 'cat >&2; exit 1'
 	[ "$(python3 tidy.py | xargs)" = '1 put back 2 dropped' ]
 	[ "$(python3 tidy.py | xargs)" = '0 put back 0 dropped' ]
 	[ "$(raft-each -g greeters -k names --drain -- cat)" = TimeoutError ]

@@ -82,7 +82,7 @@ def shows($model): . as $row | all($model | to_entries[];
 def are($models): length == ($models | length) and
 	all([., $models] | transpose[]; .[1] as $model | .[0] | shows($model));
 
-def is_ok: (.overdue or .failed > 0 or
+def is_ok: (.overdue or .failed > 0 or (.problems | length > 0) or
 	(.state | IN("failed", "lost", "abandoned"))) | not;
 
 # ---- what was said ----

@@ -23,7 +23,8 @@ tests:
               summary: Job sync of cluster a has failed, is overdue, hangs, or has an unreadable record.
               description: >-
                 Run raft-status --work: it shows the host, the time and the exit status.
-                The job's output is in cron's mail or the journal of that host. Correct
+                The job's output is in cron's mail or the journal of that host; with
+                raft-once --message, the status would show its last lines. Correct
                 the cause, then run the job with raft-once --force, which also repeats a
                 run that has succeeded. Delete a job that is no longer needed with
                 raft-once --remove; a further call would run it anew.

@@ -20,7 +20,8 @@ tests:
             exp_annotations:
               summary: A job of queue mail of cluster a keeps failing, and holds up its worker.
               description: >-
-                Run raft-status --work: it shows the job, its host and its last message.
+                Run raft-status --work: it shows the job, and the host that has its
+                output. If the worker has --message, it shows the last line.
                 The worker goes on by itself once you have corrected the cause.
 
   - name: the cluster's finding raises this alert alone

@@ -20,7 +20,8 @@ tests:
             exp_annotations:
               summary: Jobs of queue mail of cluster a have failed.
               description: >-
-                raft-each --failed lists them, with their messages. Correct the cause and
+                raft-each --failed lists them, each with the host that has its output. If
+                the workers have --message, it shows the last line. Correct the cause and
                 run raft-each --retry, or delete them with raft-each --drop --all.
 
   - name: the cluster's finding raises this alert alone

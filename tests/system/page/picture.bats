@@ -23,12 +23,12 @@ start_on() { # HOST COMMAND [ARG...]
 	local width=1160 height
 	cd "$BATS_TEST_TMPDIR"
 	cluster_start 3 "$STEADY"
-	start_on host2 raft-once --every=1d backup -- \
+	start_on host2 raft-once --message --every=1d backup -- \
 		sh -c 'echo "tar: /mnt/backup: No space left on device" >&2; exit 2'
 	wait "$!" || [ $? = 2 ]
 	clients=()
 	seq 12 | raft-append -k jobs --print=none
-	start_on host3 raft-each -k jobs -g report --tries=1000 -- \
+	start_on host3 raft-each -k jobs -g report --tries=1000 --message -- \
 		sh -c 'echo "psql: connection to db1 failed: Connection refused" >&2; exit 2'
 
 	browser_start

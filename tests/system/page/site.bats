@@ -116,7 +116,7 @@ is_healthy() {
 
 @test "site: all jobs fail, with a backoff" {
 	add a b c
-	start_worker --tries=1000 --backoff=100ms,300ms -- "${DOWN[@]}"
+	start_worker --tries=1000 --backoff=100ms,300ms --message -- "${DOWN[@]}"
 	wait_for has_lines 15
 	is_sick RaftkitQueueStalled 'queue g: 3 jobs *: database is down; *raft-each --waiting -g g' \
 		'database is down'
@@ -126,12 +126,12 @@ is_healthy() {
 	local tries
 	add a b c
 	for tries in 1 2; do
-		start_worker --tries=1000 --backoff=1h -- "${DOWN[@]}"
+		start_worker --tries=1000 --backoff=1h --message -- "${DOWN[@]}"
 		wait_for queue ".retrying | map([.tries, .pid]) == [range(3) | [$tries, null]]"
 		stop_worker
 		[ "$tries" = 2 ] || later 90
 	done
-	start_worker --tries=1000 --backoff=1h -- "${DOWN[@]}"
+	start_worker --tries=1000 --backoff=1h --message -- "${DOWN[@]}"
 	wait_for queue '.workers | length == 1'
 	is_sick RaftkitQueueStalled 'queue g: 3 jobs have waited 1h3?m *: database is down; *' \
 		'database is down'
@@ -170,6 +170,7 @@ is_healthy() {
 	add a
 	expect_status 1 each --drain -- false
 	is_sick RaftkitQueueJobsFailed 'queue g: 1 failed job; *--failed -g g; *--retry -g g' '1 entry failed'
+	shows '#to-do' "look for the output on $HOSTNAME, or let raft-each --message"
 }
 
 @test "site: the daily drain has stopped" {

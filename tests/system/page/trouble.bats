@@ -34,11 +34,11 @@ break_work() {
 	encoder=$!
 	wait_for says "job $hung runs" --work -v
 	ln -sfn 0 days
-	run -2 raft-once --every=1d backup -- sh -c 'printf "%s\n" "$0" "cleaning up" >&2; exit 2' "$TAG"
+	run -2 raft-once --message --every=1d backup -- sh -c 'printf "%s\n" "$0" "cleaning up" >&2; exit 2' "$TAG"
 	raft-append -k mail --print=none ann
-	expect_status 1 raft-each -q -g mailers -k mail --drain -- sh -c 'echo "no such user" >&2; exit 67'
+	expect_status 1 raft-each -q -g mailers -k mail --drain --message -- sh -c 'echo "no such user" >&2; exit 67'
 	raft-append -k orders --print=none 1
-	start raft-each -g load -k orders --tries=1000 --ttl=10m -- \
+	start raft-each -g load -k orders --tries=1000 --ttl=10m --message -- \
 		sh -c 'echo "database is down" >&2; exit 1' 2>/dev/null 7>&- 8<&-
 }
 

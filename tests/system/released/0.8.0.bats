@@ -63,7 +63,7 @@ ship_many() { # [OPTION...]
 	[[ ${#lines[@]} -eq 1 && $output == *'grüß dich'* && $output != *'|'* ]]
 	run -1 --separate-stderr raft-status --work
 	[[ $stderr == *'no such host'* && $output != *'no such host'* ]]
-	run -7 raft-once new -- sh -c 'echo "a b=%" >&2; exit 7'
+	run -7 raft-once --message new -- sh -c 'echo "a b=%" >&2; exit 7'
 	[[ $(lines_of @once/new --latest) == *' message=a%20b%3D%25' ]]
 }
 

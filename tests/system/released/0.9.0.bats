@@ -127,7 +127,7 @@ ship_many() {
 	serve_judged alone
 	[ "$(raft-status --fields=id,status.role,voter,witness)" = $'1\tleader\ttrue\t-' ]
 	[ "$(raft-status --groups --fields=group | grep -cx '[a-z]*')" -eq 8 ]
-	run -7 raft-once two -- sh -c 'printf "a\\\\b\nc\n" >&2; exit 7'
+	run -7 raft-once --message two -- sh -c 'printf "a\\\\b\nc\n" >&2; exit 7'
 	run -1 raft-status -q --work --fields=name,problems.0.kind,workers
 	grep -Fx $'broken\tfailed\t[]' <<<"$output"
 	run -1 raft-status -q --work --fields=name,message

@@ -345,10 +345,10 @@ say_problems() {
 	local worker
 	SAFE=1 cluster_start 1
 	exit_as_they_did exits-0.8.0.txt
-	run -1 raft-once job -- sh -c 'echo why >&2; false'
+	run -1 raft-once --message job -- sh -c 'echo why >&2; false'
 	raft-append -k q bad slow
 	# shellcheck disable=SC2016 # For that shell.
-	raft-each -q -g g -k q -- sh -c '[ "$(cat)" = bad ] || exec sleep 120; echo why >&2; false' 3>&- &
+	raft-each -q -g g -k q --message -- sh -c '[ "$(cat)" = bad ] || exec sleep 120; echo why >&2; false' 3>&- &
 	worker=$!
 	wait_for eval 'raft-dump --latest --raw -k "@each-job/g/*" | grep ^running'
 	leader=$(url_of 1)
@@ -366,9 +366,9 @@ say_problems() {
 @test "interface: all that 0.9.0 has added is there" {
 	SAFE=1 cluster_start 1
 	exit_as_they_did exits-0.9.0.txt
-	run -1 raft-once job -- sh -c 'echo why >&2; false'
+	run -1 raft-once --message job -- sh -c 'echo why >&2; false'
 	raft-append -k q bad
-	run raft-each -q -g g -k q --drain -- sh -c 'echo why >&2; false'
+	run raft-each -q -g g -k q --drain --message -- sh -c 'echo why >&2; false'
 	leader=$(url_of 1)
 	leader=https://${leader#*://}
 	raft-status -q --metrics=.

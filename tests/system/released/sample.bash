@@ -76,11 +76,13 @@ stop_all() {
 # and exits with STATUS.
 prints_as_it_did() { # NAME STATUS COMMAND [ARG...]
 	run "-$2" --separate-stderr "${@:3}"
-	# Whether the job `nightly' is overdue depends on the day.
+	# Whether the job `nightly' is overdue depends on the day. So does whether a queue has
+	# waited for too long, and then it is not ok.
 	# shellcheck disable=SC2016 # It is jq's.
 	holds -s --slurpfile was "expected/$1" 'length > 0 and length == ($was | length) and
-		([., $was] | transpose | all(.[0] * (.[1] |
-			if .name == "nightly" then del(.ok, .overdue) else . end) == .[0]))' <<<"$output"
+		([., $was] | transpose | all(.[0].problems as $problems | .[0] * (.[1] |
+			if .name == "nightly" then del(.ok, .overdue)
+			elif .kind == "queue" then .ok = (.ok and $problems == []) else . end) == .[0]))' <<<"$output"
 }
 
 lines_of() { # KEY [OPTION...]
