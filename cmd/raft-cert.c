@@ -259,10 +259,27 @@ name_access(const struct cert_cmd *o, struct rk_error *err)
 			 o->revoked, plural(o->unconfirmed), o->unconfirmed);
 }
 
+#define SEND_ADVICE                                                            \
+	"only the directory has the change; `raft-cert send -e HOST' gives "   \
+	"it to the members"
+
+/* Turn `err` into the failure of a revocation that has reached no member. */
+static enum rk_code
+fail_unreached(const struct cert_cmd *o, struct rk_error *err)
+{
+	const struct rk_error cause = *err;
+
+	return cmd_error(err, RK_UNREACHABLE,
+			 SEND_ADVICE ". If you copy the lists yourself, add "
+				     "--offline",
+			 "%.64s may still have access: %.400s", o->revoked,
+			 cause.text);
+}
+
 /* Give a change of `dir` to the members; `by_hand` says how else to do that.
  * Scripts may copy the files themselves afterwards, so a failure is only a
- * warning, unless -e has asked for delivery, or a member may be running without
- * a revocation. */
+ * warning, unless -e has asked for delivery, or a revocation has reached no
+ * member, or a member may be running without it. */
 static enum rk_code
 send_change(struct cert_cmd *o, const char *dir, const char *by_hand,
 	    struct rk_error *err)
@@ -280,11 +297,10 @@ send_change(struct cert_cmd *o, const char *dir, const char *by_hand,
 		if (is_revoking &&
 		    (o->unconfirmed[0] != '\0' || !o->has_report))
 			return name_access(o, err);
+		if (is_revoking && o->reached[0] == '\0')
+			return fail_unreached(o, err);
 		if (err->code != RK_UNKNOWN)
-			snprintf(err->hint, sizeof err->hint,
-				 "only the directory has the change; "
-				 "`raft-cert send -e HOST' gives it to the "
-				 "members");
+			snprintf(err->hint, sizeof err->hint, SEND_ADVICE);
 		if (o->cmd.client.endpoints != NULL)
 			return err->code;
 		/* A token that is missing does no harm, and may be made before

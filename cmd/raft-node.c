@@ -289,7 +289,6 @@ load_option(void *user, const char *name, const char *value)
 	if (i == FILE_OPTIONS ||
 	    (own[i].row.value == NULL && !parse_flag(value, &is_on)))
 		return false;
-	/* rk_settings_check() reports a name that the file repeats. */
 	if (is_set(c, i) && c->from_file[i] == NULL) {
 		if (own[i].row.value != NULL)
 			warn_ignored(c, c->file, name, value,

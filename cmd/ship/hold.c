@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "shared/progress.h"
+#include "ship/route.h"
 
 /* A writer may go on for a moment before it reopens its log. */
 #define QUIET_MS 3000
@@ -45,6 +46,8 @@ close_one(struct hold *h, size_t i)
 void
 hold_update(struct hold *h, const struct file *live)
 {
+	struct path link;
+
 	if (is_file(h->fds[HOLD_LIVE], live))
 		return;
 	if (h->fds[HOLD_LIVE] >= 0) {
@@ -53,7 +56,8 @@ hold_update(struct hold *h, const struct file *live)
 		h->former = stamp_of(h->fds[HOLD_FORMER]);
 		h->changed_ms = cmd_now_ms();
 	}
-	h->fds[HOLD_LIVE] = live != NULL ? open(live->path, O_PATH) : -1;
+	h->fds[HOLD_LIVE] =
+		live != NULL ? route_open(live->path, O_PATH, &link) : -1;
 	/* It may have been rotated since the listing. */
 	if (!is_file(h->fds[HOLD_LIVE], live))
 		close_one(h, HOLD_LIVE);

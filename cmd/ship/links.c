@@ -7,10 +7,8 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "ship/route.h"
 #include "ship/state.h"
-
-/* Linux follows no more links. */
-#define HOPS_MOST 40
 
 /* A path that leads through a link. */
 struct way {
@@ -34,7 +32,7 @@ follow(struct path path)
 	ssize_t len;
 	int hops;
 
-	for (hops = 0; hops < HOPS_MOST &&
+	for (hops = 0; hops < ROUTE_HOPS_MOST &&
 		       (len = readlink(path.text, text, sizeof text)) > 0;
 	     hops++) {
 		next = path_printf(
@@ -45,6 +43,14 @@ follow(struct path path)
 			return next;
 	}
 	return path;
+}
+
+static bool
+is_refused(const char *path)
+{
+	struct path link;
+
+	return !route_resolve(path, &link) && errno == ROUTE_REFUSED;
 }
 
 static int
@@ -87,7 +93,8 @@ collect(struct ways *w, struct linked *paths, size_t count, const char *base)
 			continue;
 		}
 		target = follow(resolved);
-		if (strcmp(target.text, path) == 0)
+		/* A refused link must not stand in for another path. */
+		if (strcmp(target.text, path) == 0 || is_refused(path))
 			continue;
 		w->items = mem_grow(w->items, &w->cap, w->count + 1,
 				    sizeof *w->items);

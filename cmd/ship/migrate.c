@@ -14,6 +14,7 @@
 
 #include "base/mem.h"
 #include "shared/expired.h"
+#include "ship/route.h"
 #include "ship/send.h"
 
 #define TEXT_BYTES  512
@@ -161,7 +162,7 @@ read_notes(struct state *s, const char *log, const char *current,
 
 	if (count < 0)
 		return state_fail(s->dir.text, err);
-	if (realpath(log, target.text) != NULL)
+	if (route_resolve(log, &target))
 		log = target.text;
 	s->positions = mem_alloc((size_t)count, sizeof *s->positions);
 	for (; s->count < (size_t)count; s->count++) {

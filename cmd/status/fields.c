@@ -28,7 +28,8 @@ static const struct object {
 	 "reaches.# witnesses witnesses.# witness_everywhere witness_bytes "
 	 "witness_limit_bytes streams streams.# machine_done machine_failed "
 	 "diverged error error_kind disk_warning files_warning keep_warning "
-	 "clock_warning keys_warning certificate_warning head_warning"},
+	 "clock_warning keys_warning certificate_warning settings_warning "
+	 "head_warning"},
 	/* Only while a member repairs its log. */
 	{FIELDS_MEMBERS, "status.",
 	 "voters_old voters_old.# incarnations incarnations.# witness "

@@ -14,6 +14,8 @@ const struct problem_field_info problem_fields[PROBLEM_FIELDS] = {
 	[STATUS_KEYS_WARNING] = {"keys_warning", "man raft-http", false},
 	[STATUS_CERTIFICATE_WARNING] = {"certificate_warning", "man raft-cert",
 					false},
+	[STATUS_SETTINGS_WARNING] = {"settings_warning", "man raft-node",
+				     false},
 	[STATUS_HEAD_WARNING] = {"head_warning", "man raftkit-audit", true},
 };
 

@@ -166,7 +166,45 @@ two" ]
 	[ "$(raft-dump -e "$(at 1)" --raw)" = "one
 two" ]
 	[ "$(grep -c 'began a new cluster' trace-1)" = 1 ]
-	run -1 grep -q 'is meant' trace-1
+}
+
+@test "founding: one that other hosts can reach begins none without --new-cluster" {
+	local where port
+	port=$(<port-1)
+	for where in "-l 0.0.0.0:$port" "-l $(at 1),0.0.0.0:0" "--members=1=0.0.0.0:$port" \
+		"-l $(at 1) --advertise=proxy.test:1" "-l $(at 1) --members=1=proxy.test:1"; do
+		# shellcheck disable=SC2086 # Options are words.
+		run -2 timeout 60 raft-node serve -D d1 --id=1 --insecure $where
+		[[ $output == *'d1 belongs to no cluster'*'add --new-cluster'*--join* ]]
+		[ ! -e d1 ]
+	done
+	serve 1 --advertise="proxy.test:$port" --new-cluster
+	raft-append -e "$(at 1)" one
+	end 1
+	serve 1 --advertise="proxy.test:$port"
+	[ "$(raft-dump -e "$(at 1)" --raw)" = one ]
+	# The directory of another member that has never run is as good as empty.
+	serve 2 --members="2=$(at 2),3=$(at 3)"
+	end 2
+	run -2 timeout 60 raft-node serve -D d2 --id=1 --insecure -l 0.0.0.0:0
+	[[ $output == *'d2 belongs to no cluster'* ]]
+}
+
+@test "founding: --new-cluster makes a cluster that has grown degraded" {
+	local public=(--insecure -l "0.0.0.0:$(<port-1)" --advertise="$(at 1)")
+	serve 1 "${public[@]}" --new-cluster
+	raft-status -e "$(at 1)" --wait=healthy
+	serve 2 --join="$(at 1)"
+	wait_for has_voters 2
+	RAFT_ENDPOINTS=$(at 1) reports_problem "$(at 1)" new-cluster settings_warning
+	run -1 raft-status -e "$(at 1)" --check
+	end 1
+	serve 1 "${public[@]}" --new-cluster
+	raft-append -e "$(at 1)" one
+	[[ $(field_of "$(at 1)" settings_warning) == *'replace --new-cluster with --join'* ]]
+	end 1
+	serve 1 "${public[@]}" --join="$(at 2)"
+	raft-status -e "$(at 1)" --wait=healthy
 }
 
 @test "founding: --new-cluster is for one that is alone" {
@@ -184,7 +222,6 @@ two" ]
 	serve 1 --cluster="1=$(at 1)"
 	raft-append -e "$(at 1)" one
 	grep -q 'd1 was empty: began a new cluster' trace-1
-	grep -q -- '--new-cluster says that this is meant' trace-1
 	first=$(jq -r .cluster d1/identity.json)
 	end 1
 	rm -r d1

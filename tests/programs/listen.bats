@@ -99,7 +99,7 @@ with_hosts() { # LINES
 	run -2 raft-node serve -D d --id=1 \
 		-l "127.0.0.1:0,unix:/$(printf '%0120d' 0)"
 	[[ $output == *"longer than 107 bytes"* ]]
-	run -2 raft-node serve -D d --id=1 --advertise=0.0.0.0:7401
+	run -2 raft-node serve -D d --id=1 --new-cluster --advertise=0.0.0.0:7401
 	[[ $output == *"--advertise=0.0.0.0: others cannot connect"* ]]
 	[ ! -e d.sock ]
 }

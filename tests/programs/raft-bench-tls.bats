@@ -116,7 +116,7 @@ listen_also() { # ADDRESS
 	raft-cert new -q certs
 	raft-cert new -q others
 	raft-cert client others eve
-	raft-cert revoke others eve
+	raft-cert revoke --offline others eve
 	cp others/revoked.pem certs
 	run -2 raft-bench --tls=certs -e "127.0.0.1:$(free_port)"
 	[[ $output == *"certs/revoked.pem: no list of this authority"* ]]

@@ -91,7 +91,10 @@ dead() { # ID
 		for verb in up env down status 'kill all'; do
 			# shellcheck disable=SC2086 # Words.
 			run -2 --separate-stderr raft-cluster $verb
-			[ -z "$output" ]
+			case $verb in
+			up | env) [ "$output" = $'export RAFT_ENDPOINTS=unix:/dev/null/raft-cluster-has-failed\nfalse' ] ;;
+			*) [ -z "$output" ] ;;
+			esac
 			[[ $stderr == *"$file belongs to nobody: run this as nobody"* ]]
 		done
 		run -2 raft-cluster run -d "$RAFT_CLUSTER_DIR" -- true
@@ -208,6 +211,17 @@ dead() { # ID
 	[[ $stderr == *'member 1 did not start' ]] # The directory is gone.
 	run -1 --separate-stderr raft-cluster run -o --time=1 -- true
 	[[ $stderr == 'raft-node: unknown option --time'*Usage:* ]]
+}
+
+@test "raft-cluster: after a failure, eval fails, and no cluster is used" {
+	local words
+	cd "$BATS_TEST_TMPDIR"
+	cluster_start 1
+	for words in 'up -d other -o --no-such-option' 'up -x' 'env -d none' start '-n 1 up'; do
+		run -1 sh -c "eval \"\$(raft-cluster $words)\""
+		run -4 sh -c "eval \"\$(raft-cluster $words)\"; raft-append -t 1s x"
+	done
+	[ -z "$(raft-dump --raw)" ]
 }
 
 @test "raft-cluster: up exits 6 when its output cannot be written" {

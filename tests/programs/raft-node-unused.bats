@@ -14,25 +14,51 @@ configure() { # LINE...
 	run -0 --separate-stderr raft-node serve --print-config --config=conf ${OPTIONS-}
 }
 
-@test "raft-node: a repeated setting is reported with both lines" {
+is_refused() { # LINE...
+	printf '%s\n' "$@" >conf
+	run -2 raft-node serve --print-config --config=conf
+}
+
+@test "raft-node: conflicting lines of keep are reported with both lines" {
 	configure 'keep = audit/*=30d' 'keep = 7d' 'keep = audit/*=forever' 'keep = 90d'
-	[[ $output == *$'\nkeep = audit/*=30d  # conf:1'* ]]
-	[ "${stderr_lines[0]}" = "raft-node: conf:3: \`keep = audit/*=forever' is ignored; \`audit/*=30d' from conf:1 applies" ]
-	[ "${stderr_lines[1]}" = "raft-node: conf:4: \`keep = 90d' is ignored; \`7d' from conf:2 applies" ]
+	[[ ${stderr_lines[0]} == "raft-node: conf:3: \`keep = audit/*=forever' conflicts with \`audit/*=30d' from conf:1; nothing is forgotten"* ]]
+	[[ ${stderr_lines[1]} == "raft-node: conf:4: \`keep = 90d' conflicts with \`7d' from conf:2;"* ]]
 	[ "${#stderr_lines[@]}" -eq 2 ]
-	configure 'require-tls = no' 'require-tls = yes'
-	[[ $stderr == *"conf:2: \`require-tls = yes' is ignored"*conf:1* ]]
-	configure 'sync = off' 'scrub = '{1..20}d
+	configure 'sync = off' 'keep = '{1..20}d
 	[ "${stderr_lines[16]}" = 'raft-node: 3 more values are ignored' ]
 }
 
-@test "raft-node: a repeated option in the file is reported, under any name" {
-	configure 'data-dir = a' 'id = 1' 'data-dir = b'
-	[[ $stderr == 'raft-node: conf:3: data-dir is already set in line 1'* ]]
-	configure 'cluster = 1=a:1' 'members = 1=b:1'
-	[[ $stderr == 'raft-node: conf:2: members is already set in line 1'* ]]
-	configure 'key = a' 'tls-key = b'
-	[[ $stderr == 'raft-node: conf:2: tls-key is already set in line 1'* ]]
+@test "raft-node: a second value in the file is refused, under any name" {
+	is_refused 'require-tls = no' 'require-tls = yes'
+	[[ $output == *"conf: line 2: \`require-tls = yes' conflicts with \`no' in line 1"*'remove one'* ]]
+	is_refused 'data-dir = a' 'id = 1' 'data-dir = b'
+	[[ $output == *'conf: line 3: '*'in line 1'* ]]
+	is_refused 'cluster = 1=a:1' 'members = 1=b:1'
+	is_refused 'key = a' 'tls-key = b'
+	is_refused 'tls = a' 'tls ='
+}
+
+@test "raft-node: the packages refuse an upgrade over just those files that a member refuses" {
+	local row script conf=etc/raftkit/1.conf debian=$BATS_TEST_DIRNAME/../../.debian
+	export DPKG_ROOT=$PWD
+	sh "$debian/raftkit.preinst" upgrade
+	mkdir -p etc/raftkit
+	for row in '0:keep = 1d\nkeep = 2d' '0:id = 1\n--id="1" # one\nid=1 # two' '0:#id = 1\n# id = 2\n#id = 3' \
+		"0:tls = 'a''b #'\ntls = \"a'b #\"" '0:tls = a\r\ntls = a' '0:tls =\ntls = # none' \
+		'2:tls = a#1\ntls = a#2' '2:tls = "a #1"\ntls = "a #2"' '2:tls = a\ntls =' '2:id = 1\nid = 01' \
+		'2:members = 1=a:1\n --cluster = 1=b:1' '2:key = a\rtls-key = b' '2:\xef\xbb\xbfid = 1\nid = 2' \
+		'2:\xff\xfei\0d\0=\x001\0\n\0i\0d\0=\x002\0'; do
+		printf '%b' "${row#?:}" >$conf
+		run "-${row%%:*}" raft-node serve --print-config --config=$conf
+		run "-$((status / 2))" sh "$debian/raftkit.preinst" upgrade
+	done
+	sh "$debian/raftkit.preinst" abort-upgrade
+	# dpkg may unpack any package first.
+	sed -n 's/^Package: //p' "$debian/control" >packages
+	while read -r script; do
+		run -1 sh "$debian/$script.preinst" upgrade
+		[[ $output == *"$conf: line 2: id has another value in line 1"*'Remove one line'* ]]
+	done <packages
 }
 
 @test "raft-node: a value that the command line replaces is reported" {
@@ -58,8 +84,25 @@ configure() { # LINE...
 	[ -z "$stderr" ]
 }
 
-@test "raft-node: the start reports an ignored line" {
-	printf '%s\n' 'keep = 7d' 'keep = 90d' >conf
+@test "raft-node: with conflicting lines of keep, a member starts and forgets nothing" {
+	printf '%s\n' 'keep = audit/*=1s' 'keep = audit/*=365d' >conf
 	cluster_start 1 "--config=$PWD/conf"
-	grep "conf:2: \`keep = 90d' is ignored" "$RAFT_CLUSTER_DIR/1.trace"
+	grep "conf:2: \`keep = audit/\*=365d' conflicts" "$RAFT_CLUSTER_DIR/1.trace"
+	seq 5 | raft-append -k audit/deploy --print=none
+	wait_for grep -e '--keep: nothing is forgotten: .*conflicts' "$RAFT_CLUSTER_DIR/1.trace"
+	[[ $(field_of 1 keep_warning) == *conf:2*conflicts*conf:1* ]]
+	run -1 raft-status --check
+	[ "$(raft-dump -k audit/deploy --raw | xargs)" = '1 2 3 4 5' ]
+}
+
+@test "raft-node: a follower's conflicting lines of keep stop the leader, too" {
+	echo 'keep = 7d' >conf
+	cluster_start 2 "$STEADY --config=$PWD/conf"
+	lead_by 1
+	echo 'keep = 90d' >>conf
+	raft-cluster restart 2
+	says() { [[ $(field_of "$1" keep_warning) == *"$2"* ]]; }
+	wait_for says 2 conflicts
+	lead_by 1
+	wait_for says 1 'the rules differ on member 2'
 }

@@ -115,7 +115,7 @@ has_sent_all_but() { # VIEW [NAME...]
 	RAFT_CLUSTER_DIR=$PWD/machine cluster_start 1 -- cat
 	wait_for compare
 	# These need a fault, or a change of the members.
-	has_sent_all_but MEMBERS indirect status.{error_kind,files_warning,keep_cause,fence} \
+	has_sent_all_but MEMBERS indirect status.{error_kind,files_warning,settings_warning,keep_cause,fence} \
 		status.{learners,joining}.# status.{old_voters,voters_old,incarnations,witness}{,.#}
 }
 

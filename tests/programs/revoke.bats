@@ -92,7 +92,10 @@ offer() { # DIR ID [CLIENT]
 	rm other/revoked.pem
 	run -4 raft-cert send other
 	[[ $output == *"of another authority"* ]]
-	run -0 raft-cert revoke other mallory
+	run -4 raft-cert revoke other mallory
+	[[ $output == *"mallory may still have access"* ]]
+	raft-cert token --offline other mallory >mallory
+	run -0 raft-cert revoke --offline other mallory
 	[[ $output == *"revoked 1; copy revoked.pem and tokens of other "* ]]
 	# The command merges both, and finds the token that the copy lacked.
 	raft-cert revoke copy dora
@@ -368,10 +371,14 @@ serve() { # ID OPTION...
 	run -0 --separate-stderr raft-cert token certs bob
 	[[ $output == rk_* && $stderr == *"copy certs/tokens to the same directory"* ]]
 	RAFT_TIMEOUT='' run -4 raft-cert revoke -e "$RAFT_ENDPOINTS" certs bob
-	run -3 raft-cert revoke certs bob
+	run -3 raft-cert revoke --offline certs bob
 	raft-cert client -q certs alice
-	raft-cert revoke certs alice
-	RAFT_ENDPOINTS=127.0.0.1:$(free_port) raft-cert revoke certs alice
+	run -4 raft-cert revoke certs alice
+	[[ $output == *"alice may still have access"*"raft-cert send -e"*--offline* ]]
+	raft-cert list certs | grep '^alice .* revoked'
+	RAFT_ENDPOINTS=127.0.0.1:$(free_port) run -4 raft-cert revoke certs alice
+	run -0 raft-cert revoke --offline certs alice
+	[[ $output == *"copy revoked.pem and tokens of certs"* ]]
 	RAFT_TIMEOUT='' run -4 raft-cert send certs
 	run -2 raft-cert list --offline certs
 }

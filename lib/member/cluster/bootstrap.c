@@ -192,6 +192,19 @@ bootstrap_alone(rk_id id, struct configuration *c, struct addresses *a)
 	addresses_set(a, id, BOOTSTRAP_URL);
 }
 
+const char *
+bootstrap_warning(const struct node *n)
+{
+	struct id_set members;
+
+	configuration_members(&core_configuration(n->core)->configuration,
+			      &members);
+	if (!n->origin.may_begin_again || members.count < 2)
+		return NULL;
+	return "others have joined: replace --new-cluster with --join, and "
+	       "restart this member";
+}
+
 static enum rk_code
 refuse_to_run(const struct node *n, const char *old, struct rk_error *err)
 {

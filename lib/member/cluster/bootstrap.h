@@ -28,6 +28,9 @@ void bootstrap_alone(rk_id id, struct configuration *c, struct addresses *a);
  * cluster, lost its directory and then began a new cluster alone, it exits
  * now. */
 void bootstrap_detect_old_cluster(struct node *n, struct slice request);
+/* Advice for a member that still has --new-cluster, although others have
+ * joined; else NULL. */
+const char *bootstrap_warning(const struct node *n);
 /* RK_REJECTED if the member has exited before because of
  * bootstrap_detect_old_cluster(). */
 RK_CHECKED enum rk_code bootstrap_check(const struct node *n,

@@ -50,29 +50,43 @@ find_first(struct loading *l, const struct conf_line *line)
 	return &l->firsts[i];
 }
 
+/* Whether `origin` is a line of the same file as `other`, which is `FILE:N`. */
+static bool
+is_same_file(const char *origin, const char *other)
+{
+	const size_t len = (size_t)(strrchr(other, ':') + 1 - other);
+
+	return strncmp(origin, other, len) == 0;
+}
+
 static enum rk_code
 load_line(void *user, const struct conf_line *line, struct rk_error *err)
 {
 	struct loading *l = user;
 	const struct first_line *first = find_first(l, line);
+	const bool is_keep = strcmp(line->name, "keep") == 0;
 	struct unused_values *unused = settings_unused(l->settings);
-	struct rk_setting given;
 	char origin[256];
+	const struct rk_setting own = {
+		.name = line->name, .value = line->value, .origin = origin};
+	struct rk_setting given;
 	enum rk_code rc;
 
-	if (l->other(l->user, line->name, line->value)) {
-		if (strcmp(first->value, line->value) != 0)
-			unused_note_repeat(unused, line->path, line->name,
-					   first->number, line->number);
-		return RK_OK;
+	/* .debian/raftkit.preinst has the same rule. */
+	if (!is_keep && strcmp(first->value, line->value) != 0) {
+		error_set(err, RK_USAGE,
+			  "`%.64s = %.64s' conflicts with `%.64s' in line %d",
+			  line->name, line->value, first->value, first->number);
+		return error_hint(err, "remove one of the two lines");
 	}
+	if (l->other(l->user, line->name, line->value))
+		return RK_OK;
 	snprintf(origin, sizeof origin, "%.240s:%d", line->path, line->number);
 	if (settings_is_given(l->settings, line->name, line->value, &given)) {
-		unused_note(unused,
-			    &(struct rk_setting){.name = line->name,
-						 .value = line->value,
-						 .origin = origin},
-			    &given);
+		if (is_keep && is_same_file(given.origin, origin))
+			unused_note_conflict(unused, &own, &given);
+		else
+			unused_note(unused, &own, &given);
 		return RK_OK;
 	}
 	rc = rk_settings_set(l->settings, line->name, line->value, origin, err);

@@ -26,14 +26,22 @@ unused_note(struct unused_values *u, const struct rk_setting *lost,
 }
 
 void
-unused_note_repeat(struct unused_values *u, const char *path, const char *name,
-		   int first, int again)
+unused_note_conflict(struct unused_values *u, const struct rk_setting *again,
+		     const struct rk_setting *first)
 {
+	char text[sizeof u->keep_conflict];
+
+	if (strcmp(again->value, first->value) == 0)
+		return;
+	snprintf(text, sizeof text,
+		 "%.140s: `keep = %.60s' conflicts with `%.60s' from %.140s; "
+		 "nothing is forgotten until you remove one, and restart the "
+		 "member",
+		 again->origin, again->value, first->value, first->origin);
+	if (u->keep_conflict[0] == '\0')
+		memcpy(u->keep_conflict, text, sizeof text);
 	if (u->count < LEN(u->texts))
-		snprintf(u->texts[u->count], sizeof u->texts[0],
-			 "%.240s:%d: %.32s is already set in line %d; only one "
-			 "of them applies",
-			 path, again, name, first);
+		memcpy(u->texts[u->count], text, sizeof text);
 	u->count++;
 }
 

@@ -11,6 +11,8 @@
 struct unused_values {
 	size_t count; /* Also of those that did not fit. */
 	char texts[16][768];
+	/* The first message of unused_note_conflict(); "": none. */
+	char keep_conflict[512];
 };
 
 /* The unused values of the settings `s`. */
@@ -21,9 +23,10 @@ struct unused_values *settings_unused(const struct rk_settings *s);
 void unused_note(struct unused_values *u, const struct rk_setting *lost,
 		 const struct rk_setting *won);
 
-/* Note that the line `again` of a file sets the same option as the line
- * `first`. */
-void unused_note_repeat(struct unused_values *u, const char *path,
-			const char *name, int first, int again);
+/* Note that two lines of a file give `keep` values for the same keys. Nothing
+ * is noted if the values are equal. */
+void unused_note_conflict(struct unused_values *u,
+			  const struct rk_setting *again,
+			  const struct rk_setting *first);
 
 #endif /* MEMBER_NODE_SETTINGS_UNUSED_H */

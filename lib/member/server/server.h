@@ -63,6 +63,13 @@ RK_CHECKED enum rk_code server_recover(struct node *n,
 				       const struct server_start *how,
 				       struct rk_error *err);
 
+/* Find out whether other hosts can reach a member that is alone in its list,
+ * where it has the address `listed`. This opens no port. */
+RK_CHECKED enum rk_code listen_is_public(const struct node *n,
+					 const struct rk_member *member,
+					 const char *listed, bool *is_reachable,
+					 struct rk_error *err);
+
 /* Open the member's port: set n->in and n->url. */
 RK_CHECKED enum rk_code listen_open(struct node *n,
 				    const struct server_start *how,

@@ -598,3 +598,35 @@ listen_open(struct node *n, const struct server_start *how,
 	local_open(n, how);
 	return RK_OK;
 }
+
+/* Whether `url` names another host than loopback, as that of a proxy does. */
+static bool
+names_other_host(const char *url)
+{
+	char host[LIMIT_URL_BYTES];
+	struct rk_error ignored;
+	uint16_t port;
+
+	return url[0] != '\0' &&
+	       split_address(url, host, &port, &ignored) == RK_OK &&
+	       !is_loopback(host);
+}
+
+enum rk_code
+listen_is_public(const struct node *n, const struct rk_member *member,
+		 const char *listed, bool *is_reachable, struct rk_error *err)
+{
+	struct endpoint endpoints[ENDPOINTS_MOST];
+	size_t count;
+
+	if (read_endpoints(member->listen != NULL ? member->listen : listed,
+			   endpoints, &count, err))
+		return err->code;
+	*is_reachable = !is_private(endpoints) ||
+			names_other_host(n->settings.advertise) ||
+			(member->listen != NULL && names_other_host(listed));
+	/* This refusal comes first, as --new-cluster would not end it. */
+	if (n->trust == NULL && !member->insecure)
+		return check_exposure(n, member, endpoints, err);
+	return RK_OK;
+}

@@ -37,6 +37,9 @@
 struct recovery {
 	const struct rk_member *member;
 	bool new_cluster; /* --new-cluster was given. */
+	/* Other hosts can reach this member, and it would begin a cluster
+	 * alone. */
+	bool needs_new_cluster;
 	struct configuration initial;
 	bool created;                    /* The directory is new. */
 	struct snapshot_header snapshot; /* meta.last.index 0: none. */
@@ -48,6 +51,19 @@ struct recovery {
 	/* --cluster is not the list with which this member first started. */
 	bool is_relisted;
 };
+
+static enum rk_code
+refuse_to_begin(const struct node *n, struct rk_error *err)
+{
+	error_set(err, RK_USAGE,
+		  "%s belongs to no cluster, and other hosts can reach this "
+		  "member",
+		  n->dir);
+	return error_hint(
+		err, "to begin a new cluster, add --new-cluster. If the member "
+		     "has lost its directory, remove it from its cluster, "
+		     "and " MEMBERS_JOIN_ADVICE);
+}
 
 /* Compute the id of the cluster from its first members and the `origin` in the
  * directory's identity. A single member gets a new cluster id with each new
@@ -63,6 +79,8 @@ derive_cluster(const struct node *n, const struct recovery *r,
 	rc = identity_read(r->member->dir, &there, err);
 	if (rc && rc != RK_ABSENT)
 		return rc;
+	if (rc == RK_ABSENT && r->needs_new_cluster && !r->new_cluster)
+		return refuse_to_begin(n, err);
 	if (rc == RK_ABSENT && r->initial.voters.count == 1) {
 		identity_new_incarnation(wanted->incarnation);
 		memcpy(there.origin, wanted->incarnation, STORE_ID_TEXT);
@@ -90,21 +108,6 @@ check_new_cluster(const struct recovery *r, size_t count, struct rk_error *err)
 				  ? "--join never begins one"
 				  : "those of --members begin one by "
 				    "themselves, once all are up");
-}
-
-/* A member with an empty directory has begun a new cluster. Report this, as it
- * may be a mistake. */
-static void
-report_new_cluster(const struct node *n, bool was_meant)
-{
-	trace_line(n->trace, TRACE_INFO,
-		   "%s was empty: began a new cluster, with this member alone",
-		   n->dir);
-	if (!was_meant)
-		trace_line(n->trace, TRACE_INFO,
-			   "--new-cluster says that this is meant; a member "
-			   "that lost its directory needs --join instead: see "
-			   "raft-member(1)");
 }
 
 /* Open the directory and check that it belongs to this member. If the member
@@ -220,8 +223,12 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 	}
 	members_push(n, 0, &addresses);
 	if (check_first_members(n, r, err) ||
+	    (m->join == NULL && r->initial.voters.count == 1 &&
+	     listen_is_public(n, m, addresses_find(&addresses, m->id),
+			      &r->needs_new_cluster, err)) ||
 	    open_identity(n, r, &addresses, &wanted, err))
 		return err->code;
+	n->origin.may_begin_again = r->needs_new_cluster && r->new_cluster;
 	n->self.cluster = n->identity.cluster;
 	n->self.incarnation = n->identity.incarnation;
 	n->self.is_witness = n->settings.witness != 0;
@@ -234,7 +241,7 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 			   "%s: its file system has no hard links, so "
 			   "snapshots and forgetting fail; move the directory",
 			   n->dir);
-	keep_compare_start(n);
+	keep_compare_start(n, m->settings);
 	if (r->is_relisted && m->cluster != NULL)
 		bootstrap_use_list(n, &addresses);
 	return RK_OK;
@@ -690,7 +697,10 @@ server_recover(struct node *n, const struct server_start *how,
 		   "member %" PRIu64 " of cluster %s in %s", n->self.id,
 		   n->self.cluster, n->dir);
 	if (r.created && identity_is_founder(&n->identity))
-		report_new_cluster(n, how->new_cluster);
+		trace_line(n->trace, TRACE_INFO,
+			   "%s was empty: began a new cluster, with this "
+			   "member alone",
+			   n->dir);
 	rc = read_directory(n, &r, how, err);
 	log_close(r.writer_log);
 	log_recovered_close(&r.log);
