@@ -130,7 +130,7 @@ static const struct own {
 	  "create a cluster of one member, which others join"}},
 	{AT(dev), {0, "dev", NULL, "one member, in a temporary directory"}},
 	{AT(insecure),
-	 {0, "insecure", NULL, "allow an address that is not loopback"}},
+	 {0, "insecure", NULL, "admit everybody, also beyond loopback"}},
 	{AT(cmd.verbose), {'v', "verbose", NULL, NULL}},
 	{AT(cmd.quiet), {'q', "quiet", NULL, NULL}},
 	{AT(file),

@@ -260,30 +260,6 @@ clear_screen(const struct status *st)
 		printf("\033[H\033[J");
 }
 
-/* Local users have sockets, and other clients need credentials; unless a member
- * lacks --require-tls. */
-static void
-note_open_member(const struct cmd *c, const struct rk_cluster_status *s)
-{
-	const char *endpoints = c->client.endpoints;
-	const struct rk_member_status *m;
-	char until[32];
-
-	if (cmd_is_encrypted(&c->tls) ||
-	    (endpoints != NULL && strstr(endpoints, "unix:") != NULL))
-		return;
-	for (m = s->members; m < s->members + s->count; m++) {
-		if (!m->indirect && rk_member_value(m, "certificate_until",
-						    until, sizeof until))
-			cmd_note(c,
-				 "member %" PRIu64
-				 " has answered without a certificate or "
-				 "token: without require-tls, every user of "
-				 "its host is an admin",
-				 m->id);
-	}
-}
-
 static void
 note_signer(const struct cmd *c, const struct rk_cluster_status *s)
 {
@@ -333,8 +309,6 @@ print_table(struct status *st, const struct rk_cluster_status *s)
 {
 	const size_t width = cmd_terminal_width();
 
-	if (isatty(STDOUT_FILENO))
-		note_open_member(&st->cmd, s);
 	if (width > 0 && width < WIDE_COLUMNS && !st->cmd.verbose)
 		status_print_brief(&st->cmd, s);
 	else

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 #
-# The socket for the users of a member's host. Root runs these tests, and takes
-# the ids of other users with setpriv.
+# The users of a member's host, at its socket and over loopback. Root runs these tests,
+# and takes the ids of other users with setpriv.
 
 load helpers
 
@@ -49,15 +49,18 @@ as() { # UID[:GROUP] COMMAND [ARG...]
 		LD_LIBRARY_PATH="$OPEN" RAFT_SOCKET_DIR="${SOCKETS:-$HERE/run}" "${@:2}"
 }
 
-# A cluster of one member, which knows the group raftkit; $node is its pid.
+# A cluster of one member, which knows the group raftkit; $node is its pid. With
+# $PLAIN, it has no certificates.
 serve() { # NAME OPTION...
+	local tls=(--tls="$1.tls")
+	[ -z "${PLAIN-}" ] || tls=()
 	[ -d "$1.tls" ] || raft-cert new "$1.tls" >/dev/null 2>&1
 	rm -f ready
 	mkfifo ready
 	# shellcheck disable=SC2016,SC2086 # For that shell; several words.
 	RAFT_SOCKET_DIR=$HERE/run unshare --mount ${WITHIN-} \
 		sh -c 'mount --bind "$OPEN/group" /etc/group && exec "$@"' sh \
-		raft-node serve -D "$1" --id=1 --new-cluster --tls="$1.tls" \
+		raft-node serve -D "$1" --id=1 --new-cluster "${tls[@]}" \
 		--ready-fd=3 -l 127.0.0.1:0 "${@:2}" 3>ready 2>"$1.trace" 4>&- &
 	node=$!
 	echo "$node" >>pids
@@ -88,7 +91,6 @@ end() { # SIGNAL PID
 	[[ $stderr == *"only encrypted"*"-e unix:$HERE/run/1.sock"* ]]
 	[ "$(curl -s -o /dev/null -w '%{http_code}' --unix-socket run/1.sock \
 		-d '{}' localhost/v1/peer/vote)" -eq 403 ]
-	run -1 grep 'every user' a.trace
 
 	end KILL "$node"
 	serve a --require-tls --local-users=read
@@ -262,10 +264,12 @@ serve_as_set_up() {
 			echo $! >>pids
 			read -r _ <ready
 		}
-		# Without require-tls, every user is served at port 7400.
+		# Without require-tls, programs use port 7400.
 		serve
 		[ "$(ls /run/raftkit)" = 1.sock ]
-		setpriv --reuid="$1" --regid="$1" --clear-groups raft-append old
+		raft-append old
+		setpriv --reuid="$1" --regid="$1" --clear-groups raft-append no || [ $? -eq 8 ]
+		[ "$(raft-dump --raw)" = old ]
 		kill $!
 		wait
 		serve --require-tls
@@ -309,12 +313,11 @@ serve_as_set_up() {
 	prints_nothing ls run
 }
 
-@test "local users: a member without the directory runs, and says what is open" {
+@test "local users: a member without the directory runs" {
 	chown "$BOB" run
 	serve a
 	prints_nothing ls run
-	as "$BOB" raft-append -e "$url" x
-	[ "$(grep -c 'every user of this host is an admin.*require-tls' a.trace)" -eq 1 ]
+	as 0 raft-append -e "$url" x
 	# Programs are not drawn to it from the cluster that they use.
 	install -d -m 755 own
 	serve c --socket-dir=own
@@ -389,4 +392,208 @@ is_healthy() {
 	"${reader[@]}" raft-append --key=closed/key.pem 0
 	"${reader[@]}" raft-ship --state=state closed/audit.log
 	[ "$(raft-dump --raw | xargs)" = '0 1' ]
+}
+
+# ---- over loopback ----
+
+status_for() { # UID CURL-ARG...
+	as "$1" curl -qsg -o /dev/null -w '%{http_code}' "${@:2}"
+}
+
+# A member at IPv4 and, if there is any, IPv6. $hosts has the addresses that lead to it.
+serve_both_families() { # NAME OPTION...
+	local port
+	port=$(free_port)
+	hosts=("127.0.0.1:$port")
+	if grep -qs ' lo$' /proc/net/if_inet6; then
+		hosts+=("[::1]:$port" "[::ffff:127.0.0.1]:$port")
+		set -- "$@" -l "127.0.0.1:$port,[::1]:$port"
+	else
+		set -- "$@" -l "127.0.0.1:$port"
+	fi
+	serve "$@"
+	export RAFT_ENDPOINTS=${hosts[0]}
+	raft-status --wait=leader
+}
+
+@test "loopback: another user gets only the health checks, by IPv4 and IPv6" {
+	local plain host ask
+	for plain in 1 ''; do
+		PLAIN=$plain serve_both_families "a$plain"
+		for host in "${hosts[@]}"; do
+			ask=(--connect-to "::$host" localhost)
+			[ "$(status_for 0 "${ask[@]}"/v1/keys/k -T /etc/passwd)" -lt 300 ]
+			[ "$(status_for 0 "${ask[@]}"/ -H 'Accept: text/html')" -eq 200 ]
+			[ "$(status_for "$BOB" "${ask[@]}"/ -H 'Accept: text/html')" -eq 403 ]
+			[ "$(status_for "$BOB" "${ask[@]}"/v1/keys/k)" -eq 403 ]
+			[ "$(status_for "$BOB" "${ask[@]}"/v1/keys/k --oauth2-bearer x)" -eq 403 ]
+			[ "$(status_for "$BOB" "${ask[@]}"/v1/peer/log -H Raft-Scope:member)" -eq 403 ]
+			[ "$(status_for "$BOB" "${ask[@]}"/readyz)" -eq 200 ]
+		done
+		run -8 as "$BOB" raft-append -e "$RAFT_ENDPOINTS" no
+		[[ $output == *"$BOB@"*"local-users = append"*"usermod -aG raftkit"* ]]
+		[[ $output != *insecure* ]]
+		[ -z "$plain" ] || [[ $output != *certificate* ]]
+		run -1 grep 'every user' "a$plain.trace"
+	done
+	raft-cert token a.tls bob >token
+	raft-cert send -q a.tls
+	wait_for as "$BOB" curl -qsf --oauth2-bearer "$(<token)" "$RAFT_ENDPOINTS/v1/keys/k"
+}
+
+@test "loopback: the user is known at a member that listens on all addresses" {
+	grep -qs ' lo$' /proc/net/if_inet6 || skip 'no IPv6'
+	needs_namespaces
+	WITHIN=--net serve a -l '[::]:7400,0.0.0.0:7401'
+	nsenter -t "$node" -n ip link set lo up
+	for host in 127.0.0.1:7400 '[::1]:7400' 127.0.0.2:7401; do
+		nsenter -t "$node" -n raft-append -e "$host" root
+		run -8 nsenter -t "$node" -n setpriv --reuid="$BOB" \
+			env LD_LIBRARY_PATH="$OPEN" "$OPEN/bin/raft-append" -e "$host" no
+		[[ $output == *"the local user $BOB@"* ]]
+	done
+}
+
+@test "loopback: a client may come from another address of the host, or be bound to lo" {
+	local from
+	needs_namespaces
+	printf '%s\n' 'ip link set lo up && ip address add 192.0.2.1 dev lo && exec "$@"' >up
+	PLAIN=1 WITHIN='--net sh up' serve a
+	for from in 192.0.2.1 lo; do
+		nsenter -t "$node" -n curl -qsf --interface "$from" "$url/v1/status"
+		run -0 nsenter -t "$node" -n setpriv --reuid="$BOB" \
+			curl -qs --interface "$from" "$url/v1/status"
+		[[ $output == *"the local user $BOB@"* ]]
+	done
+}
+
+@test "loopback: local-users and the groups of the user database give rights" {
+	local plain
+	printf '%s:x:%s:%s::/:/bin/sh\n' alice "$ALICE" 1 bob "$BOB" 1 carol 61003 "$GROUP" >passwd
+	echo "raftkit:x:$GROUP:alice" >group
+	for plain in 1 ''; do
+		PLAIN=$plain serve "a$plain" --local-users=read
+		url=${url#*//}
+		nsenter -t "$node" -m mount --bind "$HERE/passwd" /etc/passwd
+		nsenter -t "$node" -m mount --bind "$HERE/group" /etc/group
+		as "$ALICE" raft-append -e "$url" alice
+		as 61003 raft-append -e "$url" carol
+		run -8 as "$BOB" raft-append -e "$url" no
+		[[ $output == *"the local user bob@"*"has the scope read"* ]]
+		[ "$(as "$BOB" raft-dump -e "$url" --format='%d%u\n' | xargs)" = 'alice carol' ]
+		as "$ALICE" raft-forget -e "$url" --yes --before=2
+		[ "$(status_for "$BOB" -d x "$url/v1/peer/vote")" -eq 403 ]
+		# With certificates, only a certificate makes a member.
+		[ "$(status_for "$ALICE" -d x "$url/v1/peer/vote")" -eq $((plain ? 400 : 403)) ]
+		end TERM "$node"
+	done
+}
+
+# While the member is stopped, send appends that it will accept late.
+append_and_leave() { # HOST:PORT
+	python3 - "$1" "$node" "$BOB" <<-'end'
+		import os, signal, socket, struct, sys, time
+		host, port = sys.argv[1].rsplit(":", 1)
+		member, other = int(sys.argv[2]), int(sys.argv[3])
+		family = socket.AF_INET6 if "[" in host else socket.AF_INET
+		to = host.strip("[]"), int(port)
+
+		def send(uid: int, word: bytes) -> socket.socket:
+		    os.seteuid(uid)
+		    s = socket.socket(family)
+		    os.seteuid(0)
+		    s.connect(to)
+		    s.sendall(b"POST /v1/log HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s" % (len(word), word))
+		    return s
+
+		def reset_and_take_port(word: bytes) -> socket.socket:
+		    s = send(other, word)
+		    address = s.getsockname()
+		    s.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+		    s.close()
+		    s = socket.socket(family)
+		    s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+		    s.bind(address)
+		    return s
+
+		os.kill(member, signal.SIGSTOP)
+		while "T (stopped)" not in open(f"/proc/{member}/status").read():
+		    time.sleep(0.01)
+		try:
+		    send(other, b"closed").close()
+		    listener = reset_and_take_port(b"listener")
+		    listener.listen()
+		    newer = reset_and_take_port(b"newer")
+		    newer.connect(to)
+		    halves = [send(other, b"half"), send(0, b"root")]
+		    for s in halves:
+		        s.shutdown(socket.SHUT_WR)
+		finally:
+		    os.kill(member, signal.SIGCONT)
+		print(*(s.makefile().readline().split()[1] for s in halves))
+	end
+}
+
+@test "loopback: a user who leaves at once is not taken for root, and a half-closed client is known" {
+	local plain host
+	for plain in 1 ''; do
+		PLAIN=$plain serve_both_families "a$plain"
+		for host in "${hosts[@]}"; do
+			[ "$(append_and_leave "$host")" = '403 200' ]
+		done
+		[ "$(raft-dump --raw | sort | uniq -c | xargs)" = "${#hosts[@]} root" ]
+	done
+}
+
+@test "loopback: --insecure admits everybody" {
+	PLAIN=1 serve a --insecure
+	as "$BOB" raft-append -e "$url" first
+	as "$BOB" raft-forget -e "$url" --yes --before=2
+}
+
+@test "loopback: a user's own cluster needs no option, also in a user namespace" {
+	local session='raft-cluster run -n 3 -- raft-append x'
+	local nobody='unshare --map-user=65534 --map-group=65534'
+	install -d -o "$BOB" own
+	cd own
+	# shellcheck disable=SC2086 # Several words.
+	as "$BOB" env TMPDIR="$PWD" $session
+	as "$BOB" unshare --map-root-user true || skip 'users cannot make namespaces'
+	as "$BOB" env TMPDIR="$PWD" sh -ec "unshare --map-root-user $session
+		$nobody --net --keep-caps sh -ec 'ip link set lo up; $session'"
+	# On the network of the host, that id may be anybody's.
+	run -2 as "$BOB" env TMPDIR="$PWD" sh -c "$nobody raft-node serve --dev -l 0"
+	[[ $output == *'all unmapped users'*'--require-tls'* ]]
+}
+
+@test "loopback: an id that is not mapped has no rights" {
+	needs_namespaces
+	PLAIN=1 WITHIN=--map-root-user serve a --local-users=append
+	as 0 raft-append -e "$url" root
+	run -8 as "$BOB" raft-append -e "$url" no
+	[[ $output == *"PrivateUsers=no"* ]]
+}
+
+@test "loopback: a member that cannot ask the kernel starts only if it need not" {
+	cat >deaf.c <<-'end'
+		#include <errno.h>
+		#include <sys/socket.h>
+		#include <sys/syscall.h>
+		#include <unistd.h>
+		int socket(int family, int type, int protocol) {
+			if (family != AF_NETLINK)
+				return (int)syscall(SYS_socket, family, type, protocol);
+			errno = EAFNOSUPPORT;
+			return -1;
+		}
+	end
+	cc -shared -fPIC -o deaf.so deaf.c
+	local deaf="env ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=$PWD/deaf.so"
+	# shellcheck disable=SC2086 # Several words.
+	run -2 $deaf raft-node serve -D d --id=1 --new-cluster -l 0
+	[[ $output == *NETLINK_SOCK_DIAG*AF_NETLINK*--require-tls* ]]
+	PLAIN=1 WITHIN=$deaf serve d --insecure
+	raft-append -e "$url" x
+	WITHIN=$deaf serve e --require-tls
+	raft-append -e "$url" --tls=e.tls x
 }

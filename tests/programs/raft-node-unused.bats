@@ -72,9 +72,9 @@ is_refused() { # LINE...
 @test "raft-node: a setting that means nothing to this member is reported" {
 	configure 'witness = yes' 'keep = audit=30d'
 	[ "$stderr" = "raft-node: conf:2: \`keep = audit=30d' has no effect on a witness" ]
-	configure 'witness-space = 1GiB' 'local-users = read'
+	configure 'witness-space = 1GiB' 'authors = yes'
 	[[ $stderr == *"\`witness-space = 1GiB' has no effect without witness"* ]]
-	[[ $stderr == *"\`local-users = read' has no effect without certificates"* ]]
+	[[ $stderr == *"\`authors = yes' has no effect without certificates"* ]]
 }
 
 @test "raft-node: equal values, and rules for different keys, are no reason to warn" {

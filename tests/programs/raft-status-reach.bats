@@ -151,7 +151,7 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	holds 'any(.members[]; .cause == "other")' reply
 }
 
-@test "raft-status: members that want a certificate are up; one that does not is named" {
+@test "raft-status: members that want a certificate are up" {
 	local id list='' more=()
 	raft-cert new -q tls 127.0.0.1
 	for id in 1 2 3; do
@@ -169,7 +169,4 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	export RAFT_ENDPOINTS=${list#*=}
 	raft-status --wait=healthy
 	wait_for gives 0 '^RAFT OK - healthy: .*from here: 2, 3$' raft-status --plugin
-	wait_for gives 0 'member 1 has answered without a certificate' \
-		script -qec raft-status /dev/null </dev/null
-	[ "$(grep -c 'without a certificate' out)" -eq 1 ]
 }

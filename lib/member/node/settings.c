@@ -89,7 +89,8 @@ static const struct row rows[] = {
 	 "auto: " SOCKET_DIR_DEFAULT ", if this user owns it",
 	 AT(socket_dir)},
 	{"local-users", KIND_SCOPE, "none", SCOPE_NONE, SCOPE_APPEND,
-	 "scope on that socket, except for root and the group raftkit",
+	 "scope on that socket and over loopback, except for root and the "
+	 "group raftkit",
 	 AT(local_users)},
 	{"authors", KIND_AUTO, "auto", 0, SETTING_AUTO,
 	 "record which client wrote each entry; auto: not in a cluster that "

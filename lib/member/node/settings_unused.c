@@ -70,8 +70,7 @@ why_useless(const struct node_settings *n, const char *name)
 		return "on a witness";
 	if (n->witness == 0 && is_among(name, " witness-space "))
 		return "without witness";
-	if (!has_certificate &&
-	    is_among(name, " authors local-users socket-dir "))
+	if (!has_certificate && is_among(name, " authors socket-dir "))
 		return "without certificates";
 	return NULL;
 }

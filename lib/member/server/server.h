@@ -75,7 +75,7 @@ RK_CHECKED enum rk_code listen_open(struct node *n,
 				    const struct server_start *how,
 				    struct rk_error *err);
 
-/* Also serve the users of this host, and say what is open to them. */
+/* Also serve the users of this host on a socket. */
 void local_open(struct node *n, const struct server_start *how);
 
 void server_begin(struct node *n);

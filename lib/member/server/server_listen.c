@@ -447,6 +447,7 @@ open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
 		.clear_text = n->settings.require_tls != 0 ? CLEAR_TEXT_NONE
 			      : how->member->insecure      ? CLEAR_TEXT_ALL
 						      : CLEAR_TEXT_LOOPBACK,
+		.local_users = (enum who_scope)n->settings.local_users,
 		.budget = n->repair == NULL ? &n->budget : NULL,
 		.trace = n->trace,
 		.context = n,

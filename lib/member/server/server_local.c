@@ -48,7 +48,7 @@ open_socket(struct node *n, const char *dir, const struct socket_owner *owner,
 	char path[SOCKET_DIR_BYTES];
 
 	if (socket_dir_claim(dir, owner, path, err) ||
-	    inbound_open_users(n->in, path, others, err))
+	    inbound_open_users(n->in, path, err))
 		return err->code;
 	trace_line(n->trace, TRACE_INFO,
 		   "and on unix:%s, with local-users = %s", path,
@@ -65,18 +65,13 @@ local_open(struct node *n, const struct server_start *how)
 	const char *dir = choose_dir(n, how);
 	struct rk_error err;
 
-	/* After a repair the member starts again, with the port that it had. */
-	if (is_open && how->port == 0)
-		trace_line(n->trace, TRACE_WARNING,
-			   "every user of this host is an admin, without a "
-			   "certificate: set require-tls = yes");
 	if (dir[0] == '\0')
 		socket_dir_withdraw(socket_dir_default(), &owner);
 	else if (open_socket(n, dir, &owner, &err))
 		trace_line(n->trace, TRACE_WARNING,
 			   "no socket for local users: %s", err.text);
 	/* With such settings, programs still expect 127.0.0.1:7400. The socket
-	 * would refuse their users, and might be another cluster's. */
+	 * might be another cluster's. */
 	else if (is_open && n->settings.local_users == SCOPE_NONE)
 		socket_dir_withdraw(dir, &owner);
 	else if (socket_dir_publish(dir, &owner, &err))

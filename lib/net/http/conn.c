@@ -71,9 +71,6 @@ void
 conn_init(struct conn *c, struct conn_pool *pool, int fd, uint64_t tag)
 {
 	*c = (struct conn){.pool = pool, .fd = fd, .tag = tag};
-	/* Otherwise a reply would wait until the previous one is
-	 * acknowledged. */
-	set_option(c, TCP_NODELAY);
 	c->is_broken = !poller_add(pool->poller, fd, WATCHED, tag);
 }
 
@@ -372,6 +369,8 @@ conn_reset_on_close(struct conn *c, bool is_on)
 {
 	const struct linger linger = {.l_onoff = is_on};
 
+	if (c->must_reset == is_on)
+		return;
 	c->must_reset = is_on;
 	(void)setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &linger, sizeof linger);
 }

@@ -1,6 +1,7 @@
 /* inbound_access.c - decide whether a request is allowed.
  *
- * A client is identified by its certificate, or by the token of a request. */
+ * A client is identified by its certificate, by the token of a request, or as a
+ * local user. */
 
 #include <arpa/inet.h>
 #include <inttypes.h>
@@ -150,7 +151,8 @@ login_of(const struct inbound_request *r)
 static bool
 has_token(const struct inbound_request *r)
 {
-	return credentials_of(r, BEARER) != NULL || login_of(r) != NULL;
+	return r->link->in->trust != NULL &&
+	       (credentials_of(r, BEARER) != NULL || login_of(r) != NULL);
 }
 
 /* Find the owner of the request's token, which may be the password of a login
@@ -251,12 +253,16 @@ bool
 inbound_client(const struct inbound_request *r, struct who *who)
 {
 	if (inbound_is_gone(r) || r->link->in->trust == NULL) {
-		who->scope = inbound_is_gone(r) ? SCOPE_NONE : SCOPE_MEMBER;
+		who->scope =
+			inbound_is_gone(r) ? SCOPE_NONE : r->link->who->scope;
 		who->member = 0;
 		who->name[0] = who->keys[0] = '\0';
 		return false;
 	}
 	*who = *r->link->who;
+	/* Over loopback the user may be a proxy's, and so is no author. */
+	if (r->link->is_user && r->link->is_loopback)
+		who->name[0] = '\0';
 	if (who->scope == SCOPE_MEMBER)
 		find_forwarded(r, who);
 	if (has_token(r))
@@ -303,7 +309,7 @@ access_check(struct inbound_request *r)
 	const struct who *who = l->who;
 	struct who bearer;
 
-	if (in->trust == NULL)
+	if (in->trust == NULL && who->scope == SCOPE_MEMBER)
 		return allow(l, who);
 	/* The token may open other keys than the certificate. */
 	if (who->keys[0] != '\0' && has_token(r))
@@ -333,6 +339,8 @@ access_check(struct inbound_request *r)
 		/* The certificate is the forwarder's, and not its client's. */
 		if (inbound_header(r, "Raft-Forwarded") != NULL)
 			fault.kind = PROBLEM_NO_LEADER;
+	} else if (in->trust == NULL && wanted == SCOPE_MEMBER) {
+		users_explain(l, SCOPE_ADMIN);
 	} else if (l->is_user && !has_token(r) && wanted != SCOPE_MEMBER) {
 		users_explain(l, wanted);
 	} else if (who->name[0] != '\0') {
@@ -354,7 +362,9 @@ access_check(struct inbound_request *r)
 enum who_scope
 inbound_user_scope(const struct inbound_request *r)
 {
-	return r->link->is_user ? r->link->who->scope : SCOPE_NONE;
+	const struct link *l = r->link;
+
+	return l->is_user && !l->is_loopback ? l->who->scope : SCOPE_NONE;
 }
 
 rk_id

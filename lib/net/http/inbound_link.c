@@ -6,7 +6,7 @@
  *          LINGERING <-------+------------- SENDING <------+
  *
  *   OPENING   -> HANDSHAKE  sniff              the first byte is that of TLS
- *   OPENING   -> HEAD       sniff, link_open   it is not, or TLS is off
+ *   OPENING   -> HEAD       sniff, link_open   it is not, nor a local user
  *   OPENING   -> HEAD       await_name         a local user's name is known
  *   HANDSHAKE -> HEAD       handshake          the certificate is verified
  *   HEAD      -> BODY       request_read_head  the head is accepted
@@ -163,8 +163,11 @@ await_head(struct link *l)
 }
 
 void
-link_open(struct inbound *in, int fd, uint64_t address, enum link_origin origin)
+link_open(struct inbound *in, int fd, uint64_t address, enum link_origin origin,
+	  uid_t owner)
 {
+	const bool is_open = in->settings.clear_text == CLEAR_TEXT_ALL ||
+			     origin == ORIGIN_PATH;
 	struct link *l = mem_alloc(1, sizeof *l);
 
 	*l = (struct link){.in = in,
@@ -173,6 +176,7 @@ link_open(struct inbound *in, int fd, uint64_t address, enum link_origin origin)
 			   .queue = {.link = l},
 			   .holder = {.link = l},
 			   .client = address,
+			   .uid = owner,
 			   .is_loopback = origin == ORIGIN_LOOPBACK};
 	access_set_scope(l, SCOPE_NONE);
 	in->counts.connections++;
@@ -180,7 +184,7 @@ link_open(struct inbound *in, int fd, uint64_t address, enum link_origin origin)
 	conn_init(&l->conn, &in->pool, fd, (uint64_t)(uintptr_t)l);
 	evict_rank(l);
 	link_set_deadline(l, in->settings.header_deadline_ms);
-	if (origin == ORIGIN_USER) {
+	if (origin == ORIGIN_USER || (in->trust == NULL && !is_open)) {
 		users_identify(l);
 	} else if (in->trust == NULL || origin == ORIGIN_PATH) {
 		/* The mode of a unix socket controls who may connect. */
@@ -273,11 +277,13 @@ sniff(struct link *l)
 		link_schedule(l);
 		return false;
 	}
+	if (clear == CLEAR_TEXT_LOOPBACK && l->is_loopback) {
+		users_identify(l);
+		return true;
+	}
 	await_head(l);
 	if (clear == CLEAR_TEXT_ALL)
 		access_set_scope(l, SCOPE_MEMBER);
-	else if (clear == CLEAR_TEXT_LOOPBACK && l->is_loopback)
-		access_set_scope(l, SCOPE_ADMIN);
 	return true;
 }
 

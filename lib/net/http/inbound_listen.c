@@ -32,13 +32,6 @@
 /* The socket for local users checks who has connected. */
 #define USERS_MODE 0666
 
-union address {
-	struct sockaddr any;
-	struct sockaddr_in v4;
-	struct sockaddr_in6 v6;
-	struct sockaddr_un path;
-};
-
 /* Only numeric addresses: no name server is needed to listen. */
 static enum rk_code
 find_address(const char *host, uint16_t port, struct addrinfo **found,
@@ -67,12 +60,13 @@ find_address(const char *host, uint16_t port, struct addrinfo **found,
 }
 
 static enum rk_code
-listen_at_port(const char *host, uint16_t port, int *fd, uint16_t *bound_port,
+listen_at_port(const char *host, uint16_t port,
+	       struct inbound_listener *listener, uint16_t *bound_port,
 	       struct rk_error *err)
 {
 	const int on = 1;
-	union address bound = {.v6.sin6_port = 0};
-	socklen_t len = sizeof bound;
+	union address *const bound = &listener->at;
+	socklen_t len = sizeof *bound;
 	struct addrinfo *found;
 	enum rk_code rc = RK_OK;
 	int s;
@@ -81,10 +75,13 @@ listen_at_port(const char *host, uint16_t port, int *fd, uint16_t *bound_port,
 		return err->code;
 	s = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
 		   0);
+	/* The connections inherit TCP_NODELAY. Without it, a reply would wait
+	 * until the previous one is acknowledged. */
 	if (s < 0 ||
 	    setsockopt(s, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) < 0 ||
+	    setsockopt(s, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) < 0 ||
 	    bind(s, found->ai_addr, found->ai_addrlen) < 0 ||
-	    listen(s, SOMAXCONN) < 0 || getsockname(s, &bound.any, &len) < 0)
+	    listen(s, SOMAXCONN) < 0 || getsockname(s, &bound->any, &len) < 0)
 		rc = error_set(err, RK_FAILED, "listen on %s:%u: %s", host,
 			       (unsigned)port, strerror(errno));
 	freeaddrinfo(found);
@@ -93,10 +90,10 @@ listen_at_port(const char *host, uint16_t port, int *fd, uint16_t *bound_port,
 			close(s);
 		return rc;
 	}
-	*fd = s;
+	listener->fd = s;
 	*bound_port =
-		ntohs(bound.any.sa_family == AF_INET6 ? bound.v6.sin6_port
-						      : bound.v4.sin_port);
+		ntohs(bound->any.sa_family == AF_INET6 ? bound->v6.sin6_port
+						       : bound->v4.sin_port);
 	return RK_OK;
 }
 
@@ -173,7 +170,7 @@ inbound_open_door(struct inbound *in, const char *host, uint16_t port,
 		return error_set(err, RK_USAGE, "more than %d addresses",
 				 INBOUND_LISTENERS);
 	rc = is_path ? listen_at_path(host + prefix, listener, err)
-		     : listen_at_port(host, port, &listener->fd, bound, err);
+		     : listen_at_port(host, port, listener, bound, err);
 	if (rc)
 		return rc;
 	/* From here on listeners_close() closes it. */
@@ -185,21 +182,21 @@ inbound_open_door(struct inbound *in, const char *host, uint16_t port,
 }
 
 enum rk_code
-inbound_open_users(struct inbound *in, const char *path, enum who_scope others,
-		   struct rk_error *err)
+inbound_open_users(struct inbound *in, const char *path, struct rk_error *err)
 {
 	char url[LIMIT_URL_BYTES];
 	enum rk_code rc;
 	size_t at = in->listener_count;
 
 	assert(in->trust != NULL);
-	assert(others < SCOPE_ADMIN);
 	snprintf(url, sizeof url, URL_OF_PATH "%s", path);
 	rc = inbound_open_door(in, url, 0, NULL, err);
 	if (in->listener_count == at)
 		return rc;
 	in->for_users = &in->listeners[at];
-	in->users = users_new(others, in->settings.trace);
+	if (in->users == NULL)
+		in->users = users_new(in->settings.local_users);
+	users_trace_unmapped(in->users, in->settings.trace);
 	if (!rc && chmod(path, USERS_MODE) < 0)
 		return error_set(err, RK_FAILED, "listen on %s: %s", url,
 				 strerror(errno));
@@ -215,11 +212,12 @@ open_link(struct inbound *in, const struct inbound_listener *listener, int fd,
 	const struct in_addr *v4 = &from->v4.sin_addr;
 	uint64_t address = 0;
 	bool is_loopback = false;
+	uid_t owner = NO_ID;
 
 	if (from->any.sa_family == AF_UNIX) {
 		link_open(in, fd, 0,
-			  listener == in->for_users ? ORIGIN_USER
-						    : ORIGIN_PATH);
+			  listener == in->for_users ? ORIGIN_USER : ORIGIN_PATH,
+			  NO_ID);
 		return;
 	}
 	if (from->any.sa_family == AF_INET) {
@@ -231,8 +229,15 @@ open_link(struct inbound *in, const struct inbound_listener *listener, int fd,
 			IN6_IS_ADDR_LOOPBACK(v6) ||
 			(IN6_IS_ADDR_V4MAPPED(v6) && v6->s6_addr[12] == 127);
 	}
+	/* Without certificates, such a server listens only on loopback. But a
+	 * client may come from any address of this machine. */
+	if (in->settings.clear_text == CLEAR_TEXT_LOOPBACK &&
+	    (is_loopback || in->trust == NULL)) {
+		is_loopback = true;
+		owner = owner_find(in->kernel, &listener->at, fd, from);
+	}
 	link_open(in, fd, address,
-		  is_loopback ? ORIGIN_LOOPBACK : ORIGIN_NETWORK);
+		  is_loopback ? ORIGIN_LOOPBACK : ORIGIN_NETWORK, owner);
 }
 
 /* For a listening socket, Linux reports the length of its backlog in

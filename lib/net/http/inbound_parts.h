@@ -6,7 +6,10 @@
 #ifndef NET_HTTP_INBOUND_PARTS_H
 #define NET_HTTP_INBOUND_PARTS_H
 
+#include <netinet/in.h>
+#include <sys/socket.h>
 #include <sys/types.h>
+#include <sys/un.h>
 
 #include "base/damper.h"
 #include "net/http/conn.h"
@@ -19,6 +22,16 @@
 #define VERIFY_STEP_MS 600000U
 
 #define CLOSING_TEXT "this member is stopping"
+
+/* No user or group has this id. */
+#define NO_ID UINT32_MAX
+
+union address {
+	struct sockaddr any;
+	struct sockaddr_in v4;
+	struct sockaddr_in6 v6;
+	struct sockaddr_un path;
+};
 
 /* A doubly linked list of links. A node is in at most one list. */
 struct link_node {
@@ -66,8 +79,8 @@ struct link {
 	size_t held_bytes;    /* As last counted. */
 	size_t charged_bytes; /* See inbound_charge(). */
 	bool is_loopback;     /* The client is on this machine. */
-	bool is_user;         /* It came to the socket for local users. */
-	uid_t uid;            /* With `is_user`: the local user. */
+	bool is_user;         /* It has the rights of a local user. */
+	uid_t uid;            /* The local user; NO_ID: not known. */
 	bool has_sent;
 	bool is_known;    /* It has authenticated, with any scope. */
 	bool is_member;   /* It carries the messages of a member. */
@@ -140,9 +153,10 @@ struct inbound_hosts {
 #define INBOUND_LISTENERS 17 /* 16 addresses, and that for local users. */
 struct inbound_listener {
 	int fd;
-	bool is_pending; /* A client may be waiting. */
-	char path[108];  /* Of a unix socket, as long as the system allows. */
-	dev_t device;    /* With `inode`: which file `path` is. */
+	union address at; /* Of a TCP socket. */
+	bool is_pending;  /* A client may be waiting. */
+	char path[108];   /* Of a unix socket, as long as the system allows. */
+	dev_t device;     /* With `inode`: which file `path` is. */
 	ino_t inode;
 };
 
@@ -156,6 +170,7 @@ struct inbound {
 	size_t listener_count;
 	const struct inbound_listener *for_users; /* In `listeners`; or NULL. */
 	struct users *users;
+	int kernel; /* With CLEAR_TEXT_LOOPBACK: from owner_open(); or -1. */
 	uint64_t accept_ms; /* When to accept more clients. */
 	uint16_t port;
 	bool is_full; /* A client waits for a slot. */
@@ -218,12 +233,25 @@ bool account_admits_piece(struct link *l);
 /* Schedule a stream that waits for memory; call this at in->starved_ms. */
 void account_retry(struct inbound *in);
 
+/* inbound_owner.c: open a descriptor for asking the kernel, and try it on a
+ * listening TCP socket. -1: see errno. */
+int owner_open(const union address *listener);
+/* The user whose socket, at `from`, is connected to `fd`, which was accepted at
+ * `listener`; NO_ID: not known. */
+uid_t owner_find(int kernel, const union address *listener, int fd,
+		 const union address *from);
+
 /* inbound_users.c */
-struct users *users_new(enum who_scope others, const struct trace *trace);
+struct users *users_new(enum who_scope others);
+/* Whether clients over loopback that run as this user can be recognized. */
+bool users_know_own(const struct users *u);
+/* Say so if the socket has to refuse some users. */
+void users_trace_unmapped(const struct users *u, const struct trace *trace);
 void users_free(struct users *u); /* NULL is fine. */
 /* Give the link the scope of its user, and the uid as its name. */
 void users_identify(struct link *l);
-/* Give the link its user's name. False: that is not known yet; call again. */
+/* Give the link its user's name, and over loopback the scope of that user's
+ * groups. False: these are not known yet; call again. */
 bool users_name(struct link *l);
 /* Write `in->refusal`, and give the link a hint at how its user can get the
  * scope `wanted`. */
@@ -236,9 +264,9 @@ enum link_origin {
 	ORIGIN_USER, /* The socket for local users. */
 };
 
-/* inbound_link.c: add a connection. */
+/* inbound_link.c: add a connection. `owner` is from owner_find(), or NO_ID. */
 void link_open(struct inbound *in, int fd, uint64_t address,
-	       enum link_origin origin);
+	       enum link_origin origin, uid_t owner);
 void link_become(struct link *l, enum link_state state);
 void link_set_deadline(struct link *l, uint64_t after_ms);
 void link_schedule(struct link *l); /* Have link_drive() called. */

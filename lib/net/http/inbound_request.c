@@ -190,7 +190,8 @@ write_help_page(struct bytes *out, const struct link *l, const char *why)
 		bytes_printf(out,
 			     "<pre>ssh -L %u:localhost:%u HOST</pre>\n"
 			     "<p>The member must listen on 0.0.0.0 or "
-			     "127.0.0.1 for this.\n",
+			     "127.0.0.1 for this. Log in as root, or as a user "
+			     "in the group raftkit.\n",
 			     in->port, in->port);
 	bytes_printf(out,
 		     "Then open http://localhost:%u/.\n"

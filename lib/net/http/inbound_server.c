@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -96,6 +97,35 @@ inbound_warn(struct inbound *in, const char *what, const char *why)
 	in->suppressed = 0;
 }
 
+/* Prepare to tell the users apart who connect over loopback. */
+static enum rk_code
+open_loopback(struct inbound *in, struct rk_error *err)
+{
+	in->users = users_new(in->settings.local_users);
+	if (!users_know_own(in->users)) {
+		error_set(err, RK_USAGE,
+			  "cannot tell who connects over loopback: in this "
+			  "user namespace, all unmapped users have the "
+			  "member's uid, %u",
+			  geteuid());
+		return error_hint(err, "run the member as another user, or "
+				       "with --tls=DIR --require-tls");
+	}
+	in->kernel = owner_open(&in->listeners[0].at);
+	if (in->kernel >= 0)
+		return RK_OK;
+	if (errno == EMFILE || errno == ENFILE)
+		return error_set(err, RK_FAILED, "listen on loopback: %s",
+				 strerror(errno));
+	error_set(err, RK_USAGE,
+		  "cannot ask the kernel who connects over loopback "
+		  "(NETLINK_SOCK_DIAG): %s",
+		  strerror(errno));
+	return error_hint(err, "allow AF_NETLINK, and load the module "
+			       "tcp_diag; or use --tls=DIR --require-tls; or "
+			       "--insecure, which admits everybody");
+}
+
 enum rk_code
 inbound_open(const struct inbound_settings *settings, struct inbound **in,
 	     struct rk_error *err)
@@ -105,7 +135,9 @@ inbound_open(const struct inbound_settings *settings, struct inbound **in,
 
 	assert(settings->handle != NULL);
 	assert(settings->route != NULL);
+	assert(settings->local_users < SCOPE_ADMIN);
 	n->settings = *settings;
+	n->kernel = -1;
 	/* Only hosts_init() uses these two strings, which belong to the
 	 * caller. */
 	n->settings.host = NULL;
@@ -122,6 +154,8 @@ inbound_open(const struct inbound_settings *settings, struct inbound **in,
 	else
 		rc = inbound_open_door(n, settings->host, settings->port,
 				       &n->port, err);
+	if (!rc && settings->clear_text == CLEAR_TEXT_LOOPBACK)
+		rc = open_loopback(n, err);
 	if (rc)
 		inbound_close(n);
 	else
@@ -409,6 +443,8 @@ inbound_close(struct inbound *in)
 	assert(in->counts.open == 0);
 	assert(in->ranks[RANK_CLOSED].count == 0);
 	users_free(in->users);
+	if (in->kernel >= 0)
+		close(in->kernel);
 	conn_pool_close(&in->pool);
 	trust_unref(in->trust);
 	bytes_close(&in->hosts.names);

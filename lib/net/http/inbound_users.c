@@ -1,16 +1,21 @@
 /* inbound_users.c - identify the local user at the other end of a socket.
  *
- * The kernel reports the ids that the client had when it connected, and they
- * alone decide its scope. Its name is only for entries and messages. A name
- * service may hang, so a thread looks the name up while the link waits. */
+ * At a unix socket, the kernel reports the ids that the client had when it
+ * connected, and they alone decide its scope. Over loopback it reports only the
+ * uid, and the groups come from the user database. The name is only for entries
+ * and messages. A name service may hang, so a thread looks the user up while
+ * the link waits. */
 
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
+#include <linux/nsfs.h>
 #include <pwd.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -21,8 +26,8 @@
 
 #define ADMIN_GROUP "raftkit"
 
-/* After this time a link goes on with the uid as its name. It is less than a
- * client waits for an answer. */
+/* After this time a link goes on with the uid as its name, and without the
+ * groups of the database. It is less than a client waits for an answer. */
 #define LOOKUP_MS 1500
 
 #define NAME_KEPT_MS 60000
@@ -31,10 +36,10 @@
 /* For one record of the user or group database. */
 #define RECORD_BYTES (1U << 20)
 
-#define OVERFLOW_ID_DEFAULT 65534
+/* The most groups that Linux allows a user, and the primary one. */
+#define GROUPS_MAX 65537
 
-/* No user or group has this id. */
-#define NO_ID UINT32_MAX
+#define OVERFLOW_ID_DEFAULT 65534
 
 /* Shared by the cache and a thread; the last of them frees it. */
 struct lookup {
@@ -42,16 +47,19 @@ struct lookup {
 	atomic_bool is_done;
 	uid_t uid;
 	uint64_t begun_ms;
-	char name[64]; /* Valid once it is done; "": none. */
+	gid_t admins;
+	/* The rest is valid once it is done. */
+	char name[64]; /* "": none. */
+	bool is_in_admins;
 };
 
 struct users {
 	enum who_scope others;
 	uid_t own;
-	gid_t admins;
+	gid_t admins; /* NO_ID: there is no such group, or it is not mapped. */
 	/* What the kernel reports for ids that this user namespace lacks. */
 	uid_t unmapped_uid;
-	gid_t unmapped_gid;
+	uid_t unmapped_on_loopback;
 	char host[65];
 	struct lookup *lookups[NAMES_MAX];
 };
@@ -98,8 +106,23 @@ find_admins(void)
 	return found != NULL ? group.gr_gid : NO_ID;
 }
 
+/* Whether the network namespace belongs to this user namespace, as in a
+ * container. Users from outside then cannot reach its loopback. */
+static bool
+has_own_network(void)
+{
+	const int network = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
+	const int owner = network >= 0 ? ioctl(network, NS_GET_USERNS) : -1;
+
+	if (network >= 0)
+		close(network);
+	if (owner >= 0)
+		close(owner);
+	return owner >= 0;
+}
+
 struct users *
-users_new(enum who_scope others, const struct trace *trace)
+users_new(enum who_scope others)
 {
 	struct users *u = mem_alloc(1, sizeof *u);
 
@@ -108,16 +131,32 @@ users_new(enum who_scope others, const struct trace *trace)
 	u->admins = find_admins();
 	u->unmapped_uid = unmapped_id("/proc/self/uid_map",
 				      "/proc/sys/kernel/overflowuid");
-	u->unmapped_gid = unmapped_id("/proc/self/gid_map",
-				      "/proc/sys/kernel/overflowgid");
+	if (u->admins ==
+	    unmapped_id("/proc/self/gid_map", "/proc/sys/kernel/overflowgid"))
+		u->admins = NO_ID;
+	/* A container may run the member as nobody, who has the overflow id. */
+	u->unmapped_on_loopback = u->own == u->unmapped_uid && has_own_network()
+					  ? NO_ID
+					  : u->unmapped_uid;
 	if (gethostname(u->host, sizeof u->host) < 0 ||
 	    !who_name_is_valid(u->host))
 		snprintf(u->host, sizeof u->host, "localhost");
+	return u;
+}
+
+bool
+users_know_own(const struct users *u)
+{
+	return u->own != u->unmapped_on_loopback;
+}
+
+void
+users_trace_unmapped(const struct users *u, const struct trace *trace)
+{
 	if (u->unmapped_uid != NO_ID)
 		trace_line(trace, TRACE_INFO,
 			   "in a user namespace: the socket refuses users "
 			   "that are not mapped into it");
-	return u;
 }
 
 static void
@@ -160,39 +199,67 @@ is_in_group(int fd, gid_t group)
 	return is_in;
 }
 
-/* The member's own user is an admin, as it can read the member's key. */
+/* The member's own user is an admin, as it can read the member's files. Members
+ * without certificates know each other only as admins. */
 static enum who_scope
-scope_of(const struct users *u, int fd, const struct ucred *peer)
+scope_of(const struct link *l, bool is_in_admins)
 {
-	if (peer->uid == 0 || peer->uid == u->own)
-		return SCOPE_ADMIN;
-	if (u->admins != NO_ID && u->admins != u->unmapped_gid &&
-	    (peer->gid == u->admins || is_in_group(fd, u->admins)))
-		return SCOPE_ADMIN;
+	const struct users *u = l->in->users;
+
+	if (l->uid == 0 || l->uid == u->own || is_in_admins)
+		return l->in->trust != NULL ? SCOPE_ADMIN : SCOPE_MEMBER;
 	return u->others;
+}
+
+/* Ask a unix socket for the link's uid. Returns whether its user is in the
+ * group of admins. */
+static bool
+ask_socket(struct link *l)
+{
+	const gid_t admins = l->in->users->admins;
+	struct ucred peer;
+	socklen_t len = sizeof peer;
+
+	if (getsockopt(l->conn.fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0)
+		return false;
+	l->client = l->uid = peer.uid;
+	return admins != NO_ID &&
+	       (peer.gid == admins || is_in_group(l->conn.fd, admins));
 }
 
 void
 users_identify(struct link *l)
 {
 	const struct users *u = l->in->users;
-	struct ucred peer;
-	socklen_t len = sizeof peer;
+	const bool is_in_admins = !l->is_loopback && ask_socket(l);
+	const uid_t unmapped =
+		l->is_loopback ? u->unmapped_on_loopback : u->unmapped_uid;
+	const enum who_scope scope = scope_of(l, is_in_admins);
 	struct who *who;
 
 	l->is_user = true;
-	if (getsockopt(l->conn.fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0 ||
-	    peer.uid == NO_ID || peer.uid == u->unmapped_uid) {
+	if (l->is_loopback && l->uid == NO_ID) {
+		l->refusal = mem_strdup(
+			"the member cannot tell who you are: use a "
+			"certificate, or connect without NAT, and wait for "
+			"the reply before you close");
+		return;
+	}
+	if (l->uid == NO_ID || l->uid == unmapped) {
 		l->refusal = mem_strdup(
 			"the member cannot tell who you are: use a "
 			"certificate, or run the member outside a user "
 			"namespace (PrivateUsers=no)");
 		return;
 	}
-	l->client = l->uid = peer.uid;
+	/* Over loopback, the name is only for a refusal. */
+	if (l->is_loopback && scope >= SCOPE_ADMIN) {
+		access_set_scope(l, scope);
+		return;
+	}
 	who = access_identify(l);
-	who->scope = scope_of(u, l->conn.fd, &peer);
-	snprintf(who->name, sizeof who->name, "%u@%s", peer.uid, u->host);
+	who->scope = scope;
+	snprintf(who->name, sizeof who->name, "%u@%s", l->uid, u->host);
 }
 
 /* The text names the usual remedy of a person. The hint has the lasting ones,
@@ -202,28 +269,50 @@ users_explain(struct link *l, enum who_scope wanted)
 {
 	struct inbound *const in = l->in;
 	const char *scope = scope_name(wanted);
-	char remedies[256] = "use a certificate with that scope";
+	char certificate[128] = "", setting[128] = "";
 
+	if (in->trust != NULL && wanted < SCOPE_ADMIN)
+		snprintf(certificate, sizeof certificate,
+			 "or use a certificate (raft-setup invite --scope=%s "
+			 "--keys=PATTERN NAME); ",
+			 scope);
+	else if (in->trust != NULL)
+		snprintf(certificate, sizeof certificate,
+			 "or use a certificate with that scope; ");
 	if (wanted < SCOPE_ADMIN)
-		snprintf(remedies, sizeof remedies,
-			 "use a certificate (raft-setup invite --scope=%s "
-			 "--keys=PATTERN NAME); or give the member local-users "
-			 "= %s, for all users",
-			 scope, scope);
+		snprintf(setting, sizeof setting,
+			 "or give the member local-users = %s, for all users; ",
+			 scope);
 	snprintf(in->refusal, sizeof in->refusal,
 		 "the local user %.90s has the scope %s, and this needs %s; "
 		 "try sudo",
 		 l->who->name, scope_name(l->who->scope), scope);
 	snprintf(in->hint, sizeof in->hint,
-		 "or %s; or join the group " ADMIN_GROUP ", which is an admin",
-		 remedies);
+		 "%s%sor join the group " ADMIN_GROUP
+		 " (usermod -aG " ADMIN_GROUP " USER), which is an admin",
+		 certificate, setting);
 	l->hint = in->hint;
 }
 
-/* ---- names ---- */
+/* ---- the user database ---- */
 
-/* The thread that finds a user's name. A name of only digits is ignored: it
- * would read as another user's uid. */
+static bool
+is_listed_in(const struct passwd *user, gid_t group)
+{
+	gid_t *groups = mem_alloc(GROUPS_MAX, sizeof *groups);
+	int count = GROUPS_MAX;
+	bool is_in = false;
+
+	if (getgrouplist(user->pw_name, user->pw_gid, groups, &count) >= 0) {
+		while (count-- > 0)
+			is_in |= groups[count] == group;
+	}
+	mem_free(groups);
+	return is_in;
+}
+
+/* The thread that finds a user's name and groups. A name of only digits is
+ * ignored: it would read as another user's uid. */
 static void *
 look_up(void *user)
 {
@@ -236,6 +325,8 @@ look_up(void *user)
 	    strlen(entry.pw_name) < sizeof k->name &&
 	    entry.pw_name[strspn(entry.pw_name, "0123456789")] != '\0')
 		snprintf(k->name, sizeof k->name, "%s", entry.pw_name);
+	k->is_in_admins = found != NULL && k->admins != NO_ID &&
+			  is_listed_in(found, k->admins);
 	mem_free(record);
 	k->is_done = true;
 	lookup_unref(k);
@@ -245,7 +336,7 @@ look_up(void *user)
 /* Nobody joins the thread: a member must stop even if the name service
  * hangs. */
 static struct lookup *
-lookup_start(uid_t uid, uint64_t now_ms)
+lookup_start(uid_t uid, gid_t admins, uint64_t now_ms)
 {
 	struct lookup *k = mem_alloc(1, sizeof *k);
 	struct rk_error ignored;
@@ -253,6 +344,7 @@ lookup_start(uid_t uid, uint64_t now_ms)
 
 	k->references = 2;
 	k->uid = uid;
+	k->admins = admins;
 	k->begun_ms = now_ms;
 	if (thread_start(&thread, look_up, k, &ignored)) {
 		mem_free(k);
@@ -282,7 +374,7 @@ lookup_of(struct users *u, uid_t uid, uint64_t now_ms)
 	if (oldest == NULL)
 		return NULL;
 	lookup_unref(*oldest);
-	return *oldest = lookup_start(uid, now_ms);
+	return *oldest = lookup_start(uid, u->admins, now_ms);
 }
 
 bool
@@ -296,11 +388,16 @@ users_name(struct link *l)
 	 * looked up, too, for the message that refuses it. */
 	if (l->refusal != NULL)
 		return true;
+	/* The database has nothing to add. */
+	if (l->is_loopback && l->who->scope >= SCOPE_ADMIN)
+		return true;
 	k = lookup_of(u, l->uid, now_ms);
 	if (k == NULL)
 		return true;
 	if (!k->is_done)
 		return now_ms >= k->begun_ms + LOOKUP_MS;
+	if (l->is_loopback)
+		l->own_who->scope = scope_of(l, k->is_in_admins);
 	if (k->name[0] != '\0')
 		snprintf(l->own_who->name, sizeof l->own_who->name, "%s@%s",
 			 k->name, u->host);

@@ -182,7 +182,7 @@ talk(struct server *s, struct slice text, size_t piece, bool is_tls)
 
 	n = socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends);
 	assert(n == 0);
-	link_open(s->in, ends[0], 0, ORIGIN_LOOPBACK);
+	link_open(s->in, ends[0], 0, ORIGIN_LOOPBACK, NO_ID);
 	c.fd = ends[1];
 	if (is_tls)
 		c.tls = tls_client_new(c.fd);

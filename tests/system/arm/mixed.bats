@@ -8,7 +8,7 @@ read -ra ARCHS <<<"${ARCHES:-armhf arm64}"
 export BUILD=$BATS_TEST_DIRNAME/../../../build
 
 # raft-cluster starts member N as the architecture in the file arch.N; without one, as
-# this machine's.
+# this machine's. Under qemu-user, a member cannot ask who connects over loopback.
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	mkdir bin
@@ -16,6 +16,10 @@ setup() {
 		#!/bin/sh
 		arch=\$(cat "$PWD/arch.\${4#--id=}" 2>/dev/null) ||
 			exec '$(command -v raft-node)' "\$@"
+		case "\$*" in
+		*--tls=*) set -- "\$@" --require-tls ;;
+		*) set -- "\$@" --insecure ;;
+		esac
 		exec "\$BUILD/\$arch/qemu/raft-node" "\$@"
 	END
 	chmod +x bin/raft-node

@@ -14,7 +14,8 @@ setup_file() {
 	tar -xf "$ARCHIVE" -C "$TREE" --strip-components=1
 }
 
-# raft-cluster runs the raft-node beside it, which starts a witness in that root.
+# raft-cluster runs the raft-node beside it, which starts a witness in that root. Under
+# qemu-user, that witness cannot ask who connects over loopback.
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	mkdir -p bin "$ROOT$PWD"
@@ -28,7 +29,7 @@ setup() {
 	install /dev/stdin bin/raft-node <<-END
 		#!/bin/sh
 		case " \$* " in
-		*' --witness '*) exec '$PWD/bin/installed' /usr/bin/raft-node "\$@" ;;
+		*' --witness '*) exec '$PWD/bin/installed' /usr/bin/raft-node "\$@" --require-tls ;;
 		esac
 		exec '$RAFTKIT_BIN/raft-node' "\$@"
 	END

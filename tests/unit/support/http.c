@@ -80,6 +80,7 @@ http_init(struct http *h)
 			     .max_held_bytes = 64U << 20,
 			     .header_deadline_ms = PATIENCE_MS,
 			     .body_deadline_ms = PATIENCE_MS,
+			     .clear_text = CLEAR_TEXT_ALL,
 			     .handle = on_request,
 			     .route = route},
 		.body_limit = 4U << 20,

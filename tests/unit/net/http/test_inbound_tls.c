@@ -411,7 +411,7 @@ client_gets_no_place_of_a_member(void **state)
 	struct talk t;
 
 	(void)state;
-	talk_begin(&t, CLEAR_TEXT_LOOPBACK);
+	talk_begin(&t, CLEAR_TEXT_ALL);
 	http_close(&t.http);
 	t.http.settings.max_connections = 1;
 	talk_serve(&t, certs_trust(&t.certs, ""));
