@@ -101,10 +101,11 @@ take_at_member(struct client *c, struct client_deadline *deadline,
 	bool any = purpose == TAKE_ANY;
 	struct bytes text = {.data = NULL};
 	/* A late snapshot changes no entry, and a member may take one at any
-	 * time by itself. So the request needs no fence. */
+	 * time by itself. So the request needs no fence. For a current
+	 * snapshot, the caller has already made the member catch up. */
 	const struct client_request request = {
 		.method = "POST",
-		.path = "/v1/snapshots",
+		.path = "/v1/snapshots?level=stale",
 		.nothing_done = "no snapshot was taken",
 		.maybe_done = MAYBE_TAKEN,
 		.changes = purpose != TAKE_TO_FETCH,

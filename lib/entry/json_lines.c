@@ -39,6 +39,42 @@ json_lines_is_deletion(const json_t *line)
 	       json_object_get(line, "data_base64") == NULL;
 }
 
+static bool
+has_field(const json_t *line, const char *name)
+{
+	const json_t *value = json_object_get(line, name);
+
+	return value != NULL && !json_is_null(value);
+}
+
+/* `has_key`: the line has a key, and that takes effect. */
+static const struct json_stray *
+find_stray(const json_t *line, bool has_key)
+{
+	static const struct json_stray key = {
+		"key", "POST /v1/keys takes the same body"};
+	static const struct json_stray type = {
+		"type", "a deletion needs the field key, and POST /v1/keys"};
+	static const struct json_stray others[] = {
+		{"ttl_ms", "remove it; POST /v1/keys?ttl=10s gives a lease"},
+		{"ttl", "remove it; POST /v1/keys?ttl=10s gives a lease"},
+		{"if", "remove it; POST /v1/keys?if=KEY=INDEX has a condition"},
+		{"at", "remove it; POST /v1/later?at=TIME delays entries"},
+		{"in", "remove it; POST /v1/later?in=90s delays entries"},
+	};
+	size_t i;
+
+	if (!has_key && has_field(line, key.name))
+		return &key;
+	if (!has_key && json_lines_is_deletion(line))
+		return &type;
+	for (i = 0; i < LEN(others); i++) {
+		if (has_field(line, others[i].name))
+			return &others[i];
+	}
+	return NULL;
+}
+
 static enum rk_code
 add_entry(struct json_lines *j, const json_t *root, struct rk_error *err)
 {
@@ -53,6 +89,10 @@ add_entry(struct json_lines *j, const json_t *root, struct rk_error *err)
 	if (has_key && (json_get_data(root, "key", &key, err) ||
 			key_check(key.data, key.len, err)))
 		return error_hint(err, "correct the key, or leave it out");
+	if (j->stray == NULL) {
+		j->stray = find_stray(root, has_key);
+		j->stray_number = j->number;
+	}
 	bytes_append(&j->keys, key.data, key.len);
 	j->entries =
 		mem_grow(j->entries, &j->cap, j->count + 1, sizeof *j->entries);

@@ -15,6 +15,12 @@ struct json_entry {
 	bool deletes;   /* It deletes its key. */
 };
 
+/* A field that would change the meaning of its line, but has no effect. */
+struct json_stray {
+	const char *name;
+	const char *hint; /* What to send instead. */
+};
+
 /* Initialize the first three fields, and the others with zeros. */
 struct json_lines {
 	struct slice rest; /* What is not read yet. */
@@ -24,6 +30,8 @@ struct json_lines {
 	uint64_t number; /* Of the last line that was read. */
 	/* Why the line `number` is not valid; its code is RK_OK if it is. */
 	struct rk_error error;
+	const struct json_stray *stray; /* The first one; NULL: none. */
+	uint64_t stray_number;          /* Of its line. */
 	struct json_entry *entries;
 	size_t count;
 	size_t cap;

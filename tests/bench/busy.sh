@@ -224,7 +224,7 @@ token_read_us() { # NAME
 	eval "$(raft-cluster env -d "$work/$1")"
 	url=$(raft-status --leader) before=$(reactor_us 1)
 	curl -fsS --cacert "$RAFT_TLS/ca.pem" -H "Authorization: Bearer $(cat "$work/$1.token")" \
-		"https://${url#*://}/v1/log/1?n=[1-1000]" >/dev/null
+		"https://${url#*://}/v1/log/1#[1-1000]" >/dev/null
 	quotient "$(reactor_us 1) - $before" 1000
 }
 

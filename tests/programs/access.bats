@@ -303,7 +303,8 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 		grep 'web lacks the pattern db/a' answer
 		gets 403 web "$at/v1/keys" -H 'Content-Type: application/x-ndjson' \
 			--data-binary $'{"key":"web/a","data":"refused"}\n{"data":"refused"}'
-		gets 403 web "$at/v1/keys?KEY=db/a&key=web/a" -d refused
+		gets 403 web "$at/v1/keys?KEY=db/a" -d refused
+		gets 400 web "$at/v1/keys?KEY=db/a&key=web/a" -d refused
 		gets 403 web "$at/v1/keys?key=web/a&if=db/first=0" -d refused
 		gets 403 web "$at/v1/keys?key=webs&reserved=1" -d refused
 		gets 403 web "$at/v1/keys?key=deploy/a" -d refused

@@ -255,7 +255,7 @@ saves_like_leader() {
 	# The repair waits for this member.
 	raft-cluster pause $((6 - leader - id))
 	begin_delayed_forgetting
-	[ "$(curl -s -o reply -w '%{http_code}' -X POST "$(url_of "$id")/v1/snapshots")" = 503 ]
+	[ "$(curl -s -o reply -w '%{http_code}' -X POST "$(url_of "$id")/v1/snapshots?level=stale")" = 503 ]
 	grep -q 'repairing its damaged history' reply
 	raft-cluster resume $((6 - leader - id))
 	saves_like_leader

@@ -106,6 +106,7 @@ json_lines() { # COUNT
 	cluster_start 1 --sync=off
 	for path in log keys; do
 		json_lines "$count" >body
+		[ $path = keys ] || sed -i 's/"key":[^,]*,//' body
 		sed 1d body >rest
 		[ "$(post /v1/$path rest -H "$JSON" -H "Idempotency-Key: $path/2")" = 200 ]
 		sed -i '$s/"0/"1/' body

@@ -73,6 +73,24 @@ received_part() { # ID
 	[ "$(curl -sS -o none -w '%{http_code}' "$url/999-9")" = 404 ]
 }
 
+@test "snapshot: a member that is cut off takes one only with level=stale" {
+	local url last
+	cluster_start 3
+	cd "$BATS_TEST_TMPDIR"
+	url=$(url_of 3)/v1/snapshots
+	last=$(raft-append first)
+	repeat_after 22 curl -fsS -o taken -D headers -X POST "$url"
+	holds ".index >= $last" <taken
+	grep -i '^raft-level: linearizable' headers
+	raft-cluster kill 1
+	raft-cluster kill 2
+	[ "$(curl -sS -o answer -w '%{http_code}' -X POST "$url")" = 503 ]
+	holds '.hint | contains("level=stale")' <answer
+	[ "$(curl -sS -o answer -w '%{http_code}' -d '{"level":"stale"}' "$url")" = 400 ]
+	curl -fsS -X POST "$url?level=stale" | holds ".index >= $last"
+	raft-snapshot --stale -e "$(url_of 3)" take
+}
+
 # Damage what is at OFFSET of a snapshot of member 1, which is down.
 damage_snapshot() { # ID OFFSET
 	printf '\377' | dd of="$RAFT_CLUSTER_DIR/1/snapshot/$1.data" bs=1 \
@@ -177,6 +195,21 @@ is_gone() { # FILE
 		--cluster="$(tr ' ' = <"$RAFT_CLUSTER_DIR/members" | paste -sd ,)"
 	[[ $output == *"no other member gave a snapshot"* ]]
 	[[ $output == *"remove the member, empty its directory"* ]]
+}
+
+@test "snapshot: a member that repairs itself gets a new one without a majority" {
+	cluster_start 3 --snapshot-logs-since-last=0 --trailing-entries=50 "$STEADY"
+	# More than a segment, so that there is one to remove.
+	seq -f '%0999.0f' 68000 | raft-append --print=none
+	raft-snapshot take -e "$(url_of 1)"
+	wait_for is_gone "$RAFT_CLUSTER_DIR/1/log/00000000000000000001.seg"
+	raft-dump -n 1 -e "$(url_of 2)" >/dev/null
+	raft-cluster kill 1
+	raft-cluster kill 3
+	rm "$RAFT_CLUSTER_DIR"/1/snapshot/*
+	raft-cluster restart 1
+	grep 'took over its snapshot at' "$RAFT_CLUSTER_DIR/1.trace"
+	raft-append 'with its vote'
 }
 
 @test "F15: a snapshot of another cluster is refused" {

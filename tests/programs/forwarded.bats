@@ -51,9 +51,10 @@ ask_as() { # DIR CURL-OPTION...
 }
 
 @test "forwarded: a follower answers to any request as the leader does" {
-	local leader follower long status got request count=0
+	local leader follower long pad status got request count=0
 	begin
 	long=$(printf %07950d 0)
+	pad=$(printf %07956d 0 | tr 0 '&')
 	raft-append --print=none -K = {l,f}-{1..39}=first
 	while read -r status request; do
 		count=$((count + 1))
@@ -83,9 +84,9 @@ ask_as() { # DIR CURL-OPTION...
 		200 POST /v1/log|Raft-Wait-Ms: 0
 		200 PUT /v1/keys/KEY|Raft-Wait-Ms: 0
 		200 PUT /v1/keys/KEY|Accept: $long
-		200 PUT /v1/keys/KEY?ttl=10s&long=$long
-		431 PUT /v1/keys/KEY?ttl=10s&long=${long:4000}|Accept: $long
-		414 PUT /v1/keys/KEY?ttl=10s&long=$long$long
+		200 PUT /v1/keys/KEY?ttl=10s$pad
+		431 PUT /v1/keys/KEY?ttl=10s${pad:4000}|Accept: $long
+		414 PUT /v1/keys/KEY?ttl=10s$pad$pad
 		400 PUT /v1/keys/KEY#7?ttl=10s
 		400 PUT /v1/keys/KEY?ttl=10s&of#7
 		400 DELETE /v1/keys/KEY#7

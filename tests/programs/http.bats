@@ -168,7 +168,7 @@ status_of() { # CURL-OPTION...
 	[ "${lines[0]}" = "$verdict" ]
 	[ "${lines[1]}" = 'the next failure can stop the cluster' ]
 	[[ "$output" == *raft-status* && "$output" != *'<'* ]]
-	run curl -sSi -H "$browser" "$url/?from=a&from=%ff"
+	run curl -sSi -H "$browser" "$url/?login"
 	[[ "$output" == "HTTP/1.1 200 "*"Content-Security-Policy: default-src 'none';"* ]]
 	[[ "$output" == *"<strong>healthy</strong>: the next failure"*"</html>" ]]
 	run curl -sSI -H "$browser" "$url/"
@@ -194,7 +194,7 @@ status_of() { # CURL-OPTION...
 	wait
 	[ "$(sort -un index.* | wc -l)" -eq "$clients" ]
 	for i in $(seq "$clients"); do
-		asks+=(-o "got.$i" "$follower/v1/log/$(<"index.$i")?raw")
+		asks+=(-o "got.$i" "$follower/v1/log/$(<"index.$i")")
 	done
 	curl -sSf --fail-early "${asks[@]}"
 	diff <(md5sum said.*) <(md5sum got.* | sed s/got/said/)

@@ -83,7 +83,7 @@ stall() {
 
 @test "journal: a member serves while nobody reads its terminal" {
 	python3 - <<-'end'
-		import os, pty, subprocess, urllib.request
+		import http.client, os, pty, subprocess
 		unread, terminal = pty.openpty()
 		ready, to_ready = os.pipe()
 		member = subprocess.Popen(
@@ -91,9 +91,11 @@ stall() {
 		    stderr=terminal, pass_fds=[to_ready])
 		try:
 		    url = open(ready).readline().split()[1]
+		    link = http.client.HTTPConnection(url.removeprefix("http://"), timeout=20)
 		    # Each request causes a message.
 		    for _ in range(1000):
-		        urllib.request.urlopen(f"{url}/livez?{'x' * 100}", timeout=20).close()
+		        link.request("GET", f"/v1/keys/{'x' * 100}?x")
+		        assert b"unknown parameter" in link.getresponse().read()
 		finally:
 		    member.kill()
 	end

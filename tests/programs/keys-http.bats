@@ -534,5 +534,5 @@ b 3600000' ]
 	prints_nothing raft-dump --raw
 	run -0 curl -sS -w '%{http_code}' -d x \
 		"${RAFT_ENDPOINTS%%,*}/v1/log?if=a=1"
-	[[ $output == *"POST /v1/keys takes the same body"*400 ]]
+	[[ $output == *"unknown parameter: if"*400 ]]
 }

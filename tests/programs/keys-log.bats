@@ -167,3 +167,27 @@ has_keys() { # ID COUNT
 		grep -c '"was":')" -lt 60000 ]
 	[ "$(get 1 k20000)" = 20000 ]
 }
+
+@test "keys: a limit counts only the keys that are listed" {
+	local url first erased
+	SAFE=1 cluster_start 1
+	url=$(url_of 1)/v1/keys
+	raft-cert client -q "$RAFT_TLS" ann
+	list() {
+		curl -fsS --cacert "$RAFT_TLS/ca.pem" --cert "$RAFT_TLS/ann/cert.pem" \
+			--key "$RAFT_TLS/ann/key.pem" "${url/http:/https:}?raw&$1" | xargs
+	}
+	raft-append --tls="$RAFT_TLS/ann" -K = a=1 b=2
+	first=$(raft-append --tls="$RAFT_TLS/ann" -k c 3)
+	seq -f 'other/%.0f=x' 6000 | raft-append -K = --print=none
+	raft-append -K = d=4
+	erased=$(raft-append -k e 5)
+	repeat_after 7 raft-forget --yes -q --erase "$erased"
+	[ "$(list limit=1)" = 4 ]
+	[ "$(list 'limit=2&gone')" = 4 ]
+	[ "$(list 'limit=2&by=ann')" = '2 3' ]
+	[ "$(list "limit=2&by=ann&before=$first")" = '1 2' ]
+	[ "$(list 'limit=9&by=ann')" = '1 2 3' ]
+	[ "$(list limit=5000 | wc -w)" -eq 5000 ]
+	[ "$(list limit=6004 | wc -w)" -eq 6004 ]
+}

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 #
-# The parameters of the routes, and the header that names all others.
+# The parameters of the routes, and the refusal of all others.
 
 load helpers
 
@@ -10,11 +10,18 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
-# Print the status of a request, and its header Raft-Ignored, which may occur only once.
+# Print the status of a request.
 ask() { # CURL-OPTION...
-	curl -gsS -m 60 -o answer -D headers -w '%{http_code} %header{raft-ignored}\n' "$@" |
-		sed 's/ $//'
-	[ "$(grep -ci '^raft-ignored' headers)" -le 1 ] || echo twice
+	curl -gsS -m 60 -o answer -w '%{http_code}\n' "$@"
+}
+
+is_refused() { # DETAIL CURL-OPTION...
+	[ "$(ask "${@:2}")" = 400 ] && [ "$(jq -r .detail answer)" = "$1" ]
+}
+
+post_lines() { # URL LINE [CURL-OPTION...]
+	printf '{"data":"first"}\n%s\n' "$2" |
+		ask -H "Content-Type: ${TYPE:-application/x-ndjson}" --data-binary @- "${@:3}" "$1"
 }
 
 # Print `METHOD PATH NAME' for each parameter that raft-http(5) lists.
@@ -37,28 +44,27 @@ looked_up() {
 		cut -d '"' -f 2 | sort -u
 }
 
-@test "parameters: each route takes those that the manual lists, and names all others" {
-	local path method status ignored name names query
+@test "parameters: each route takes those that the manual lists, and refuses all others" {
+	local path method name names url detail
 	cluster_start 1
+	url=$(url_of 1)
 	documented >listed
 	names=$({
 		cut -d ' ' -f 3 listed
 		table | grep -o '"[^"/]*"' | grep -oE '\w+'
-	} | sort -u)
-	query=$(xargs printf '%s=x&' <<<"$names")
-	table | sed -n 's/^	{"\([^"{]*\)\({\?\).*/\1\2/p' | tr '{' x >paths
-	[ "$(wc -l <paths)" -gt 30 ]
-	while read -r path; do
-		for method in GET POST PUT DELETE LOCK UNLOCK; do
-			# The values are not valid, so nothing is changed, and nothing waits.
-			read -r status ignored < <(ask -X "$method" -H 'Content-Length: 0' \
-				"$(url_of 1)$path?$query")
-			[ "$status" != 405 ] || continue
-			for name in $names; do
-				[[ ", $ignored," == *", $name,"* ]] || echo "$method $path $name"
-			done
+	} | sort -uf)
+	python3 "$TOP/tests/tools/routes.py" | sed 's/{.*}/x/' >routes
+	[ "$(wc -l <routes)" -gt 40 ]
+	while read -r method path; do
+		# The reply names the first unknown parameter. So nothing is changed, and nothing waits.
+		curl -sS -X "$method" -H 'Content-Length: 0' \
+			"$url$path?{$(paste -sd , <<<"$names")}=0&none" | jq -r .detail >details
+		paste - details <<<"$names" | while read -r name detail; do
+			[ "$detail" != "unknown parameter: $name" ] || continue
+			[ "$detail" = 'unknown parameter: none' ] || echo "$method $path $name: $detail"
+			echo "$method $path $name"
 		done
-	done <paths >taken
+	done <routes >taken
 	sort taken | diff listed -
 }
 
@@ -83,45 +89,74 @@ looked_up() {
 	prints_nothing comm -23 names listed
 }
 
-@test "parameters: a leader, a follower and a witness name the ignored ones once" {
-	local id url
+@test "parameters: a leader, a follower and a witness refuse an unknown one" {
+	local id url index
 	WITNESSED=1 cluster_start 3 "$STEADY"
 	lead_by 1
+	index=$(raft-append -k k old)
 	for id in 1 2 3; do
 		url=$(url_of "$id")
-		[ "$(ask -d x "$url/v1/log")" = 200 ]
-		[ "$(ask -d x "$url/v1/log?kye=a&split=lines&limit=1")" = '200 kye, limit' ]
-		[ "$(ask -X PUT -d x "$url/v1/keys/k?tll=5s&if=7777")" = '412 tll' ]
-		[ "$(ask "$url/v1/log?frm=2&LIMIT=1&split=lines")" = '200 frm, split' ]
-		[ "$(wc -l <answer)" -eq 1 ]
-		[ "$(ask -I "$url/v1/log?frm=2&limit=1")" = '200 frm' ]
-		[ "$(ask "$url/v1/log?follow=1&from=1&limit=1&row")" = '200 row' ]
-		[ "$(ask "$url/v1/keys/absent?raw")" = '404 raw' ]
-		[ "$(ask "$url/v1/members?level=leader&dry_run=1")" = '200 dry_run' ]
+		is_refused 'unknown parameter: kye' -d x "$url/v1/log?split=lines&kye=a"
+		holds '.hint == "this route takes split"' <answer
+		is_refused 'unknown parameter: cas' -X PUT -d x "$url/v1/keys/k?cas=0"
+		holds '.hint == "this route takes if reserved ticket ttl ID job"' <answer
+		is_refused 'unknown parameter: frm' "$url/v1/log?LIMIT=1&frm=2"
+		[ "$(ask -I "$url/v1/log?frm=2")" = 400 ]
+		is_refused 'unknown parameter: x' "$url/readyz?x"
+		holds '.hint == "this route takes no parameters"' <answer
+		[ "$(ask "$url/v1/log?LIMIT=1")" = 200 ]
 		[ "$(ask "$url/absent?from=1")" = 404 ]
 	done
+	[ "$(raft-append next)" -eq $((index + 1)) ]
 }
 
-@test "parameters: a repetition is named, but all conditions count" {
+@test "parameters: a repetition is refused, but all conditions count" {
 	cluster_start 1
 	raft-append -K = a=1 b=2
-	[ "$(ask "$(url_of 1)/v1/log?key=a&raw&Key=b")" = '200 Key' ]
-	[ "$(<answer)" = 1 ]
-	[ "$(ask -d x "$(url_of 1)/v1/keys?if=c=0&iff&if=a=0")" = '412 iff' ]
+	is_refused 'repeated parameter: Key' "$(url_of 1)/v1/log?key=a&raw&Key=a"
+	[ "$(ask -d x "$(url_of 1)/v1/keys?if=c=0&if=a=0")" = 412 ]
 }
 
-@test "parameters: no name adds a header, passes for two, or makes the header long" {
-	local url long
-	cluster_start 3 "$STEADY"
-	long=$(printf %%FF%.0s {1..2000})
-	for url in $(url_of "$(leader_id)") $(url_of "$(follower_id)"); do
-		[ "$(ask -d x "$url/v1/log?a%0d%0aSet-Cookie:+x=1&b,+c&%c3%a9%25&d.")" = \
-			'200 a%0D%0ASet-Cookie%3A%20x, b%2C%20c, %C3%A9%25, d%2E' ]
-		run -1 grep -i '^set-cookie' headers
-		[ "$(ask -d x "$url/v1/log?$long&more")" = "200 ${long:0:1002}..." ]
-		# A NUL would hide the parameters after it.
-		[ "$(ask -d x "$url/v1/log?%00&in=1h")" = 400 ]
+@test "parameters: an unknown name stays text in the refusal" {
+	local url
+	cluster_start 1
+	url=$(url_of 1)/v1/log
+	is_refused 'unknown parameter: a  "b' -d x "$url?a%0d%0a%22b=1"
+	[ "$(ask -d x "$url?$(printf %%FF%.0s {1..2000})")" = 400 ]
+	python3 -m json.tool answer
+	is_refused 'unknown parameter: =0' -d x "$url?=0"
+	# A NUL would hide the parameters after it.
+	[ "$(ask -d x "$url?%00&in=1h")" = 400 ]
+	prints_nothing raft-dump --raw
+}
+
+@test "parameters: a field of a line that would have no effect is refused" {
+	local id url field long
+	WITNESSED=1 cluster_start 3 "$STEADY"
+	lead_by 1
+	long=$(printf %0300000d 0) # The member parses a large body on another thread.
+	for id in 1 2 3; do
+		url=$(url_of "$id")/v1
+		[ "$(post_lines "$url/log" '{"key":"k","data":"x"}')" = 400 ]
+		holds '.detail == "line 2: field \"key\" has no effect here"' <answer
+		holds '.hint | contains("/v1/keys")' <answer
+		[ "$(post_lines "$url/log" '{"key":"k","data":"'"$long"'"}')" = 400 ]
+		[ "$(post_lines "$url/log" '{"key":"k","data":"x"}' -H 'Raft-Wait-Ms: 1500')" = 400 ]
+		[ "$(post_lines "$url/log" '{"key":"k","data":"x"}' -H 'Accept: application/json')" = 400 ]
+		[ "$(TYPE=application/jsonl post_lines "$url/log" '{"key":"k","data":"x"}')" = 400 ]
+		[ "$(post_lines "$url/log" '{"type":"delete","data":""}')" = 400 ]
+		[ "$(post_lines "$url/keys?key=k" '{"type":"delete","data":""}')" = 400 ]
+		for field in ttl_ms ttl if at in; do
+			[ "$(post_lines "$url/keys" '{"key":"k","data":"x","'$field'":5000}')" = 400 ]
+			holds ".detail | contains(\"\\\"$field\\\"\")" <answer
+		done
 	done
+	prints_nothing raft-dump --raw
+	[ "$(post_lines "$url/log" '{"index":7,"type":"data","key":null,"own":1,"data":"x"}')" = 200 ]
+	# The programs pass on what a dump has, also through a follower.
+	printf '%s\n' '{"key":"@x","data":"y"}' '{"key":"k","ttl_ms":5000,"data":"z"}' |
+		raft-append -J -e "$(url_of 2)"
+	[ "$(raft-dump --raw | xargs)" = 'first x y z' ]
 }
 
 @test "parameters: only /v1/later takes a delay, and the other writes refuse one" {
@@ -133,7 +168,7 @@ looked_up() {
 			for request in 'POST log?' 'POST keys?key=k&' 'PUT keys/k?' 'POST keys/k?' \
 				'DELETE keys/k?' 'DELETE keys?if=k=1&'; do
 				[ "$(ask -X "${request% *}" -d early "$url/v1/${request#* }$delay")" = 400 ]
-				holds '.hint | contains("/v1/later")' <answer
+				holds ".detail == \"unknown parameter: ${delay%=*}\"" <answer
 			done
 			[ "$(ask -d later "$url/v1/later?$delay")" = 200 ]
 		done
@@ -167,9 +202,10 @@ changes() { # INDEX
 			echo "member $id: $method $path $body"
 			url=$(url_of "$id")/v1/$path
 			for wrong in dry-run=1 dryRun=All 'dry_run=0&dry_run=1'; do
-				[[ $(ask -X "$method" -d "$body" "$url?$wrong") == '400 dry'* ]]
+				[ "$(ask -X "$method" -d "$body" "$url?$wrong")" = 400 ]
 				holds '.detail | contains("parameter: dry")' <answer
 			done
+			[ "$(ask -X "$method" -d "$body" "$url?dry_run=false")" = 400 ]
 			for wrong in "$(jq -c '.dry_run = true' <<<"$body")" "$(jq -c '.t = 1' <<<"$body")" \
 				'["dry_run"]' dry_run=1; do
 				[ "$(ask -X "$method" -d "$wrong" "$url")" = 400 ]
@@ -183,7 +219,7 @@ changes() { # INDEX
 	[ "$(raft-append next)" -eq $((commit + 1)) ]
 }
 
-@test "parameters: the other routes that write refuse a dry run, and ignore the rest" {
+@test "parameters: the other routes that write refuse a dry run" {
 	local id path method index
 	WITNESSED=1 cluster_start 3 "$STEADY"
 	lead_by 1
@@ -195,14 +231,13 @@ changes() { # INDEX
 		while read -r method path; do
 			echo "member $id: $method $path"
 			[ "$(ask -X "$method" -d new "$(url_of "$id")$path?dry_run")" = 400 ]
-			holds '.detail | endswith("has no dry run")' <answer
+			holds '.detail == "unknown parameter: dry_run"' <answer
 		done <writes
 	done
 	[ "$(raft-append next)" -eq $((index + 1)) ]
-	[ "$(ask -d new "$(url_of 2)/v1/keys/x?dry_run=0&other")" = '200 other' ]
 }
 
-@test "parameters: a switch is off with 0, and on with any other value or none" {
+@test "parameters: a switch is off with 0, on with 1, true or no value, and refuses the rest" {
 	local url name target value tag
 	WITNESSED=1 cluster_start 3 "$STEADY"
 	lead_by 1
@@ -213,21 +248,36 @@ changes() { # INDEX
 			[ "$(ask -H 'Raft-Wait-Ms: 60000' "$url/v1/$target")" = 200 ]
 			mv answer plain
 			for name in follow raw digest all gone authors keys; do
+				[ "$target$name" != 'keys?keys' ] || continue
 				ask -m 10 -H 'Raft-Wait-Ms: 60000' "$url/v1/$target$name=0"
 				cmp plain answer
 			done
 		done
-		for value in '' = =1 =00 =false; do
+		for value in '' = =1 =true; do
 			[ "$(ask "$url/v1/log?key=k&raw$value")" = 200 ]
 			[ "$(<answer)" = old ]
 		done
 		tag=$(curl -fsS -d old "$url/v1/keys/lease?ttl=1h")
+		for value in false 00 no; do
+			is_refused "renew=$value: write renew=1 for on, or renew=0 for off" \
+				-X POST -H "If-Match: $tag" "$url/v1/keys/lease?renew=$value"
+		done
+		is_refused 'a renewal writes no value' -d new -H "If-Match: $tag" "$url/v1/keys/lease?renew"
 		[ "$(ask -d new -H "If-Match: $tag" "$url/v1/keys/lease?renew=0")" = 200 ]
 		[ "$(curl -fsS "$url/v1/keys/lease")" = new ]
 		[ "$(ask -X DELETE "$url/v1/keys/absent?always=0")" = 404 ]
 		[ "$(ask -X PUT -d x "$url/v1/keys/@lock/x?reserved=0")" = \
 			"$(ask -X PUT -d x "$url/v1/keys/@lock/x")" ]
 	done
+}
+
+@test "parameters: the table marks each switch" {
+	grep -rhoE --include='*.c' 'inbound_switch\([^()]*"\w+"' "$TOP/lib" | cut -d '"' -f 2 |
+		sort -u >switches
+	grep -x follow switches
+	table | grep -o '"[^"/]*"' | grep -oE '\w+[?]?' | sort -u >names
+	# `unsure' also takes the value `next'.
+	[ "$(comm -12 switches names)" = unsure ]
 }
 
 @test "parameters: a member tests for the mere presence of none that is a switch" {
@@ -237,7 +287,7 @@ changes() { # INDEX
 	run -1 grep -vxE 'at|by|former|if|in|kept|key|ttl|type|wait' names
 }
 
-@test "parameters: raftkit's programs and members send none that is ignored" {
+@test "parameters: raftkit's programs and members send none that is refused" {
 	local index
 	SAFE=1 cluster_start 3 -v "$STEADY"
 	lead_by 1
@@ -271,8 +321,8 @@ changes() { # INDEX
 	raft-forget --dry-run --keep=1d
 	raft-member transfer --dry-run 2
 	raft-member remove 3
-	run -1 grep 'ignored parameters' "$RAFT_CLUSTER_DIR"/*.trace
+	run -1 grep 'not understood' "$RAFT_CLUSTER_DIR"/*.trace
 	# A member does report them.
 	curl -sS --cacert "$RAFT_TLS/ca.pem" "$(url_of 1 | sed s/http:/https:/)/livez?x"
-	grep 'GET /livez: ignored parameters: x' "$RAFT_CLUSTER_DIR/1.trace"
+	grep 'GET /livez: not understood: unknown parameter: x' "$RAFT_CLUSTER_DIR/1.trace"
 }

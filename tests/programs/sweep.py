@@ -107,7 +107,7 @@ def cases_of(route: routes.Route, spare: str) -> Iterator[list[Request]]:
 
     def request(path: str = path, first: Optional[dict[str, str]] = None,
                 body: Optional[bytes] = None) -> Request:
-        """Only the first value of a parameter counts, and some routes refuse a second."""
+        """A route refuses a second value of a parameter."""
         pairs = dict(pair.split("=", 1) for pair in query.split("&") if pair)
         pairs.update(first or {})
         text = "&".join("%s=%s" % pair for pair in pairs.items())

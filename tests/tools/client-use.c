@@ -135,6 +135,7 @@ static void
 append_wrong_key(void)
 {
 	static const char text[] = "{\"key\":\"@a\",\"data\":\"x\"}";
+	static const char valid[] = "{\"key\":\"a\",\"data\":\"x\"}";
 	struct rk_data entry = {text, strlen(text)};
 	struct rk_batch batch = {
 		.entries = &entry, .count = 1, .is_json = true};
@@ -149,6 +150,9 @@ append_wrong_key(void)
 		       ignored == 1,
 	       "a wrong key is ignored");
 	rk_client_ignore_wrong_keys(client, NULL, NULL);
+	entry = (struct rk_data){valid, strlen(valid)};
+	expect(rk_client_append(client, &batch, &done, &error) == RK_USAGE,
+	       "a valid key is not dropped");
 }
 
 /* Members get only a second to answer: ask again while they are too slow. */

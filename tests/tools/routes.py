@@ -25,7 +25,7 @@ class Route(NamedTuple):
     is_for_limited: bool
 
 
-# The table has the fields only of routes with a dry run. The others take those that the file of
+# The table has the fields only of some routes. The others take those that the file of
 # their handler reads, or one of these files.
 DECODERS = {"/v1/log": ["entry/json_lines.c"], "/v1/later": ["entry/json_lines.c"],
             "/v1/keys": ["entry/json_lines.c", "member/api/key_lock.c"],
@@ -72,7 +72,7 @@ def read() -> Iterator[Route]:
         parameters, fields = lists_of(row, "parameters"), lists_of(row, "fields")
         for method in re.findall(r"INBOUND_(?!HEAD)(\w+)", methods):
             writes = method != "GET"
-            yield Route(method, path, parameters.get(method, ["dry_run"] * writes),
+            yield Route(method, path, parameters.get(method, []),
                         fields.get(method, fields_read_by(path, source) if writes else []),
                         source, limited != "LIMITED_NO")
 

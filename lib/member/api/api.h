@@ -19,4 +19,7 @@ void api_handle(void *node, struct inbound_request *r);
 void api_answered(void *node, const struct inbound_request *r, int status);
 void api_allow(void *node, const char *path, char *names, size_t size);
 
+/* In place of api_handle(), while the member waits for its repair. */
+void api_handle_in_repair(void *node, struct inbound_request *r);
+
 #endif /* MEMBER_API_API_H */

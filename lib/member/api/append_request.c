@@ -86,6 +86,18 @@ split_at(struct splitter *c, struct slice text, char end)
 	return true;
 }
 
+/* Whether the request has the headers of the library's appends. The library
+ * sends its caller's lines whole, also with the fields that it is documented to
+ * ignore. A member that forwards a request keeps these headers. */
+static bool
+is_of_library(const struct inbound_request *r)
+{
+	const char *accept = inbound_header(r, "Accept");
+
+	return inbound_header(r, "Raft-Wait-Ms") != NULL && accept != NULL &&
+	       strcmp(accept, "application/json") == 0;
+}
+
 /* Add the decoded entries, which point into `j`. */
 static bool
 add_json_entries(struct splitter *c, const struct json_lines *j)
@@ -111,6 +123,14 @@ add_json_entries(struct splitter *c, const struct json_lines *j)
 		key_at += e->key_len;
 	}
 	c->is_other = c->may_be_other && (j->error.code || j->count == 0);
+	if (!j->error.code && j->stray != NULL && !is_of_library(c->request)) {
+		reply_problem(c->node, c->request, PROBLEM_BAD_REQUEST,
+			      j->stray->hint,
+			      "line %" PRIu64
+			      ": field \"%s\" has no effect here",
+			      j->stray_number, j->stray->name);
+		return false;
+	}
 	if (!j->error.code || c->is_other)
 		return !c->is_other;
 	/* This may free `j`. */
@@ -330,9 +350,6 @@ append_body_read_delay(const struct inbound_request *r, struct append_body *b,
 	if ((at == NULL) == (in == NULL))
 		return error_set(err, RK_USAGE,
 				 "give either at=TIME or in=DURATION");
-	if (k->ttl_ms != 0)
-		return error_set(err, RK_USAGE,
-				 "ttl: a delayed entry cannot have a lease");
 	if (k->deletes != NULL)
 		return error_set(err, RK_USAGE, "a deletion cannot be delayed");
 	for (i = 0; i < b->count; i++) {

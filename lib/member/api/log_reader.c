@@ -32,6 +32,9 @@
 /* The most entries in a step to which the table of keys points. */
 #define STEP_ROWS 5000
 
+/* If too few rows are shown for a limit, this many times more are taken. */
+#define MORE_ROWS_TIMES 8
+
 /* A proof that holds for so much longer needs no search for a newer one. */
 #define PROOF_SPARE_MS 600000
 
@@ -80,8 +83,10 @@ log_reader_mark_table(struct log_reader *reader)
 	m->pattern = &reader->pattern;
 	m->accepts = reader->rights != NULL ? rights_may_read_key : NULL;
 	m->filter = reader->rights;
-	m->most = reader->most_keys < SIZE_MAX ? (size_t)reader->most_keys
-					       : SIZE_MAX;
+	if (m->most == 0)
+		m->most = reader->most_keys < SIZE_MAX
+				  ? (size_t)reader->most_keys
+				  : SIZE_MAX;
 	while (!keys_mark(key_table(n), machine_applied(n->machine), m)) {
 		if (portion_is_over(portion))
 			return false;
@@ -97,7 +102,10 @@ log_reader_take_table(struct log_reader *reader)
 
 	keys_take_marked(key_table(n), &reader->marks, &reader->list);
 	key_marks_close(&reader->marks);
-	reader->wants_table = false;
+	reader->has_all_rows = reader->list.count < reader->marks.most;
+	reader->is_sifting =
+		!reader->has_all_rows || reader->list.count > reader->most_keys;
+	reader->wants_table = reader->is_sifting;
 	reader->next = applied + 1;
 	if (reader->is_only_table)
 		reader->to = applied;
@@ -107,6 +115,7 @@ void
 log_reader_close(struct log_reader *reader)
 {
 	key_list_close(&reader->list);
+	key_list_close(&reader->shown);
 	kept_copies_close(&reader->kept.copies);
 	mem_free(reader->rights);
 	key_marks_close(&reader->marks);
@@ -390,6 +399,63 @@ read_rows(struct log_reader *reader, size_t max_bytes, struct bytes *out,
 	if (list->count == 0)
 		key_list_close(list);
 	return rc;
+}
+
+/* Whether read_rows() would write the next row. One that cannot be read counts,
+ * so that read_rows() reports the error. */
+static bool
+is_next_row_shown(const struct log_reader *reader, struct line_cursor *cursor)
+{
+	const struct key_list *list = &reader->list;
+	struct rk_error ignored;
+	const uint8_t *text;
+	struct line line;
+
+	if (line_cursor_read(cursor, reader->node, list->entries[0].at,
+			     is_near(list), &line, &text, &ignored))
+		return true;
+	return is_wanted(reader, &line, true) &&
+	       (reader->rights == NULL ||
+		rights_allow_line(reader->node, reader->rights, &line,
+				  &ignored) != RK_DENIED);
+}
+
+void
+log_reader_sift_table(struct log_reader *reader)
+{
+	const struct portion portion = budget_portion(&reader->node->budget);
+	struct key_list *list = &reader->list;
+	struct line_cursor cursor = {.at = 0};
+	struct key_entry row;
+
+	if (!key_list_prepare(list))
+		return;
+	while (list->count != 0) {
+		const bool is_shown = is_next_row_shown(reader, &cursor);
+
+		key_list_pop(list, &row);
+		if (is_shown)
+			key_list_offer(&reader->shown, row,
+				       (size_t)reader->most_keys);
+		if (portion_is_over(portion))
+			break;
+	}
+	line_cursor_close(&cursor);
+	if (list->count != 0)
+		return;
+	key_list_close(list);
+	reader->is_sifting = false;
+	if (reader->has_all_rows || reader->shown.count == reader->most_keys) {
+		*list = reader->shown;
+		reader->shown = (struct key_list){.count = 0};
+		reader->wants_table = false;
+		return;
+	}
+	/* Begin again, so that all rows are of one moment. */
+	key_list_close(&reader->shown);
+	reader->marks =
+		(struct key_marks){.most = reader->marks.most * MORE_ROWS_TIMES,
+				   .before = reader->marks.before};
 }
 
 /* ---- the entries before the log ---- */

@@ -53,6 +53,11 @@ struct log_reader {
 	uint64_t most_keys; /* Only so many: those that were written last. */
 	struct key_marks marks;
 	struct key_list list;
+	/* Only its line tells whether a key is shown. So with `most_keys`, the
+	 * rows in `list` are first sifted into `shown`. */
+	bool is_sifting;
+	bool has_all_rows; /* No older row was left out of `list`. */
+	struct key_list shown;
 	struct kept_read kept;
 };
 
@@ -79,6 +84,10 @@ bool log_reader_mark_table(struct log_reader *reader);
 
 /* Take the rows that log_reader_mark_table() has matched, in the same pass. */
 void log_reader_take_table(struct log_reader *reader);
+
+/* While `is_sifting`: do a step to leave out the rows that would not be shown.
+ * If too few remain, `wants_table` stays set, and more rows must be marked. */
+void log_reader_sift_table(struct log_reader *reader);
 
 void log_reader_close(struct log_reader *reader);
 

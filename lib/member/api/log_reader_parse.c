@@ -278,6 +278,6 @@ log_reader_parse_table(struct node *n, struct inbound_request *r,
 	if (inbound_query(r, "type") == NULL)
 		reader->types |= 1U << RK_ENTRY_DELETE;
 	reader->pattern.has_reserved = inbound_switch(r, "all");
-	/* The keys of others would count towards a limit. */
+	/* A short page would pass for proof that there are no more keys. */
 	return check_rights(reader, r, reader->most_keys != UINT64_MAX);
 }

@@ -388,17 +388,16 @@ parse_text(struct node *n, struct inbound_request *r, struct bytes *text)
 {
 	const char *q = inbound_query(r, "q");
 
-	if (inbound_method(r) == INBOUND_POST && q == NULL) {
+	if (inbound_method(r) == INBOUND_POST) {
 		inbound_take_body(r, text);
 		return true;
 	}
-	if (inbound_method(r) != INBOUND_POST && q != NULL) {
+	if (q != NULL) {
 		bytes_append_text(text, q);
 		return true;
 	}
 	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
-		      q != NULL ? "the question is the body, not q="
-				: "no question: GET /v1/query?q=TEXT");
+		      "no question: GET /v1/query?q=TEXT");
 	return false;
 }
 

@@ -16,5 +16,7 @@ void read_key_handle(struct node *n, struct inbound_request *r);
 void read_work_handle(struct node *n, struct inbound_request *r);
 /* GET /v1/sessions/ID. */
 void read_session_handle(struct node *n, struct inbound_request *r);
+/* POST /v1/snapshots, which is as fresh as a read. */
+void read_snapshot_handle(struct node *n, struct inbound_request *r);
 
 #endif /* MEMBER_API_READS_H */

@@ -70,6 +70,8 @@ bool read_serve_key(struct node *n, struct read *read);
 bool read_serve_work(struct node *n, struct read *read);
 /* The last number of a session. */
 bool read_serve_session(struct node *n, struct read *read);
+/* A new snapshot. */
+bool read_serve_snapshot(struct node *n, struct read *read);
 
 /* Answer `read` with a stream, which takes over its reader and `ready`. */
 void read_stream(struct node *n, struct read *read, enum follow_kind kind,

@@ -15,6 +15,7 @@
 #include "member/node/key_table.h"
 #include "member/node/reply.h"
 #include "member/queue/work_survey.h"
+#include "member/snapshots/snapshots.h"
 
 /* A reply up to this size is sent as a whole; a longer one as a stream. */
 #define WHOLE_BYTES (256U << 10)
@@ -448,16 +449,21 @@ read_serve_work(struct node *n, struct read *read)
 static bool
 select_keys(struct node *n, struct read *read)
 {
+	struct log_reader *reader = &read->reader;
 	bool is_marked;
 
 	if (!is_awaited(n, read, "lists of keys"))
 		return false;
-	is_marked = log_reader_mark_table(&read->reader);
-	if (!charge_list(n, read, key_marks_bytes(&read->reader.marks)))
-		return false;
-	if (is_marked)
-		log_reader_take_table(&read->reader);
-	read->held.is_working = !is_marked;
+	if (!reader->is_sifting) {
+		is_marked = log_reader_mark_table(reader);
+		if (!charge_list(n, read, key_marks_bytes(&reader->marks)))
+			return false;
+		if (is_marked)
+			log_reader_take_table(reader);
+	}
+	if (reader->is_sifting)
+		log_reader_sift_table(reader);
+	read->held.is_working = reader->wants_table;
 	return true;
 }
 
@@ -541,5 +547,13 @@ read_serve_session(struct node *n, struct read *read)
 {
 	add_level(n, read);
 	last_seq_reply(n, read->held.request);
+	return true;
+}
+
+bool
+read_serve_snapshot(struct node *n, struct read *read)
+{
+	add_level(n, read);
+	snapshot_take_for(n, read->held.request);
 	return true;
 }

@@ -153,16 +153,9 @@ has_little(const void *user)
 }
 
 static void
-pass_headers(const struct relay *y)
-{
-	inbound_forget_ignored(y->request);
-	inbound_add_lines(y->request, &y->headers);
-}
-
-static void
 begin_stream(struct relay *y)
 {
-	pass_headers(y);
+	inbound_add_lines(y->request, &y->headers);
 	inbound_set_length(y->request, y->length);
 	y->stream = inbound_stream(y->request, (int)y->status, NULL, y,
 				   next_piece, on_closed);
@@ -285,7 +278,7 @@ answer(struct relay *y, const struct outbound_reply *reply)
 
 	if (reply->outcome == OUTBOUND_OK && is_acceptable(y)) {
 		bytes_append(&body, reply->body.data, reply->body.len);
-		pass_headers(y);
+		inbound_add_lines(y->request, &y->headers);
 		inbound_reply(y->request, reply->status, NULL, &body);
 	} else if (!request_only_reads(y->request) &&
 		   reply->outcome != OUTBOUND_UNREACHABLE &&

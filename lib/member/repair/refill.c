@@ -263,7 +263,7 @@ refill_from(struct node *n, const char *url, const char *path, rk_index base,
 	/* Ask the member for a new snapshot, as its last one may end before
 	 * this log begins. If it cannot take one, its last one may still be
 	 * enough. */
-	rc = ask(n, &d, "POST", url, "/v1/snapshots");
+	rc = ask(n, &d, "POST", url, "/v1/snapshots?level=stale");
 	if (rc == RK_UNREACHABLE)
 		return error_set(err, rc, "%s: %s", node_show_url(n, url).text,
 				 d.err.text);

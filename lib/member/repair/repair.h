@@ -91,8 +91,10 @@ void repair_free(struct repair *r);
 #define REPAIR_TICK_MS 50
 bool repair_tick(struct node *n);
 
-/* Answer any request while n->repair is set. */
-void repair_handle(void *node, struct inbound_request *r);
+/* Answer any request while n->repair is set. `mistake` says what is wrong with
+ * its parameters; NULL: nothing. */
+void repair_handle(struct node *n, struct inbound_request *r,
+		   const char *mistake);
 
 /* GET /v1/peer/log at a member that runs. */
 void repair_handle_log(struct node *n, struct inbound_request *r);

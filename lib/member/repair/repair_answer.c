@@ -107,9 +107,8 @@ refuse(struct inbound_request *r, enum problem_kind kind, const char *detail)
 }
 
 void
-repair_handle(void *node, struct inbound_request *r)
+repair_handle(struct node *n, struct inbound_request *r, const char *mistake)
 {
-	struct node *n = node;
 	struct log_salvage *salvage = n->repair->salvage;
 	const char *cluster = inbound_header(r, "Raft-Cluster");
 	const char *path = inbound_path(r);
@@ -121,6 +120,8 @@ repair_handle(void *node, struct inbound_request *r)
 	inbound_add_header(r, "Raft-Cluster", n->self.cluster);
 	if (cluster != NULL && strcmp(cluster, n->self.cluster) != 0) {
 		refuse(r, PROBLEM_WRONG_CLUSTER, "this is another cluster");
+	} else if (mistake != NULL) {
+		refuse(r, PROBLEM_BAD_REQUEST, mistake);
 	} else if (strcmp(path, "/livez") == 0) {
 		bytes_append_text(&body, "ok\n");
 		inbound_reply(r, 200, "text/plain", &body);

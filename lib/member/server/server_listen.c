@@ -459,7 +459,7 @@ open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
 	};
 
 	if (n->repair != NULL) {
-		settings.handle = repair_handle;
+		settings.handle = api_handle_in_repair;
 		settings.gone = NULL;
 	}
 	list_names(n, endpoints, count, &names);

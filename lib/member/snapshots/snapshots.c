@@ -634,18 +634,22 @@ void
 snapshot_handle(struct node *n, struct inbound_request *r)
 {
 	const char *id = request_parameter(r);
+
+	if (id != NULL)
+		fetch_one(n, &n->snapshots->downloads, r, id);
+	else
+		fetch_list(n, r, true);
+}
+
+void
+snapshot_take_for(struct node *n, struct inbound_request *r)
+{
 	struct snapshots *s = n->snapshots;
 
-	if (id != NULL) {
-		fetch_one(n, &s->downloads, r, id);
-	} else if (inbound_method(r) == INBOUND_POST) {
-		s->waiting = mem_grow(s->waiting, &s->waiting_cap,
-				      s->waiting_count + 1, sizeof(void *));
-		s->waiting[s->waiting_count++] = r;
-		snapshot_wanted(n);
-	} else {
-		fetch_list(n, r, true);
-	}
+	s->waiting = mem_grow(s->waiting, &s->waiting_cap, s->waiting_count + 1,
+			      sizeof(void *));
+	s->waiting[s->waiting_count++] = r;
+	snapshot_wanted(n);
 }
 
 /* While the history is unverified, a snapshot removes no older one. So a

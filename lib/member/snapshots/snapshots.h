@@ -11,7 +11,10 @@
 
 void snapshots_open(struct node *n);
 void snapshots_close(struct node *n);
+/* GET /v1/snapshots, and a download. */
 void snapshot_handle(struct node *n, struct inbound_request *r);
+/* Take a snapshot of what is applied, and then answer `r`. */
+void snapshot_take_for(struct node *n, struct inbound_request *r);
 /* A snapshot is due according to the settings; it may be deferred briefly. */
 void snapshot_due(struct node *n);
 void snapshot_wanted(struct node *n); /* Take a snapshot without delay. */

@@ -112,7 +112,7 @@ struct inbound_request {
 	bool drops_body; /* Read the body, but ignore it. */
 	const char *url;
 	const char *path;
-	char *arguments;
+	const char *arguments;
 	const char *fields;
 	/* A bit for the length of each field's name. Most headers that are
 	 * looked up are absent, and this tells so without a search. */
@@ -121,7 +121,6 @@ struct inbound_request {
 	struct body framing;
 	struct bytes body;
 	struct bytes headers; /* Of the reply, as lines. */
-	struct bytes ignored; /* The value of INBOUND_IGNORED, with a NUL. */
 	uint64_t stream_size; /* Length of the reply's stream; 0: not known. */
 	uint64_t short_ms;    /* When its body was first found incomplete. */
 	uint64_t report_ms;   /* No progress is reported before this. */

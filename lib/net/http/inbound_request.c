@@ -24,10 +24,6 @@
 /* If so many slow bodies begin and none ends, they are no progress. */
 #define SLOW_BODIES_MAX 8
 
-/* A longer list of ignored parameters is cut off: nginx allows 4 KiB for all
- * headers of a reply. */
-#define IGNORED_BYTES 1000
-
 #define PEER_PREFIX "/v1/peer/"
 
 static const char *const method_name[] = {
@@ -48,7 +44,8 @@ put_text(char *to, struct slice text)
 	return to + text.len + 1;
 }
 
-/* Write the arguments of `a=1&b`. Those without a name are left out. */
+/* Write the arguments of `a=1&b`. Empty ones are left out. All of `=1` counts
+ * as a name, because an empty name would end the list. */
 static char *
 put_arguments(char *to, const char *query)
 {
@@ -56,7 +53,7 @@ put_arguments(char *to, const char *query)
 
 	for (; *query != '\0'; query += len + (query[len] == '&')) {
 		len = strcspn(query, "&");
-		name_len = strcspn(query, "=&");
+		name_len = *query == '=' ? len : strcspn(query, "=&");
 		skip = name_len + (name_len < len);
 		if (name_len == 0)
 			continue;
@@ -140,7 +137,6 @@ void
 request_free(struct link *l)
 {
 	bytes_close(&l->request->body);
-	bytes_close(&l->request->ignored);
 	conn_pool_reclaim(&l->in->pool, &l->request->headers);
 	mem_free(l->request);
 	l->request = NULL;
@@ -250,92 +246,6 @@ request_refuse(struct link *l, enum problem_kind kind, const char *why)
 	inbound_reply(r, problem_status(kind), type, &body);
 }
 
-/* ---- the parameters of its route ---- */
-
-/* Whether `list`, as in struct inbound_route, allows one more parameter with
- * this name. `*seen` has a bit for each name of the list that has occurred. */
-static bool
-accept_parameter(const char *list, const char *name, uint64_t *seen)
-{
-	const size_t name_len = strlen(name);
-	uint64_t bit;
-	size_t len;
-
-	for (bit = 1; *list != '\0'; bit <<= 1) {
-		len = strcspn(list, "+ ");
-		if (len == name_len && strncasecmp(list, name, len) == 0) {
-			const bool is_first = (*seen & bit) == 0;
-
-			*seen |= bit;
-			return is_first || list[len] == '+';
-		}
-		list += len + strspn(list + len, "+ ");
-	}
-	return false;
-}
-
-/* Add a name to a list for a header. Anything but a plain word is
- * percent-encoded, so no name can end the header or pass for two. */
-static void
-add_ignored(struct bytes *list, const char *name)
-{
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyz"
-				    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
-
-	if (list->len > IGNORED_BYTES)
-		return;
-	if (list->len != 0)
-		bytes_append_text(list, ", ");
-	for (; *name != '\0' && list->len <= IGNORED_BYTES; name++) {
-		if (strchr(plain, *name) != NULL)
-			bytes_append_char(list, *name);
-		else
-			bytes_printf(list, "%%%02X", (uint8_t)*name);
-	}
-	if (list->len > IGNORED_BYTES)
-		bytes_append_text(list, "...");
-}
-
-/* Remove the arguments that the route does not take, and note their names. So
- * no handler can use a parameter that the reply calls ignored. */
-static void
-select_arguments(struct inbound_request *r)
-{
-	char *to = r->arguments;
-	const char *name;
-	uint64_t seen = 0;
-	size_t len;
-
-	for (name = to; *name != '\0'; name += len) {
-		len = strlen(name) + 1;
-		len += strlen(name + len) + 1;
-		if (accept_parameter(r->route.parameters, name, &seen))
-			to = (char *)memmove(to, name, len) + len;
-		else
-			add_ignored(&r->ignored, name);
-	}
-	*to = '\0';
-	if (r->ignored.len == 0)
-		return;
-	bytes_append_char(&r->ignored, '\0');
-	trace_line(r->link->in->settings.trace, TRACE_DEBUG,
-		   "http: %s %.200s: ignored parameters: %s",
-		   method_name[r->method], r->path,
-		   (const char *)r->ignored.data);
-}
-
-const char *
-inbound_ignored(const struct inbound_request *r)
-{
-	return r->ignored.len != 0 ? (const char *)r->ignored.data : NULL;
-}
-
-void
-inbound_forget_ignored(struct inbound_request *r)
-{
-	bytes_close(&r->ignored);
-}
-
 /* ---- the head ---- */
 
 static bool
@@ -432,8 +342,6 @@ accept_head(struct link *l, const struct head *h)
 	if (why != NULL)
 		return (struct head_fault){PROBLEM_BAD_REQUEST, why};
 	r->route = s->route(s->context, r->method, r->path);
-	if (r->route.parameters != NULL)
-		select_arguments(r);
 	max = r->route.body_limit;
 	r->drops_body = max == 0;
 	if (!body_limit(&r->framing, r->drops_body ? DROPPED_BYTES : max))
@@ -635,6 +543,22 @@ inbound_query_all(const struct inbound_request *r, const char *name,
 
 	while ((value = look_up(r->arguments, name, value)) != NULL)
 		bytes_printf(values, "%s\n", value);
+}
+
+const char *
+inbound_query_next(const struct inbound_request *r, const char *last,
+		   const char **value)
+{
+	const char *name = r->arguments;
+
+	if (last != NULL) {
+		name = last + strlen(last) + 1;
+		name += strlen(name) + 1;
+	}
+	if (*name == '\0')
+		return NULL;
+	*value = name + strlen(name) + 1;
+	return name;
 }
 
 enum inbound_method

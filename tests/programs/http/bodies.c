@@ -100,7 +100,7 @@ const struct http_body http_bodies[] = {
 	 0},
 	{"a wait without a unit is refused", 400, "GET /v1/log?wait=9e9", "",
 	 NULL, 0},
-	{"a query that is not quite encoded is no harm", 200,
+	{"a query that is not quite encoded is refused", 400,
 	 "GET /v1/log?from=1&%zz=%&&==&from", "", NULL, 0},
 	{"a method that a path does not take is refused", 405, "DELETE /v1/log",
 	 "", NULL, 0},

@@ -320,16 +320,17 @@ inbound_query(const struct inbound_request *r, const char *name)
 }
 
 const char *
-inbound_ignored(const struct inbound_request *r)
+inbound_query_next(const struct inbound_request *r, const char *last,
+		   const char **value)
 {
-	(void)r;
-	return NULL;
-}
+	size_t i = 0;
 
-void
-inbound_forget_ignored(struct inbound_request *r)
-{
-	(void)r;
+	while (last != NULL && r->query.names[i++] != last)
+		continue;
+	if (i == r->query.count)
+		return NULL;
+	*value = r->query.values[i];
+	return r->query.names[i];
 }
 
 void

@@ -127,16 +127,17 @@ inbound_query(const struct inbound_request *r, const char *name)
 }
 
 const char *
-inbound_ignored(const struct inbound_request *r)
+inbound_query_next(const struct inbound_request *r, const char *last,
+		   const char **value)
 {
-	(void)r;
-	return NULL;
-}
+	size_t i = 0;
 
-void
-inbound_forget_ignored(struct inbound_request *r)
-{
-	(void)r;
+	while (last != NULL && r->names[i++] != last)
+		continue;
+	if (i == r->count)
+		return NULL;
+	*value = r->values[i];
+	return r->names[i];
 }
 
 void

@@ -122,7 +122,7 @@ void
 operator_snapshot(void)
 {
 	fault_count(FAULT_SNAPSHOT);
-	operator_ask("POST", "/v1/snapshots", "");
+	operator_ask("POST", "/v1/snapshots?level=stale", "");
 }
 
 /* By index, size or time; and now and then somebody asks another member for the

@@ -182,7 +182,7 @@ argument_of() { # N
 	wait_for shows '#newest-entries' 'too large for this page'
 
 	browser Emulation.setScriptExecutionDisabled '{"value":true}'
-	browse "$(url_of 1)/?again"
+	browse "$(url_of 1)/?login=0"
 	wait_for shows h1 'healthy: the next failure can stop the cluster.'
 	wait_for shows '#members' leader
 	wait_for shows header 'raft-status --work'

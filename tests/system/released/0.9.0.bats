@@ -160,13 +160,8 @@ reads_kept() { # SOURCE
 	[ "$output" = A3 ]
 }
 
-@test "0.9.0: unknown parameters are named, and a stray delay is refused" {
+@test "0.9.0: a stray delay is refused" {
 	serve_alone alone
-	[ "$(header_of Raft-Ignored '/v1/log?frm=2&LIMIT=1&k%20y=a&limit=2')" = 'frm, k%20y, limit' ]
-	prints_nothing header_of Raft-Ignored '/v1/log?limit=1'
-	[ "$(http_status '/readyz?_=1')" = 200 ]
-	[ "$(http_status '/v1/log?limit=1&at=1')" = 200 ]
-	[ "$(http_status '/v1/log?_=1' -d x)" = 200 ]
 	[ "$(http_status '/v1/log?in=1h' -d x)" = 400 ]
 	[ "$(http_status '/v1/keys/a?at=2099-01-01T00:00:00Z' -X PUT -d x)" = 400 ]
 }

@@ -61,7 +61,6 @@ __wrap_outbound_start(struct outbound *out,
 		      const struct outbound_request *request);
 const char *__wrap_outbound_reply_header(const struct outbound_call *call,
 					 const char *name);
-void __wrap_inbound_forget_ignored(struct inbound_request *r);
 void __wrap_inbound_add_number(struct inbound_request *r, const char *name,
 			       uint64_t value);
 void __wrap_reply_send(struct node *n, struct inbound_request *r, int status,
@@ -206,12 +205,6 @@ __wrap_inbound_add_number(struct inbound_request *r, const char *name,
 	(void)r;
 	(void)name;
 	(void)value;
-}
-
-void
-__wrap_inbound_forget_ignored(struct inbound_request *r)
-{
-	(void)r;
 }
 
 const char *
