@@ -31,6 +31,20 @@ overflow() {
 	wait_for is_forgotten "$last"
 }
 
+# Append more than --keep=1MiB allows, and wait until GROUP is named as the cause.
+overflow_held_by() { # GROUP
+	seq -f %01000g 1500 | raft-append --print=none -k other
+	wait_for is_held_by "$1"
+}
+
+is_held_by() { # PATTERN
+	[[ $(field_of 1 keep_warning) == "--keep waits: the group "$1" is at entry "* ]]
+}
+
+post_forget() { # BODY [QUERY]
+	curl -sS -o reply -w '%{http_code}' -d "$1" "$(url_of 1)/v1/forget${2-}"
+}
+
 forget_all() {
 	raft-forget --yes -q --force --before="$(raft-append -k other last)"
 }
@@ -40,9 +54,56 @@ state_of() { # GROUP
 		jq -r --arg name "$1" '.queues[] | select(.name == $name).state'
 }
 
-@test "groups: the trace, the status and the worker report jobs that --keep forgets" {
-	local group
+@test "groups: a plain --keep stops at a waiting job, names the group, and goes on after it" {
+	local early job
 	cluster_start 1 --keep=1MiB
+	raft-each -k jobs -g mailer --drain -- true
+	early=$(raft-append early)
+	job=$(seq 100 | raft-append -k jobs | sed -n 1p)
+	overflow_held_by mailer
+	wait_for is_forgotten "$early"
+	run_census 1 raft-status --check
+	[[ $output == *"the group mailer is at entry $job"* ]]
+	raft-each -k jobs -g mailer --newline --drain -- cat | cmp - <(seq 100)
+	wait_for is_forgotten $((job + 100))
+	wait_for raft-status --check
+}
+
+@test "groups: a plain age stops at a waiting job, until the group is removed" {
+	local job
+	cluster_start 1 --keep=1s
+	raft-each -k jobs -g mailer --drain -- true
+	job=$(raft-append -k jobs a b | sed -n 1p)
+	raft-append --print=none later
+	wait_for is_held_by mailer
+	[ "$(raft-dump -q -k jobs --raw | xargs)" = 'a b' ]
+	raft-each -g mailer --remove
+	wait_for is_forgotten "$job"
+	wait_for raft-status --check
+}
+
+@test "groups: POST /v1/forget stops at a waiting job, unless it is forced" {
+	local job last
+	cluster_start 1
+	raft-each -k jobs -g g --drain -- true
+	job=$(raft-append -k jobs a b | sed -n 1p)
+	last=$(raft-append last)
+	[ "$(post_forget "{\"before_index\":$last}" '?dry_run=1')" = 200 ]
+	holds ".first == $job and .held == \"the group g is at entry $job\"" <reply
+	[ "$(post_forget "{\"before_index\":$last}")" = 409 ]
+	holds ".detail | test(\"group g .*before $job were forgotten\")" <reply
+	[ "$(post_forget '{"keep_bytes":1}')" = 409 ]
+	holds '(.detail | test("nothing was forgotten")) and (.hint | test("force"))' <reply
+	[ "$(raft-dump -q -k jobs --raw | xargs)" = 'a b' ]
+	[ "$(state_of g)" = ok ]
+	[ "$(post_forget "{\"before_index\":$last,\"force\":true}")" = 200 ]
+	holds ".first == $last and .held == null" <reply
+	[ "$(state_of g)" = lost ]
+}
+
+@test "groups: the status and the worker report jobs that are forgotten by force" {
+	local group
+	cluster_start 1
 	raft-append --print=none -k old first
 	raft-each -k old -g old --drain -- true
 	raft-each -k new -g new --drain -- true
@@ -52,9 +113,8 @@ state_of() { # GROUP
 		raft-append --print=none -k "$group" a b c
 	done
 	run -0 raft-status --work
-	overflow
+	forget_all
 	for group in old new released; do
-		wait_for grep "the group $group has not done" "$RAFT_CLUSTER_DIR/1.trace"
 		run -1 raft-status --work
 		grep -E "^queue +$group +0 left, jobs LOST " <<<"$output"
 		run -3 raft-each -k "$group" -g "$group" --drain -- cat
@@ -67,15 +127,14 @@ state_of() { # GROUP
 	run -0 raft-status --work
 }
 
-@test "groups: the trace names 100 groups whose jobs --keep forgets, and counts the rest" {
+@test "groups: each of 130 groups holds --keep, and reports a forced loss" {
 	cluster_start 1 --keep=1MiB
 	seq -f '@each-selection/g%g:-k jobs' 130 | curl -fsS -o /dev/null --data-binary @- \
 		"$(url_of 1)/v1/keys?reserved=1&split=lines&separator=:"
 	raft-append --print=none -k jobs first second
-	overflow
-	wait_for grep 'the same holds for 30 more groups' "$RAFT_CLUSTER_DIR/1.trace"
-	sed '/the same holds/q' "$RAFT_CLUSTER_DIR/1.trace" | grep 'has not done$' >named
-	[ "$(sort -u named | wc -l)" -eq 100 ]
+	overflow_held_by 'g+([0-9])'
+	run -0 raft-status --work
+	forget_all
 	run -1 raft-status --work
 	[ "$(grep -c 'jobs LOST' <<<"$output")" -eq 130 ]
 }
@@ -89,13 +148,14 @@ state_of() { # GROUP
 		sh -c 'cat >>out; until [ -e go ]; do sleep 0.1; done' 3>&- &
 	worker=$!
 	wait_for grep slow out
-	overflow
+	overflow_held_by busy
 	run -0 raft-status --work
 	raft-append --print=none -k busy next
 	touch go
 	wait "$worker"
 	worker=
 	[ "$(cat out)" = slownext ]
+	overflow
 	forget_all
 	run -0 raft-status --work
 	raft-each -k idle -g idle --drain -- false
@@ -186,13 +246,6 @@ state_of() { # GROUP
 	worker=
 	raft-each -g g --failed -J | holds ".index == $job"
 	[ "$(cat out)" = run ]
-}
-
-@test "groups: the trace warns beforehand that a --keep without a rule may forget jobs" {
-	cluster_start 1 --keep=1GiB
-	raft-each -k jobs -g mailer --drain -- true
-	wait_for grep 'has no rule, so it may forget unfinished jobs, as of the group mailer' \
-		"$RAFT_CLUSTER_DIR/1.trace"
 }
 
 @test "groups: --remove says that failed jobs stay, and how to delete them" {

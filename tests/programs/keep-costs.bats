@@ -218,7 +218,7 @@ answers_beside() { # KEY KEY DATA
 	diff <(sed 's/127.0.0.1:[0-9]*//' first) <(sed 's/127.0.0.1:[0-9]*//' second)
 }
 
-@test "kept costs: raft-forget warns of older entries whose copies lie after its cut" {
+@test "kept costs: raft-forget exits 7 if the copies of older entries lie after its cut" {
 	local old newer
 	cluster_start 1 "$KEEP"
 	old=$(raft-append -k orders old)
@@ -228,6 +228,6 @@ answers_beside() { # KEY KEY DATA
 	[[ $output != *'can still be read'* ]]
 	sed -i 's/20GiB/& --keep=orders=forever,20GiB/' "$RAFT_CLUSTER_DIR/options"
 	raft-cluster restart 1
-	run -0 raft-forget --yes --before="$newer"
+	run -7 raft-forget --yes --before="$newer"
 	[[ $output == *"older entries can still be read, from $old on"*--erase* ]]
 }

@@ -163,3 +163,46 @@ stall() {
 	[[ $stderr == *'printed as copies'*'raft-dump -J'* ]]
 	[ "$output" = "$(raft-dump --all -J snap)" ]
 }
+
+restart_with() { # OPTION...
+	printf '%s\n' "$@" >"$RAFT_CLUSTER_DIR/options"
+	raft-cluster restart 1
+	raft-status --wait=leader
+}
+
+# Keep `audit/main', whose first entry is $seen, and remove the next entry, of `audit/other'.
+leave_gap() {
+	cluster_start 1 '--keep=audit/main=forever --keep=audit/*=forever,1GiB'
+	seen=$(raft-append -k audit/main seen)
+	raft-append --print=none -k audit/other gone newest
+	raft-append --print=none -k audit/main unseen
+	repeat_after 7 raft-forget --yes -q --before="$(raft-append last)"
+	run -3 raft-dump -k 'audit/*' -i $((seen + 1)):
+}
+
+@test "kept reads: a loosened rule does not hide a gap, and covers what it has cut itself" {
+	local later
+	leave_gap
+	restart_with '--keep=audit/*=forever'
+	run -3 raft-dump -k 'audit/*' -i $((seen + 1)):
+	later=$(raft-append -k audit/main later)
+	raft-append --print=none -k audit/other a b
+	repeat_after 7 raft-forget --yes -q --before="$(raft-append last)"
+	run -3 raft-dump -k 'audit/*' -i $((seen + 1)):
+	[ "$(raft-dump -k 'audit/*' -i $((later + 1)): --raw | xargs)" = 'a b' ]
+	raft-dump --latest -k @keep --raw | holds '.settings | length == 2'
+}
+
+@test "kept reads: a change of the rules for other keys reports no gap" {
+	leave_gap
+	restart_with --keep=audit/main=forever '--keep=audit/*=forever' --keep=new=1d
+	[ "$(raft-dump -k audit/main -i $((seen + 1)): --raw)" = unseen ]
+	repeat_after 7 raft-forget --yes -q --before="$(raft-append last)"
+	[ "$(raft-dump -k audit/main -i $((seen + 1)): --raw)" = unseen ]
+}
+
+@test "kept reads: a malformed record of the rules proves nothing" {
+	leave_gap
+	curl -fsS -o /dev/null -X PUT -d nonsense "$RAFT_ENDPOINTS/v1/keys/@keep?reserved=1"
+	run -3 raft-dump -k audit/main -i $((seen + 1)):
+}

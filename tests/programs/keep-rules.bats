@@ -162,8 +162,8 @@ no_file_has() { # TEXT
 	job=$(raft-append -k mail waiting)
 	put mail newer
 	seq 1001 2000 | raft-append -k logs/web --print=none
-	run -0 raft-forget --yes --keep=1KiB
-	[[ $output == *"the group mailers has not done the entries from $job on"* ]]
+	run -7 raft-forget --yes --keep=1KiB
+	[[ $output == *"the group mailers is at entry $job,"* ]]
 	raft-dump -q -k logs/web --raw | cmp - <(seq 1001 2000)
 	[ "$(raft-each -k mail -g mailers --newline --drain -- cat | xargs)" = 'waiting newer' ]
 	run -0 --separate-stderr raft-forget --yes --keep=1KiB

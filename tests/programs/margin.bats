@@ -8,6 +8,14 @@ post_low() { # ID PATH
 	curl -sS -o /dev/null -w '%{http_code}' -H 'Raft-Priority: low' --data-binary x "$(url_of "$1")$2"
 }
 
+refuses_appends() { # GROUP
+	local said status=0
+	said=$(raft-append probe 2>&1) || status=$?
+	[ "$status" -ne 0 ] || return "$NOT_YET"
+	echo "exit status $status: $said"
+	[[ $status == 7 && $said == *"disk almost full"*"the group $1 is at entry"*'raft-each --remove'* ]]
+}
+
 @test "margin: low priority needs a majority of the reachable members with space" {
 	local id
 	cluster_start 3 "$STEADY"
@@ -46,15 +54,86 @@ post_low() { # ID PATH
 	lead_by 1
 	reports_problem 3 disk-filling disk_warning
 	raft-append --low-priority 'the log is small'
-	# A consumer that has stopped keeps the lines in place.
+	# A consumer that has stopped keeps the lines in place. Under a lock, all lines are accepted.
 	raft-each -g stopped -k 'logs/*' --drain -- true
-	seq -f %01000.0f 2000 | raft-append --print=none -k logs/web
+	seq -f %01000.0f 2000 | raft-lock fill -- raft-append --print=none -k logs/web
 	repeat_after "$NOT_YET" refuses_low_priority
 	run -7 raft-append --low-priority refused
 	[[ $output == *'member 3'*'exceeds the 1 MiB of the setting keep'* ]]
-	raft-append usual
+	repeat_after "$NOT_YET" refuses_appends stopped
 	raft-each -g stopped --remove
 	repeat_after 7 raft-append --low-priority 'the log has its size again'
+}
+
+key_request() { # METHOD KEY[?QUERY] [CURL-OPTION...]
+	curl -fsS -o /dev/null -X "$1" "${@:3}" "$(url_of 2)/v1/keys/$2"
+}
+
+has_freed_space() {
+	[ "$(free_mib 1)" -gt 256 ] && [ "$(free_mib 2)" -gt 256 ] && [ "$(free_mib 3)" -gt 256 ]
+}
+
+check_names() { # GROUP
+	[[ $(raft-status --check 2>&1) == *"--keep waits: the group $1 is at entry"* ]]
+}
+
+# Append 10 MB; $NOT_YET as long as that is accepted.
+flood() {
+	local status=0
+	raft-append --print=none -k other <lines 2>said || status=$?
+	[ "$status" -ne 0 ] || return "$NOT_YET"
+	[ "$status" -eq 7 ]
+}
+
+@test "margin: an abandoned group stops appends, but not locks, Patroni or its own workers" {
+	cluster_start 3 "$STEADY" --keep=1MiB
+	move_to_disks 600m 600m 600m
+	lead_by 1
+	raft-each -g mailer -k jobs --drain -- true
+	seq 100 | raft-append --print=none -k jobs
+	key_request PUT 'pg/leader?ttl=1h' -d one
+	seq -f %010000.0f 1000 >lines
+
+	# The warning comes long before the disks are short.
+	raft-append --print=none -k other <lines
+	wait_for check_names mailer
+	run_census 1 raft-status --check
+	has_freed_space
+	repeat_after "$NOT_YET" flood
+	grep 'disk almost full.*the group mailer' said
+	fails has_freed_space
+	refuses_appends mailer
+	run -7 raft-append -k key refused
+	run -7 raft-append --in=1h refused
+	[ "$(curl -sS -o /dev/null -w '%{http_code}' -d x "$(url_of 2)/v1/log")" = 507 ]
+
+	# A new leader refuses them, too.
+	lead_by 3
+	wait_for check_names mailer
+	refuses_appends mailer
+	raft-lock deploy -- raft-append -k deployed v2
+	raft-once --every=1d backup -- true
+	raft-append --delete -k deployed
+	# The requests of a failover in Patroni.
+	key_request POST 'pg/leader?renew=1' -H "If-Match: $(raft-dump --latest -k pg/leader --format=%i)"
+	key_request PUT pg/failover -d '{"candidate":"two"}'
+	key_request DELETE pg/leader
+	key_request PUT 'pg/leader?ttl=30s' -H 'If-None-Match: *' -d two
+	key_request PUT 'pg/members/two?ttl=30s' -d '{"role":"primary"}'
+	key_request PUT pg/status -d '{"optime":1}'
+	key_request PUT pg/history -d '[]'
+	refuses_appends mailer
+
+	# Every tenth job fails twice, and is set aside. The others append two results.
+	# shellcheck disable=SC2016 # The command's own shell expands them.
+	run raft-each -g mailer -k jobs --newline --drain --tries=2 -- sh -ec 'read -r n
+		[ $((n % 10)) -ne 0 ]; raft-append -q -k "results/$n" ok; raft-append -q "done $n"'
+	[ "$status" -eq 1 ]
+	[ "$(raft-dump --latest -k 'results/*' --raw | wc -l)" -eq 90 ]
+	[ "$(raft-each -g mailer --failed -J | wc -l)" -eq 10 ]
+	wait_for has_freed_space
+	repeat_after 7 raft-append 'there is room again'
+	fails check_names mailer
 }
 
 @test "margin: a witness passes the priority on, and its own disk does not count" {

@@ -13,8 +13,8 @@ load each
 	raft-each --drain -g a -- sh -c 'read -r x; echo "$x" >>"$OUT"'
 	# How far the group has come are entries, too.
 	before=$(seq 101 200 | raft-append | sed -n 50p)
-	run -0 raft-forget --yes --before="$before"
-	[[ $output == *"the group a has not done the entries from "*" on"* ]]
+	run -7 raft-forget --yes --before="$before"
+	[[ $output == *"forgot "* && $output == *"the group a is at entry "*--force* ]]
 	raft-dump --raw | head -n 1 | grep -x 101
 	run -7 raft-forget --yes --before="$before"
 	run -0 raft-forget --yes --force --before="$before"
@@ -31,7 +31,7 @@ load each
 	last=$(seq 3 | raft-append -k mail | tail -n 1)
 	[ "$(raft-status --groups -J | jq -c '[.group, .left]')" = '["new",3]' ]
 	run -7 raft-forget --yes --before="$last"
-	[[ $output == *"the group new has not done the entries"* ]]
+	[[ $output == *"the group new is at entry"* ]]
 	raft-each --remove -g new
 	prints_nothing raft-status --groups -J
 	raft-forget --yes --before="$last"

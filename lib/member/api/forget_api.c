@@ -41,14 +41,24 @@ static void
 answer_forget(struct node *n, const struct change *c)
 {
 	const struct spared_count *spared = &forget_spec_of(c)->spared;
+	const char *held = forget_spec_of(c)->hold.why;
 	struct bytes body = {0};
+	struct rk_error err;
 
 	forget_note_made(n, c);
+	if (held[0] != '\0' && !c->dry_run) {
+		forget_refuse_held(c, first_of(&c->after), &err);
+		change_reply_error(n, c, PROBLEM_CONFLICT, &err);
+		return;
+	}
 	begin_reply(n, c, first_of(&c->after) - first_of(&c->before),
 		    c->after.addresses.kept.offset -
 			    c->before.addresses.kept.offset,
 		    &body);
 	lost_keys_report(n, c, &body);
+	bytes_append_text(&body, ",\"held\":");
+	json_write_steal(&body,
+			 held[0] != '\0' ? json_text(held) : json_null());
 	if (c->dry_run && spared->next != 0)
 		bytes_printf(&body,
 			     ",\"spared\":%" PRIu64 ",\"counted\":%" PRIu64,

@@ -17,6 +17,7 @@
 #include "member/node/key_table.h"
 #include "member/node/reply.h"
 #include "member/retention/keep_fate.h"
+#include "member/retention/past_rules.h"
 
 /* Bytes to read from the history at a time. */
 #define PIECE_BYTES (64U << 10)
@@ -177,6 +178,11 @@ static bool
 is_proven(const struct log_reader *reader, uint64_t spare_ms)
 {
 	const struct kept_read *k = &reader->kept;
+	const struct past_proof proof = {
+		.keys = reader->has_pattern ? &reader->pattern : NULL,
+		.from = reader->next,
+		.since_ms = k->proof_ms,
+		.now_ms = clocks_now_ms(reader->node) + spare_ms};
 	uint64_t age_ms;
 
 	if (accepts_gaps(reader) ||
@@ -184,8 +190,16 @@ is_proven(const struct log_reader *reader, uint64_t spare_ms)
 		return true;
 	age_ms = least_age_ms(reader);
 	return k->proof_ms != 0 && age_ms != 0 &&
-	       (age_ms == KEEP_NEVER ||
-		k->proof_ms + age_ms >= clocks_now_ms(reader->node) + spare_ms);
+	       (age_ms == KEEP_NEVER || k->proof_ms + age_ms >= proof.now_ms) &&
+	       past_rules_have_kept(reader->node, &proof);
+}
+
+/* Whether a proof must wait for the table of keys, which has the past rules. */
+static bool
+awaits_table(const struct log_reader *reader)
+{
+	return key_table_with_gap(reader->node) == NULL &&
+	       least_age_ms(reader) != 0 && !is_proven(reader, 0);
 }
 
 bool
@@ -545,6 +559,9 @@ search_kept(struct log_reader *reader, size_t *bytes, struct rk_error *err)
 		.wants = wants_copy};
 	struct kept_read *k = &reader->kept;
 
+	if (awaits_table(reader))
+		return error_set(err, RK_NO_LEADER,
+				 "the member is still reading its keys");
 	if (accepts_gaps(reader) && k->is_at_start)
 		k->gaps_before = first;
 	if (k->copies.first != first)
@@ -576,7 +593,7 @@ log_reader_seek_proof(struct log_reader *reader)
 	size_t bytes = 0;
 
 	while (lacks_proof(reader)) {
-		if (bytes >= SHORT_STEP_BYTES)
+		if (bytes >= SHORT_STEP_BYTES || awaits_table(reader))
 			return false;
 		if (search_kept(reader, &bytes, &ignored))
 			reader->kept.has_failed = true;

@@ -12,7 +12,8 @@
  * setting `keep` has kept, from their copies. Nothing records which entries
  * were removed. So either the client accepts gaps, or there must be proof that
  * there is none: the setting keeps all wanted entries up to some age, and one
- * that is not after `next` has a copy, and is younger than that age. */
+ * that is not after `next` has a copy, and is younger than that age. The
+ * same must hold for the earlier settings (retention/past_rules.h). */
 struct kept_read {
 	bool is_wanted;
 	bool is_only_unprotected; /* Those that raft-forget need not spare. */

@@ -50,7 +50,7 @@ is_short(const struct node *n, char names[SPACE_NAMES_BYTES])
 	}
 	if (reached.count == 0)
 		return false;
-	if (!n->margins.is_log_oversize &&
+	if (!n->margins.is_log_oversize && n->margins.hold == NULL &&
 	    reachable - reached.count > reachable / 2)
 		return false;
 	space_name_members(&reached, names);
@@ -130,6 +130,19 @@ margin_refuse(struct node *n, struct inbound_request *r)
 		n, r, PROBLEM_DISK_FULL, hint,
 		"%s: disk almost full: requests of low priority must wait",
 		names);
+	return true;
+}
+
+bool
+margin_stops_appends(const struct node *n, char why[MARGIN_WHY_BYTES])
+{
+	char names[SPACE_NAMES_BYTES];
+
+	if (n->margins.hold == NULL || !is_short(n, names))
+		return false;
+	snprintf(why, MARGIN_WHY_BYTES,
+		 "%s: disk almost full, and --keep waits: %s", names,
+		 n->margins.hold);
 	return true;
 }
 

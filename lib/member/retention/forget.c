@@ -19,8 +19,10 @@
 #include "member/retention/keep_older.h"
 #include "member/retention/keep_warning.h"
 #include "member/retention/lost_keys.h"
+#include "member/retention/past_rules.h"
 #include "member/snapshots/erase.h"
 #include "member/snapshots/reclaim.h"
+#include "net/wire/problem.h"
 
 /* How many entries without data to keep at most before the first one. */
 #define BACK_MOST 64
@@ -308,6 +310,21 @@ name_safe_repeat(rk_index first, struct rk_error *err)
 }
 
 enum rk_code
+forget_refuse_held(const struct change *c, rk_index first, struct rk_error *err)
+{
+	const char *why = forget_spec_of(c)->hold.why;
+
+	if (first == 0)
+		error_set(err, RK_REJECTED, "%s; nothing was forgotten", why);
+	else
+		error_set(err, RK_REJECTED,
+			  "%s; only the entries "
+			  "before %" PRIu64 " were forgotten",
+			  why, first);
+	return error_hint(err, FORGET_HELD_HINT);
+}
+
+enum rk_code
 forget_plan(struct node *n, struct change *c, struct rk_error *err)
 {
 	struct history *h = machine_history(n->machine);
@@ -336,6 +353,11 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	if (!rc && forget_spec_of(c)->by != FORGET_BEFORE_INDEX &&
 	    is_repeated(n, c) && attempts->first < first)
 		first = attempts->first;
+	if (!rc && first > before) {
+		rc = keep_groups(n, c, &first, err);
+		if (rc && c->request != NULL)
+			note_unfinished(n, c, first);
+	}
 	if (!rc && c->dry_run && forget_spec_of(c)->by != FORGET_BEFORE_INDEX) {
 		attempts->tried = forget_spec_of(c)->asked;
 		attempts->tried_first = first;
@@ -356,11 +378,13 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 		rc = forget_check_versions(n, c, err);
 		if (!rc && !c->dry_run)
 			rc = copy_survivors(n, c, before, &first, err);
+		if (!rc && first > before && !c->dry_run)
+			rc = past_rules_record(n, c, err);
 		/* Last, as copying takes many passes, and this reads all
 		 * groups. */
-		if (!rc && first > before && !c->dry_run && !by_rules) {
-			rc = keep_groups_prepare(n, c, first, err);
-			if (rc)
+		if (!rc && first > before && !c->dry_run) {
+			rc = keep_groups_prepare(n, c, &first, err);
+			if (rc && !by_rules)
 				note_unfinished(n, c, first);
 		}
 		if (rc && c->request != NULL &&
@@ -372,9 +396,13 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	}
 	if (!rc && c->dry_run && forget_spec_of(c)->spared.next != 0)
 		rc = keep_older_count(n, c, first, err);
-	if (!rc)
-		c->needs_time = false;
-	return rc;
+	if (rc)
+		return rc;
+	c->needs_time = false;
+	if (c->request != NULL && first <= before &&
+	    forget_spec_of(c)->hold.why[0] != '\0')
+		return forget_refuse_held(c, 0, err);
+	return RK_OK;
 }
 
 void
@@ -396,13 +424,13 @@ void
 forget_open(struct node *n)
 {
 	n->forgetting = mem_alloc(1, sizeof *n->forgetting);
-	n->forgetting->risk_list = group_list_new(0);
 }
 
 void
 forget_close(struct node *n)
 {
 	keep_groups_close(n);
+	past_rules_close(n);
 	mem_free(n->forgetting);
 }
 
@@ -424,11 +452,10 @@ note_done(struct node *n, const struct change *c)
 			 "entry %" PRIu64 " has a wrong time, and only a "
 			 "later entry can show its age",
 			 w->search.doubtful);
-	if (f->held[0] != '\0' || f->older.held[0] != '\0')
+	keep_warning_note_step(n, w);
+	if (f->held[0] != '\0' || f->older.held[0] != '\0' ||
+	    f->hold.why[0] != '\0')
 		retry_soon(n);
-	if (c->after.addresses.kept.index > 1 &&
-	    c->after.addresses.kept.index != c->before.addresses.kept.index)
-		keep_groups_warn(n);
 }
 
 static void
@@ -517,7 +544,7 @@ forget_tick(struct node *n)
 	uint64_t age_ms, size_bytes;
 
 	keep_warning_tick(n);
-	keep_groups_tick(n);
+	past_rules_tick(n);
 	if ((!is_due && n->now_ms < f->size_ms) || !changes_are_idle(n))
 		return;
 	age_ms = keep_limits_shortest_ms(n);

@@ -25,6 +25,11 @@ uint64_t forget_deadline_ms(const struct node *n);
 RK_CHECKED enum rk_code forget_plan(struct node *n, struct change *c,
 				    struct rk_error *err);
 
+/* RK_REJECTED: a group has stopped the request `c`, which has forgotten only
+ * the entries before `first`; 0: none. */
+enum rk_code forget_refuse_held(const struct change *c, rk_index first,
+				struct rk_error *err);
+
 /* The change `c` that an operator has asked for is made. */
 void forget_note_made(struct node *n, const struct change *c);
 

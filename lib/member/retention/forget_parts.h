@@ -4,7 +4,6 @@
 #define MEMBER_RETENTION_FORGET_PARTS_H
 
 #include "member/node/keep_limits.h"
-#include "member/queue/group_list.h"
 #include "member/retention/forget_spec.h"
 #include "member/retention/keep_fate.h"
 
@@ -64,8 +63,14 @@ struct older {
 	bool is_copying; /* The last copies may still be in flight. */
 	/* Why expired entries stay; or "". */
 	char held[FORGET_WHY_BYTES];
-	bool is_held_by_group;    /* If `held` is not empty. */
 	struct timeline timeline; /* Of the entries before `next`. */
+};
+
+/* The record of past_rules.c, as it was last read. */
+struct past_rules {
+	rk_index index; /* Of its entry; 0: there is none. */
+	struct json_t *record;
+	bool is_own; /* It is known to end with this member's setting. */
 };
 
 /* The setting `keep`: forget.c. */
@@ -92,9 +97,13 @@ struct forgetting {
 	struct attempts attempts;
 	struct keeping keeping;
 	struct older older;
-	struct groups_pass *groups;  /* Of keep_groups.c; or NULL. */
-	struct group_list risk_list; /* Of keep_groups_tick(). */
-	uint64_t risk_ms;            /* The time of its next step. */
+	struct past_rules past;
+	/* The first and the last pass of keep_groups.c; or NULL. */
+	struct groups_pass *groups[2];
+	/* The group that has last stopped the setting, and whether that was a
+	 * step of the size. */
+	struct group_hold hold;
+	bool is_size_held;
 	rk_index purged; /* The segments up to this entry were removed. */
 	uint64_t reserve_bytes; /* Bytes of copies since the disks are full. */
 };

@@ -30,6 +30,12 @@ struct spared_count {
 	uint64_t until_ms; /* It ends then; 0: it has not begun. */
 };
 
+/* The group of raft-each(1) that stops a cut: keep_groups.h. */
+struct group_hold {
+	char why[LIMIT_KEY_BYTES + 64]; /* It names the group; "": none does. */
+	rk_index at;                    /* The first entry that it needs. */
+};
+
 /* Which of the oldest entries to forget. */
 struct forget_spec {
 	enum forget_by {
@@ -41,13 +47,18 @@ struct forget_spec {
 	uint64_t limit;
 	struct forget_limit asked; /* Before it was turned into an index. */
 	struct age_search search;  /* All 0: it has not begun. */
+	/* The cut that it would make without groups; 0: none so far. */
+	rk_index wanted;
+	bool has_read_groups;
+	struct group_hold hold;
 	/* What keep_older.c has done for this change. */
 	uint64_t read_bytes;
 	uint64_t copies;
 	rk_index held;   /* This entry must stay in place; 0: none. */
 	bool is_awaited; /* Another change has had to wait for it. */
 	struct spared_count spared;
-	/* It may give up damaged entries, and what that loses: lost_keys.h. */
+	/* It may give up jobs and damaged entries; and what the damage loses:
+	 * lost_keys.h. */
 	bool is_forced;
 	struct bytes lost;
 };

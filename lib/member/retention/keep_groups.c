@@ -12,12 +12,6 @@
 #include "member/queue/group_list.h"
 #include "member/retention/forget_parts.h"
 
-/* The most groups of which the trace warns by name at one time. */
-#define WARNINGS 100
-
-/* The pause between two searches for a group that the setting endangers. */
-#define RISK_MS 10000
-
 /* A later round is not interrupted before it has read this many groups. */
 #define CHANGED_GROUPS 1024
 
@@ -26,12 +20,16 @@
  * written meanwhile, until one round is not interrupted. */
 struct groups_pass {
 	struct node *node;
-	bool is_for_rules;
+	struct pass_purpose {
+		rk_index begin; /* The first entry that is kept now. */
+		rk_index end;   /* The entries before it are to be forgotten. */
+		bool is_forced;
+	} purpose;
+	bool is_last;      /* The cut follows. */
 	bool is_requested; /* By a client, so full disks may use their reserve.
 			    */
-	rk_index begin;    /* The first entry that is kept now. */
-	rk_index end;      /* The entries before it are to be forgotten. */
-	rk_index horizon;  /* No group is moved beyond it. */
+	bool is_dry_run;
+	rk_index horizon; /* No group is moved beyond it. */
 	struct portion portion;
 	struct group_list list;
 	rk_index applied; /* When this round began. */
@@ -41,37 +39,51 @@ struct groups_pass {
 	uint64_t step_ms; /* When its last step began. */
 	struct group group;
 	struct position position; /* Of `group`. */
+	/* The search for the first job of `group` goes on here in the next
+	 * step; 0: that step begins with another group. */
+	rk_index searched;
 	/* What was found so far. */
-	rk_index needed; /* The first entry that a group needs, or `end`. */
-	rk_index held; /* Like `needed`, without groups that are being moved. */
-	char why[KEEP_GROUPS_WHY_BYTES];
+	struct group_hold hold;
 	bool must_wait;
-	size_t behind; /* The number of groups that are before `end`. */
-	/* Of the first groups that are `behind`; each ends with a 0. */
-	struct bytes names;
 };
+
+static bool
+can_resume(const struct groups_pass *p, const struct pass_purpose *purpose)
+{
+	return p != NULL && p->is_under_way &&
+	       p->node->now_ms < p->step_ms + FORGET_REPEAT_MS &&
+	       p->purpose.begin == purpose->begin &&
+	       p->purpose.end == purpose->end &&
+	       p->purpose.is_forced == purpose->is_forced;
+}
 
 /* Continue the pass, or begin one. A request may end before its pass does, and
  * is then repeated. */
 static struct groups_pass *
-resume(struct node *n, bool is_for_rules, rk_index end)
+resume(struct node *n, const struct change *c, rk_index end, bool is_last)
 {
-	struct groups_pass *p = n->forgetting->groups;
+	const struct pass_purpose purpose = {
+		history_first(machine_history(n->machine)), end,
+		forget_spec_of(c)->is_forced};
+	struct groups_pass *p = n->forgetting->groups[is_last];
 
-	if (p == NULL || !p->is_under_way || p->is_for_rules != is_for_rules ||
-	    p->end != end || n->now_ms >= p->step_ms + FORGET_REPEAT_MS) {
-		keep_groups_close(n);
-		p = n->forgetting->groups = mem_alloc(1, sizeof *p);
+	if (!can_resume(p, &purpose)) {
+		mem_free(p);
+		p = n->forgetting->groups[is_last] = mem_alloc(1, sizeof *p);
 		p->node = n;
-		p->is_for_rules = is_for_rules;
-		p->end = p->needed = p->held = end;
+		p->purpose = purpose;
+		p->is_last = is_last;
 		p->list = group_list_new(0);
 		p->applied = machine_applied(n->machine);
 		p->is_first_round = true;
 	}
-	p->begin = history_first(machine_history(n->machine));
-	/* To the end of the log, so that the next steps need no write. */
-	p->horizon = is_for_rules ? end : machine_applied(n->machine) + 1;
+	p->is_requested = c->request != NULL;
+	p->is_dry_run = c->dry_run;
+	/* Without rules, steps are frequent. A move to the end of the log saves
+	 * the next ones a write. */
+	p->horizon = keep_limits_have_rules(n) || c->dry_run
+			     ? end
+			     : machine_applied(n->machine) + 1;
 	p->portion = budget_portion(&n->budget);
 	p->step_ms = n->now_ms;
 	p->step_groups = 0;
@@ -82,10 +94,8 @@ resume(struct node *n, bool is_for_rules, rk_index end)
 void
 keep_groups_close(struct node *n)
 {
-	if (n->forgetting->groups != NULL)
-		bytes_close(&n->forgetting->groups->names);
-	mem_free(n->forgetting->groups);
-	n->forgetting->groups = NULL;
+	mem_free(n->forgetting->groups[false]);
+	mem_free(n->forgetting->groups[true]);
 }
 
 /* Begin another round; false: none is needed. */
@@ -111,6 +121,8 @@ next_group(struct groups_pass *p)
 	const struct keys *keys = key_table(p->node);
 
 	while (keys != NULL && !p->is_under_way) {
+		if (p->searched != 0)
+			return true;
 		if (group_list_next(&p->list, keys, &p->group)) {
 			p->step_groups++;
 			/* Otherwise the next round gets it. */
@@ -140,53 +152,84 @@ postpone(const struct groups_pass *p, struct change *c, struct rk_error *err)
 }
 
 /* Search for the group's first job that is not claimed. It has none among the
- * kept entries before `*job`; `*is_found`: that entry is one. */
+ * kept entries before `*job`; `*is_found`: that entry is one. If the pass
+ * `is_under_way` afterwards, the search is unfinished. */
 static enum rk_code
-find_job(const struct groups_pass *p, rk_index *job, bool *is_found,
+find_job(struct groups_pass *p, rk_index *job, bool *is_found,
 	 struct rk_error *err)
 {
 	struct history *h = machine_history(p->node->machine);
-	rk_index from = p->position.next;
+	const rk_index from = p->searched != 0 ? p->searched : p->position.next;
 	struct backlog b = {.oldest = from};
 	struct selection selection;
-	bool is_known, is_done = false;
+	bool is_known, is_done = false, is_late = false;
 
+	p->searched = 0;
 	if (group_list_selection(p->node, &p->group, &selection, &is_known,
 				 err))
 		return err->code;
-	while (is_known && !is_done) {
+	while (is_known && !is_done && !is_late) {
 		if (backlog_step(&b, h, &selection, from,
 				 b.count > 0 ? b.to : p->horizon, &is_done,
 				 err))
 			return err->code;
-		is_done |= b.count == 0 && b.oldest > from &&
-			   portion_is_over(p->portion);
+		is_late = !is_done && b.count == 0 && b.oldest > from &&
+			  portion_is_over(p->portion);
+	}
+	if (is_late && b.oldest < p->purpose.end) {
+		p->searched = b.oldest;
+		p->is_under_way = true;
 	}
 	*job = b.oldest;
 	*is_found = b.has_oldest;
 	return RK_OK;
 }
 
-/* Move the group past the entries that are not its jobs. With `is_losing`,
- * record its first job if that is to be forgotten. `*is_moving`: a new position
- * is on its way, from here or from a worker. */
+/* Write the group's changed position, unless a worker has written a newer one,
+ * which the next round reads. False: there is no room for it. Copies have the
+ * first claim to the reserve of full disks, so only the last pass uses it. */
+static bool
+write_position(struct groups_pass *p)
+{
+	struct node *n = p->node;
+	char why[256];
+	const bool is_short = space_refuses(n, why);
+	struct group now;
+
+	if (!p->is_last && (p->is_dry_run || is_short))
+		return true;
+	if (!group_list_find(key_table(n), slice_of(p->group.name), &now) ||
+	    now.position.index != p->group.position.index ||
+	    now.selection.index != p->group.selection.index)
+		return true;
+	if (is_short &&
+	    (!p->is_requested ||
+	     !forgetting_use_reserve(n, strlen(p->group.name) + 256)))
+		return false;
+	group_list_write(n, &p->group, &p->position, is_short);
+	p->must_wait |= p->is_last;
+	return true;
+}
+
+/* Move the group past the entries that are not its jobs. If the cut is forced,
+ * record its first job if that is to be forgotten. `*next` gets the new
+ * position, if there is one. */
 static enum rk_code
-move(struct groups_pass *p, bool is_losing, bool *is_moving,
-     struct rk_error *err)
+move(struct groups_pass *p, rk_index *next, struct rk_error *err)
 {
 	struct position *position = &p->position;
-	bool has_gap = position->next < p->begin, is_found = false;
-	char why[256];
-	const bool is_short = space_refuses(p->node, why);
+	const rk_index end = p->purpose.end;
+	bool has_gap = position->next < p->purpose.begin, is_found = false;
 	rk_index job = 0;
 
-	*is_moving = false;
-	if (position->next == 0 || position->next >= p->end ||
-	    (has_gap && position->count > 0) || (is_short && !p->is_requested))
+	if (position->next == 0 || position->next >= end ||
+	    (has_gap && position->count > 0))
 		return RK_OK;
 	if (find_job(p, &job, &is_found, err))
 		return err->code;
-	if (is_losing && is_found && job < p->end) {
+	if (p->is_under_way)
+		return RK_OK;
+	if (p->purpose.is_forced && is_found && job < end) {
 		/* Workers with a backlog would claim it at once. */
 		if (position->count > 0)
 			return RK_OK;
@@ -199,126 +242,90 @@ move(struct groups_pass *p, bool is_losing, bool *is_moving,
 	} else {
 		return RK_OK;
 	}
-	if (is_short &&
-	    !forgetting_use_reserve(p->node, strlen(p->group.name) + 256))
-		return RK_OK;
-	group_list_write(p->node, &p->group, position, is_short);
-	*is_moving = true;
+	if (write_position(p))
+		*next = position->next;
 	return RK_OK;
 }
 
-/* For rules: note what the group needs, and move it if it has no job there. */
+/* Note what the group needs, and move it if it has no job there. A group whose
+ * entries cannot be searched needs them all. */
 static enum rk_code
 note_needs(struct groups_pass *p, struct rk_error *err)
 {
-	struct node *n = p->node;
-	bool is_moving = false;
+	struct rk_error ignored;
 	rk_index needed;
 
-	if (group_list_position(n, &p->group, &p->position, err))
-		return err->code;
+	if (p->searched == 0 &&
+	    group_list_position(p->node, &p->group, &p->position, err))
+		return p->purpose.is_forced ? RK_OK : err->code;
 	needed = position_needed(&p->position);
-	if (needed >= p->end)
+	if (p->purpose.is_forced ||
+	    (needed == p->position.next && needed >= p->purpose.begin))
+		(void)!move(p, &needed, &ignored);
+	if (p->purpose.is_forced || p->is_under_way || needed >= p->purpose.end)
 		return RK_OK;
-	if (needed == p->position.next && needed >= p->begin &&
-	    move(p, false, &is_moving, err))
-		return err->code;
-	if (needed < p->needed)
-		p->needed = needed;
-	if (is_moving) {
-		n->forgetting->next_ms = n->now_ms + FORGET_OWN_MS;
-	} else if (needed < p->held) {
-		p->held = needed;
-		snprintf(p->why, sizeof p->why,
+	if (p->hold.why[0] == '\0' || needed < p->hold.at) {
+		p->hold.at = needed;
+		snprintf(p->hold.why, sizeof p->hold.why,
 			 "the group %s is at entry %" PRIu64, p->group.name,
 			 needed);
 	}
 	return RK_OK;
 }
 
-enum rk_code
-keep_groups(struct node *n, struct change *c, rk_index *first,
-	    char why[KEEP_GROUPS_WHY_BYTES], struct rk_error *err)
+static enum rk_code
+read_groups(struct groups_pass *p, struct change *c, struct rk_error *err)
 {
-	struct groups_pass *p = resume(n, true, *first);
-
 	while (next_group(p)) {
 		if (note_needs(p, err))
 			return err->code;
 	}
-	if (p->is_under_way)
+	if (p->is_under_way || p->must_wait)
 		return postpone(p, c, err);
-	*first = p->needed;
-	memcpy(why, p->why, sizeof p->why);
+	if (p->hold.why[0] != '\0')
+		forget_spec_of(c)->hold = p->hold;
+	return RK_OK;
+}
+
+static void
+stop_at_hold(const struct forget_spec *w, rk_index *first)
+{
+	if (w->hold.why[0] != '\0' && w->hold.at < *first)
+		*first = w->hold.at;
+}
+
+enum rk_code
+keep_groups(struct node *n, struct change *c, rk_index *first,
+	    struct rk_error *err)
+{
+	struct forget_spec *w = forget_spec_of(c);
+
+	/* A limit such as a size could advance faster than the groups. */
+	if (w->wanted == 0)
+		w->wanted = *first;
+	if (*first > w->wanted)
+		*first = w->wanted;
+	if (w->is_forced)
+		return RK_OK;
+	/* Without a table, keep_keys() holds up the cut itself. */
+	if (c->dry_run && n->addresses.version >= VERSION_KEYS &&
+	    key_table_with_gap(n) == NULL)
+		return error_set(err, RK_REJECTED,
+				 "the leader is still reading its keys");
+	if (!w->has_read_groups &&
+	    read_groups(resume(n, c, w->wanted, false), c, err))
+		return err->code;
+	w->has_read_groups = key_table(n) != NULL;
+	stop_at_hold(w, first);
 	return RK_OK;
 }
 
 enum rk_code
-keep_groups_prepare(struct node *n, struct change *c, rk_index first,
+keep_groups_prepare(struct node *n, struct change *c, rk_index *first,
 		    struct rk_error *err)
 {
-	struct groups_pass *p = resume(n, false, first);
-	struct rk_error ignored;
-	bool is_moving;
-
-	p->is_requested = c->request != NULL;
-	while (next_group(p)) {
-		if (group_list_position(n, &p->group, &p->position, &ignored))
-			continue;
-		if (position_needed(&p->position) < first &&
-		    p->behind++ < WARNINGS)
-			bytes_append(&p->names, p->group.name,
-				     strlen(p->group.name) + 1);
-		if (!move(p, true, &is_moving, &ignored))
-			p->must_wait |= is_moving;
-	}
-	if (!p->is_under_way && !p->must_wait)
-		return RK_OK;
-	/* A limit such as a size could advance faster than the groups. */
-	forget_spec_of(c)->by = FORGET_BEFORE_INDEX;
-	forget_spec_of(c)->limit = first;
-	return postpone(p, c, err);
-}
-
-void
-keep_groups_tick(struct node *n)
-{
-	struct forgetting *f = n->forgetting;
-	struct group group;
-
-	if (n->now_ms < f->risk_ms || !node_is_leader(n) ||
-	    (n->settings.keep_bytes == 0 && n->settings.keep_ms == 0) ||
-	    keep_limits_have_rules(n) || key_table(n) == NULL)
-		return;
-	if (group_list_next(&f->risk_list, key_table(n), &group)) {
-		trace_line(n->trace, TRACE_WARNING,
-			   "--keep has no rule, so it may forget unfinished "
-			   "jobs, as of the group %s; see Retention and queues "
-			   "in raft-node(1)",
-			   group.name);
-		f->risk_ms = UINT64_MAX;
-	} else if (group_list_is_done(&f->risk_list)) {
-		f->risk_list = group_list_new(0);
-		f->risk_ms = n->now_ms + RISK_MS;
-	}
-}
-
-void
-keep_groups_warn(struct node *n)
-{
-	const struct groups_pass *p = n->forgetting->groups;
-	const char *name;
-	size_t at;
-
-	for (at = 0; p != NULL && at < p->names.len; at += strlen(name) + 1) {
-		name = (const char *)p->names.data + at;
-		trace_line(n->trace, TRACE_WARNING,
-			   "--keep has forgotten entries that the group %s has "
-			   "not done",
-			   name);
-	}
-	if (p != NULL && p->behind > WARNINGS)
-		trace_line(n->trace, TRACE_WARNING,
-			   "the same holds for %zu more groups",
-			   p->behind - WARNINGS);
+	if (read_groups(resume(n, c, *first, true), c, err))
+		return err->code;
+	stop_at_hold(forget_spec_of(c), first);
+	return RK_OK;
 }

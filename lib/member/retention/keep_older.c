@@ -12,7 +12,6 @@
 #include "member/node/key_table.h"
 #include "member/queue/group_list.h"
 #include "member/retention/forget_parts.h"
-#include "member/retention/keep_groups.h"
 #include "member/retention/keep_keys.h"
 #include "member/retention/lost_keys.h"
 #include "records/group_key.h"
@@ -253,13 +252,12 @@ begin_round(struct node *n, struct change *c, rk_index old,
 
 /* Report why less is forgotten than the rules ask for. */
 static void
-note_held(struct node *n, const char *why, bool is_by_group)
+note_held(struct node *n, const char *why)
 {
 	struct older *o = &n->forgetting->older;
 	bool is_new = o->held[0] == '\0';
 
 	snprintf(o->held, sizeof o->held, "%s", why);
-	o->is_held_by_group = is_by_group;
 	if (is_new)
 		trace_line(n->trace, TRACE_WARNING, "--keep waits: %s", why);
 }
@@ -270,7 +268,6 @@ keep_older_choose(struct node *n, struct change *c, rk_index *first,
 {
 	rk_index begin = history_first(machine_history(n->machine));
 	struct older *o = &n->forgetting->older;
-	char why[KEEP_GROUPS_WHY_BYTES] = "";
 
 	if (key_table(n) == NULL)
 		return error_set(err, RK_REJECTED,
@@ -279,10 +276,6 @@ keep_older_choose(struct node *n, struct change *c, rk_index *first,
 	if (o->until <= begin && begin_round(n, c, *first, err))
 		return err->code;
 	*first = o->until;
-	if (*first > begin && keep_groups(n, c, first, why, err))
-		return err->code;
-	if (why[0] != '\0')
-		note_held(n, why, true);
 	return RK_OK;
 }
 
@@ -461,7 +454,7 @@ stop_short(struct node *n, struct change *c, struct rk_error *err)
 				  ", or give its key a rule with a size",
 				  forget_spec_of(c)->held);
 	}
-	note_held(n, err->text, false);
+	note_held(n, err->text);
 	o->until = forget_spec_of(c)->held;
 	return RK_OK;
 }

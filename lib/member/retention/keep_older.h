@@ -25,9 +25,8 @@
 #include "member/leader/changes.h"
 
 /* For the leader's own change `c`: the entries before `*first` are older than
- * the shortest age. Replace it with the first entry that is to stay in place,
- * at most the position of any group of raft-each(1). RK_REJECTED: ask again in
- * the next pass. */
+ * the shortest age. Replace it with the first entry that is to stay in place.
+ * RK_REJECTED: ask again in the next pass. */
 RK_CHECKED enum rk_code keep_older_choose(struct node *n, struct change *c,
 					  rk_index *first,
 					  struct rk_error *err);

@@ -76,4 +76,9 @@ void problem_encode_ask_another(struct bytes *out, const char *detail,
 				const char *leader);
 bool problem_asks_another(struct slice body);
 
+/* The hint if a group of raft-each(1) stops a request to forget entries. */
+#define FORGET_HELD_HINT                                                       \
+	"run the group's workers, or remove it with raft-each --remove; "      \
+	"--force (over HTTP: \"force\":true) forgets its unfinished jobs, too"
+
 #endif /* NET_WIRE_PROBLEM_H */

@@ -50,8 +50,10 @@ replica_add(struct replica *r, const struct rk_entry *entry)
 	if (e.is_data && entry->session != NULL &&
 	    strncmp(entry->session, LATER_SESSION, strlen(LATER_SESSION)) == 0)
 		e.delivers = entry->seq;
-	/* The leader itself appends those, and a mark behind copies. */
-	if (e.delivers != 0 || strcmp(key, RK_KEPT_KEY) == 0)
+	/* The leader itself appends those, a mark behind copies, and the
+	 * record of its setting. */
+	if (e.delivers != 0 || strcmp(key, RK_KEPT_KEY) == 0 ||
+	    strcmp(key, "@keep") == 0)
 		e.is_data = false;
 	e.is_deletion = entry->type == RK_ENTRY_DELETE;
 	r->entries = mem_grow(r->entries, &r->cap, r->count + 1,

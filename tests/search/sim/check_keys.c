@@ -13,6 +13,7 @@
 #include "check.h"
 #include "limits.h"
 #include "member/node/key_table.h"
+#include "member/retention/past_rules.h"
 #include "records/group_key.h"
 
 /* Half of the seeds have the first few alone, and so many writes of each. The
@@ -321,10 +322,8 @@ check_table(struct checks *c, struct host *h)
 			   h->id, entry.index, sim_keys[i], applied,
 			   is_there ? v->index : 0);
 	}
-	count += keys_find(keys,
-			   (struct slice){(const uint8_t *)RK_KEPT_KEY,
-					  strlen(RK_KEPT_KEY)},
-			   &entry);
+	count += keys_find(keys, slice_of(RK_KEPT_KEY), &entry);
+	count += keys_find(keys, slice_of(PAST_RULES_KEY), &entry);
 	check_that(CHECK_SAME_KEYS, keys_count(keys) == count,
 		   "member %" PRIu64 " has %zu keys at %" PRIu64
 		   ", and the history %zu",

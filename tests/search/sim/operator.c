@@ -126,22 +126,25 @@ operator_snapshot(void)
 }
 
 /* By index, size or time; and now and then somebody asks another member for the
- * same. */
+ * same. The plan's group has no workers, so only force gets past it. */
 void
 operator_forget(void)
 {
+	const char *force = world_now()->plan.has_group && world_chance(3, 4)
+				    ? ",\"force\":true"
+				    : "";
 	rk_index last = checks_entries() + 1;
 	char body[TEXT_BYTES];
 
 	if (world_chance(1, 2))
-		snprintf(body, sizeof body, "{\"before_index\":%" PRIu64 "}",
-			 world_draw(last / 2, last) + 1);
+		snprintf(body, sizeof body, "{\"before_index\":%" PRIu64 "%s}",
+			 world_draw(last / 2, last) + 1, force);
 	else if (world_chance(1, 2))
-		snprintf(body, sizeof body, "{\"keep_bytes\":%" PRIu64 "}",
-			 world_draw(1, checks_bytes() + 2));
+		snprintf(body, sizeof body, "{\"keep_bytes\":%" PRIu64 "%s}",
+			 world_draw(1, checks_bytes() + 2), force);
 	else
-		snprintf(body, sizeof body, "{\"keep_ms\":%" PRIu64 "}",
-			 world_draw(1, world_now()->now_us / 1000 + 2));
+		snprintf(body, sizeof body, "{\"keep_ms\":%" PRIu64 "%s}",
+			 world_draw(1, world_now()->now_us / 1000 + 2), force);
 	fault_count(FAULT_FORGET);
 	operator_ask("POST", "/v1/forget", body);
 	if (world_chance(1, 4))

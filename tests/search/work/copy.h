@@ -17,8 +17,8 @@ struct copy *copy_new(struct cluster *c, copy_observer *observe, void *user);
 /* Add the new entries. False: the cluster does not answer. */
 bool copy_update(struct copy *copy, struct rk_client *client);
 
-/* Record how far the copy is, as the position of a group: rules of --keep
- * forget nothing from there on. False: it may not be recorded. */
+/* Record how far the copy is, as the position of a group: --keep
+ * forgets nothing from there on. False: it may not be recorded. */
 bool copy_hold(const struct copy *copy);
 
 /* Begin a backup, which may fail; or the last one, which must not. */

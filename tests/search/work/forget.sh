@@ -1,13 +1,13 @@
 #!/bin/sh
-# forget.sh - a group whose jobs --keep has forgotten says so.
+# forget.sh - --keep spares a group's jobs, and the group reports their forced loss.
 #
-#   forget.sh PROGRAMS
+#   forget.sh PROGRAMS DIR CIRCUMSTANCES
 #
 # The group has only drained an empty queue. Prints the first violation, and
 # nothing else.
 set -eu
 
-PATH=$1:$PATH
+PATH=$1:$PATH with=${3-}
 export RAFT_TIMEOUT=1m
 
 drain() {
@@ -20,17 +20,41 @@ fail() {
 	exit
 }
 
+await() { # VIOLATION COMMAND
+	looks=0
+	until "$2"; do
+		[ $((looks += 1)) -lt 500 ] || fail "$1"
+		sleep 0.2
+	done
+}
+
+is_held() {
+	raft-status 2>&1 | grep -q 'keep waits: the group'
+}
+
+# The leader may have to wait for copies, or for a machine.
+forget_jobs() {
+	raft-forget -q --yes --force --before=$((last + 1)) >/dev/null 2>&1
+}
+
+are_gone() {
+	raft-status -J | jq ".witness or .status.kept > $last" | grep -c true | grep -qx 3
+}
+
 drain
 [ "$status" -eq 0 ] || fail "status $status for an empty queue"
 last=$(raft-append --print=index -k new/jobs a b c | tail -n 1)
 # More than the members keep.
 seq -f %065000g 100 | raft-append -q --print=none
-looks=0
-until raft-status -J | jq ".witness or .status.kept > $last" |
-	grep -c true | grep -qx 3; do
-	[ $((looks += 1)) -lt 500 ] || fail 'they are still there'
-	sleep 0.2
-done
+case $with in
+*released*) ;; # A leader of the last release spares no jobs without a rule.
+*)
+	await 'no group holds the log' is_held
+	[ "$(raft-dump -q -k new/jobs --raw | xargs)" = 'a b c' ] || fail '--keep has removed them'
+	;;
+esac
+await 'they are still there' forget_jobs
+await 'some member still has them' are_gone
 drain
 [ "$status" -eq 3 ] || fail "their worker has status $status"
 state=$(raft-status --work -J | jq -r 'select(.name == "new").state')

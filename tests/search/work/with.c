@@ -18,7 +18,7 @@ static const struct {
 	/* A proxy cannot pass on the certificate of a client. */
 	[WITH_NGINX] = {"nginx", 25, "certs"},
 	[WITH_CERTS] = {"certs", 50, ""},
-	/* With rules, no job is forgotten. */
+	/* forget.sh is for a --keep without rules. */
 	[WITH_RULES] = {"rules", 45, "size"},
 	[WITH_SIZE] = {"size", 60, ""},
 	[WITH_DELAYED] = {"delayed", 80, ""},

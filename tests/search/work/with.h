@@ -12,7 +12,7 @@ enum circumstance {
 	WITH_NGINX,   /* Hosts reach the members only through it. */
 	WITH_CERTS,   /* Each work has a certificate for its own keys. */
 	WITH_RULES,   /* Of --keep: the log is forgotten during the work. */
-	WITH_SIZE,    /* A plain --keep forgets jobs, after the work. */
+	WITH_SIZE,    /* A plain --keep meets jobs, after the work. */
 	WITH_DELAYED, /* Some jobs are appended for later. */
 	WITH_MACHINE, /* Members run a program. */
 	WITH_CLOCK,   /* That of one host is wrong during the faults. */

@@ -136,6 +136,39 @@ share_queue() { # MEMBER OTHER
 	[ "$(raft-dump --latest --format=%k)" = b ]
 }
 
+@test "mixed: raft-forget spares jobs if the program or the leader is released" {
+	local job last
+	PATH=$OLD:$PATH cluster_start 1
+	raft-each -g g -k jobs --drain -- true
+	raft-append --print=none early
+	job=$(raft-append -k jobs a b | sed -n 1p)
+	last=$(raft-append last)
+	run -7 raft-forget --yes --before="$last"
+	[[ $output == *"the first one is $job"* && $output == *"the group g is at entry $job"* ]]
+	run -7 raft-forget --yes --before="$last"
+	start_with "$NEW" 1
+	run -7 "$OLD/raft-forget" --yes --before="$last"
+	[ "$(raft-dump -q -k jobs --raw | xargs)" = 'a b' ]
+	"$OLD/raft-forget" --yes --force --before="$last"
+	run -3 raft-each -g g -k jobs --drain -- true
+}
+
+@test "mixed: the record of the rules begins at the upgrade, and outlasts a released leader" {
+	local seen
+	PATH=$OLD:$PATH cluster_start 1 '--keep=audit/main=forever --keep=audit/*=forever,1GiB'
+	seen=$(raft-append -k audit/main seen)
+	raft-append --print=none -k audit/other gone newest
+	raft-forget --yes --before="$(raft-append last)"
+	start_with "$NEW" 1
+	wait_for curl -fsS "$(url_of 1)/v1/keys/@keep"
+	start_with "$OLD" 1
+	"$OLD/raft-forget" --yes --before="$(raft-append last)"
+	echo '--keep=audit/*=forever' >"$RAFT_CLUSTER_DIR/options"
+	start_with "$NEW" 1
+	run -3 raft-dump -k 'audit/*' -i $((seen + 1)):
+	run -3 "$OLD/raft-dump" -k 'audit/*' -i $((seen + 1)):
+}
+
 @test "mixed: each version's worker takes over the job of the other" {
 	local job='cat >>out; kill -9 "$WORKER"; sleep 1000' bin
 	cluster_start 1

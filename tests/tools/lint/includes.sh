@@ -57,7 +57,7 @@ bad() {
 	done
 	# The files of retention use one another in this order only.
 	above=none
-	for name in forget keep_warning keep_older keep_keys keep_groups lost_keys forget_parts; do
+	for name in forget keep_warning keep_older keep_keys keep_groups lost_keys past_rules forget_parts; do
 		bad "^#include \"member/retention/($above)\.h" "$(git ls-files "lib/member/retention/$name.[ch]")" '^$'
 		above="$above|$name"
 	done
