@@ -22,9 +22,9 @@ static const struct object {
 	 "snapshot uncommitted_bytes uptime_ms disk disk_used_bytes "
 	 "disk_free_bytes disk_lasts_ms freeing keep keep.# keep_cause "
 	 "certificate_until can_sign raft_setup certificates_ending authority "
-	 "lists lists_error head_verified voters voters.# old_voters "
-	 "old_voters.# learners learners.# joining joining.# addresses "
-	 "addresses.# reaches "
+	 "lists lists_error sign_head_ms head_verified voters voters.# "
+	 "old_voters old_voters.# learners learners.# joining joining.# "
+	 "addresses addresses.# reaches "
 	 "reaches.# witnesses witnesses.# witness_everywhere witness_bytes "
 	 "witness_limit_bytes streams streams.# machine_done machine_failed "
 	 "diverged error error_kind disk_warning files_warning keep_warning "
@@ -33,7 +33,7 @@ static const struct object {
 	/* Only while a member repairs its log. */
 	{FIELDS_MEMBERS, "status.",
 	 "voters_old voters_old.# incarnations incarnations.# witness "
-	 "witness.# fence"},
+	 "witness.# omits_authors fence"},
 	{FIELDS_MEMBERS, "status.snapshot.", "index term"},
 	{FIELDS_MEMBERS, "status.certificates_ending.", "*"},
 	{FIELDS_MEMBERS, "status.streams.#.",

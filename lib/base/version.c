@@ -23,7 +23,7 @@ const char *
 rk_version(void)
 {
 	return RK_VERSION_TEXT " (" RK_COMMIT_TEXT
-			       "), data format 1 to 3, wire protocol 1";
+			       "), data format 1 to 4, wire protocol 1";
 }
 
 const char *

@@ -14,7 +14,8 @@
 #define TYPE       "gone"
 #define TYPE_BYTES (sizeof TYPE - 1)
 
-#define FIELDS 8
+#define FIELDS       8
+#define FIELD_CRC32C 6
 
 void
 erased_close(struct erased_list *list)
@@ -105,18 +106,25 @@ bool
 erased_describe(struct slice line, uint64_t offset, struct erased *e)
 {
 	struct line l;
-	uint8_t *copy;
 
 	if (!line_scan(line.data, line.len, true, &l) ||
 	    !erased_locate(line, &l, e))
 		return false;
 	e->offset = offset;
-	copy = mem_dup(line.data, e->data + e->len);
-	erased_apply(e, copy);
-	e->crc32c = crc32c(0, line.data, e->data + e->len) ^
-		    crc32c(0, copy, e->data + e->len);
-	mem_free(copy);
+	erased_measure(e, line.data);
 	return true;
+}
+
+void
+erased_measure(struct erased *e, const uint8_t *line)
+{
+	const size_t len = e->data + e->len;
+	uint8_t *copy = mem_dup(line, len);
+
+	erased_apply(e, copy);
+	e->crc32c = crc32c(0, line, len) ^ crc32c(0, copy, len);
+	e->has_crc32c = true;
+	mem_free(copy);
 }
 
 void
@@ -147,8 +155,8 @@ erased_is_of(struct slice gone, struct slice whole)
 	return i == whole.len;
 }
 
-void
-erased_encode(const struct erased_list *list, struct bytes *out)
+static void
+encode(const struct erased_list *list, bool with_private, struct bytes *out)
 {
 	size_t i, k;
 
@@ -160,28 +168,62 @@ erased_encode(const struct erased_list *list, struct bytes *out)
 			e->len,   e->base64, e->crc32c, e->since};
 
 		json_put_open(out, NULL, '[');
-		for (k = 0; k < FIELDS; k++)
-			json_put_u64(out, NULL, fields[k]);
+		for (k = 0; k < FIELDS; k++) {
+			if (k == FIELD_CRC32C && !e->is_crc32c_public)
+				bytes_append_text(out, ",null");
+			else
+				json_put_u64(out, NULL, fields[k]);
+		}
+		if (with_private && !e->is_crc32c_public) {
+			assert(e->has_crc32c);
+			json_put_u64(out, NULL, e->crc32c);
+		}
 		bytes_append_char(out, ']');
 	}
 	bytes_append_char(out, ']');
 }
 
+void
+erased_encode(const struct erased_list *list, struct bytes *out)
+{
+	encode(list, false, out);
+}
+
+void
+erased_encode_private(const struct erased_list *list, struct bytes *out)
+{
+	encode(list, true, out);
+}
+
+bool
+erased_has_private(const struct bytes *encoded)
+{
+	return encoded->len > 0 &&
+	       memmem(encoded->data, encoded->len, "null", 4) != NULL;
+}
+
 static bool
 decode_one(const json_t *array, struct erased *e)
 {
-	uint64_t fields[FIELDS];
+	const bool is_public =
+		!json_is_null(json_array_get(array, FIELD_CRC32C));
+	const size_t count = json_array_size(array);
+	uint64_t fields[FIELDS + 1] = {0};
 	const json_t *value;
+	uint64_t crc;
 	size_t i;
 
-	if (json_array_size(array) != FIELDS)
+	if (count != FIELDS && (is_public || count != FIELDS + 1))
 		return false;
-	for (i = 0; i < FIELDS; i++) {
+	for (i = 0; i < count; i++) {
+		if (i == FIELD_CRC32C && !is_public)
+			continue;
 		value = json_array_get(array, i);
 		if (!json_is_integer(value) || json_integer_value(value) < 0)
 			return false;
 		fields[i] = (uint64_t)json_integer_value(value);
 	}
+	crc = fields[is_public ? FIELD_CRC32C : FIELDS];
 	*e = (struct erased){
 		.index = fields[0],
 		.offset = fields[1],
@@ -189,13 +231,15 @@ decode_one(const json_t *array, struct erased *e)
 		.data = (uint32_t)fields[3],
 		.len = (uint32_t)fields[4],
 		.base64 = fields[5] != 0,
-		.crc32c = (uint32_t)fields[6],
+		.crc32c = (uint32_t)crc,
 		.since = fields[7],
+		.has_crc32c = is_public || count > FIELDS,
+		.is_crc32c_public = is_public,
 	};
 	return fields[1] <= LIMIT_NUMBER &&
 	       fields[2] + TYPE_BYTES < fields[3] &&
 	       fields[3] < LIMIT_LINE_HEAD_BYTES &&
-	       fields[4] <= LIMIT_LINE_BYTES && fields[6] <= UINT32_MAX;
+	       fields[4] <= LIMIT_LINE_BYTES && crc <= UINT32_MAX;
 }
 
 enum rk_code

@@ -149,7 +149,21 @@ is_delivered() {
 	raft-snapshot restore -q -D restored --id=1 --members=1=127.0.0.1:7401 saved
 	[ "$(authors --latest -k conf saved)" = bob ]
 	[ "$(authors --latest -k conf restored)" = bob ]
-	raft-dump -J -y configuration -n 1 restored | holds '.data | fromjson.version == 5'
+	raft-dump -J -y configuration -n 1 restored | holds '.data | fromjson.version == 7'
+}
+
+@test "authors: an erasure does not turn them on in an old cluster, but --authors=yes does" {
+	start 1 --authors=no
+	as alice raft-forget --yes --erase "$(as alice raft-append secret)"
+	echo --authors=auto >"$RAFT_CLUSTER_DIR/options"
+	raft-cluster restart 1
+	as alice raft-append a
+	raft-dump -J --all | holds -s 'all(.by == null) and
+		any(.type == "configuration" and (.data | fromjson.version == 7))'
+	echo --authors=yes >"$RAFT_CLUSTER_DIR/options"
+	raft-cluster restart 1
+	as alice raft-append b
+	[ "$(authors)" = '- alice' ]
 }
 
 @test "authors: --authors=no records none, and keeps the version" {

@@ -58,6 +58,53 @@ sent_to() { # ID
 		sed -n "s/^raftkit_peer_sent_bytes_total{peer=\"$1\",kind=\"snapshot\"} //p"
 }
 
+# Print how erasing the secret changes the CRC-32C of its line in the directory DIR.
+change_of_checksum() { # DIR
+	grep -F "$SECRET" "$1/machine/history.ndjson" | python3 -c 'if True:
+		import sys
+		secret = sys.argv[1].encode()
+		line = sys.stdin.buffer.read().partition(secret)[0] + secret
+		gone = line.replace(b":\"data\"", b":\"gone\"").replace(secret, b"-" * len(secret))
+		crc = 0
+		for old, new in zip(line, gone):
+			crc ^= old ^ new
+			for _ in range(8):
+				crc = crc >> 1 ^ (crc & 1) * 0x82F63B78
+		print(crc)' "$SECRET"
+}
+
+# Print the sizes of the history whose checksums are in the file log.begun of member ID.
+checkpoints_of() { # ID
+	od -An -v -j 64 -N 128 -t u8 -w16 "$RAFT_CLUSTER_DIR/$1/log.begun" | awk '$1 { print $1 }'
+}
+
+has_checkpoint_after() { # ID BYTES
+	checkpoints_of "$1" | awk -v bytes="$2" '$1 > bytes { found = 1 } END { exit !found }'
+}
+
+@test "erase: no file and no backup has a checksum of the data" {
+	local change before
+	cluster_start 3
+	append_secret 50
+	wait_for are_equal 1 2 3
+	wait_for grep -qF "$SECRET" "$RAFT_CLUSTER_DIR/1/machine/history.ndjson"
+	change=$(change_of_checksum "$RAFT_CLUSTER_DIR/1")
+	before=$(lines_of 1 | wc -c)
+	wait_for has_checkpoint_after 1 $((before - 1))
+	# Members use another place in that file every 30 s.
+	dd if="$RAFT_CLUSTER_DIR/1/log.begun" bs=16 skip=4 count=8 status=none |
+		python3 -c 'import sys; sys.stdout.buffer.write(
+			8 * max(iter(lambda: sys.stdin.buffer.read(16), b""), key=lambda s: s[7::-1]))' |
+		dd of="$RAFT_CLUSTER_DIR/1/log.begun" bs=16 seek=4 conv=notrunc status=none
+	run -0 --separate-stderr raft-forget --yes --erase "$INDEX"
+	[[ $stderr != *hash* ]]
+	raft-snapshot save -q -o "$BATS_TEST_TMPDIR/backup"
+	all_have_erased
+	run -1 grep -raw "$change" "$RAFT_CLUSTER_DIR" "$BATS_TEST_TMPDIR/backup"
+	head -n 1 "$BATS_TEST_TMPDIR/backup" | holds '.format == 4 and .erased[0][6] == null'
+	checkpoints_of 1 | awk -v before="$before" '$1 <= before { exit 1 }'
+}
+
 @test "erase: entries that are only in the log of a quiet cluster" {
 	cluster_start 3 --snapshot-logs-since-last=0 "$STEADY"
 	append_secret
@@ -240,6 +287,35 @@ was_mended() { # ID
 	all_have_erased
 }
 
+# Member 2 is down while the secret is erased, and has TEXT damaged in its history. No log
+# has that line any more, as an earlier erasure has made all logs begin anew.
+erase_beside_damage() { # TEXT
+	local history at
+	cluster_start 3
+	history=$RAFT_CLUSTER_DIR/2/machine/history.ndjson
+	append_secret 50
+	raft-forget --erase "$(raft-append earlier)"
+	wait_for grep -q 'no file has the erased data' "$RAFT_CLUSTER_DIR/2.trace"
+	raft-cluster kill 2
+	raft-forget --erase "$INDEX"
+	wait_for is_erased_by 1 3
+	at=$(grep -abom 1 -F "$1" "$history")
+	printf X | dd of="$history" bs=1 seek="${at%%:*}" conv=notrunc status=none
+	raft-cluster restart 2
+}
+
+@test "erase: a member repairs the entries around the data first" {
+	erase_beside_damage '"data":"25"'
+	wait_for was_mended 2
+	all_have_erased 2
+}
+
+@test "erase: a member whose only copy of the data is damaged gets the erased entry" {
+	erase_beside_damage 1970-01-01
+	all_have_erased 2
+	run -1 grep -rF 'Jane Roe' "$RAFT_CLUSTER_DIR"
+}
+
 # Always at the same address: one of two members that moves while it lacks an entry can
 # neither be reached by the other one nor be elected.
 serve_second() { # OPTION...
@@ -269,8 +345,8 @@ stop_before_erasing() { # NOTE
 	raft-forget --erase "$INDEX"
 	wait_for is_erased_by 1
 	raft-cluster kill 1
-	cat "$one"/snapshot/*.json | jq -c '.erased | select(. != null)' |
-		tail -n 1 >"$1"
+	jq -c --argjson change "$(change_of_checksum "$BATS_TEST_TMPDIR/before")" \
+		'.erased | map(. + [$change])' "$one/snapshot/header" >"$1"
 	holds 'length > 0' "$1"
 	rm -r "$one"
 	mv "$BATS_TEST_TMPDIR/before" "$one"

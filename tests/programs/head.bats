@@ -105,7 +105,8 @@ check_forged() { # STATUS SCRIPT
 	raft-each -q -g g -k jobs --drain -- false || [ $? -eq 1 ]
 	wait_for head_covers "$(raft-append -k other kept)"
 	mv paper signed
-	run -0 xargs raft-forget --yes --erase <indexes
+	run -0 --separate-stderr xargs raft-forget --yes --erase <indexes
+	[[ $output == nothing* || $stderr == *'keeps a hash of each erased entry'* ]]
 	# The second if the reply was late, and raft-forget has asked again.
 	[[ $output == 'erased the data of 605 entries'* ||
 		$output == 'nothing to erase: 605 have no data any more' ]]

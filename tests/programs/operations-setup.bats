@@ -303,6 +303,21 @@ load ../system/operations/on_hosts
 	end
 }
 
+@test "setup: only a cluster that signs heads gives sign-head to a member that joins" {
+	on_hosts host1 host2 host3 <<-'end'
+		allow_setup host1 host2 host3
+		on host1 'raft-setup -q new && ! grep sign-head /etc/raftkit/1.conf'
+		join host2
+		on host2 '! grep sign-head /etc/raftkit/2.conf'
+		for id in 1 2; do
+			on host$id "echo sign-head = 48h >>/etc/raftkit/$id.conf &&
+				systemctl restart raftkit@$id && raft-status --wait=healthy"
+		done
+		join host3
+		on host3 'grep -x "sign-head = 2d" /etc/raftkit/3.conf'
+	end
+}
+
 @test "setup: join says so if no member reports its keep" {
 	on_hosts host1 host2 host3 <<-'end'
 		allow_setup host1 host2 host3

@@ -142,6 +142,11 @@ RK_CHECKED enum rk_code history_index_at(const struct history *h,
 void history_forget(struct history *h, const struct beginning *b);
 const struct beginning *history_beginning(const struct history *h);
 
+/* Set the checksum in `e` from its line, which must not be forgotten.
+ * RK_REJECTED: the disk is full; retry. RK_CORRUPT: the line is damaged. */
+RK_CHECKED enum rk_code history_measure(struct history *h, struct erased *e,
+					struct rk_error *err);
+
 /* Erase data in the files, and update the checksums. Data that are already
  * erased or forgotten are left alone. If the block is corrupt, the checksum in
  * `e` is trusted. RK_REJECTED: the disk is full; retry. RK_CORRUPT: a corrupt

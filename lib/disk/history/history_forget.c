@@ -260,6 +260,35 @@ erase(struct history *h, const struct erased *e, const uint8_t *old,
 	return RK_OK;
 }
 
+/* Bring the line into the files. */
+static enum rk_code
+flush_line(struct history *h, const struct erased *e, struct rk_error *err)
+{
+	if (history_flush(h, err))
+		return err->code;
+	if (erased_end(e) > h->sums.bytes)
+		return error_set(err, RK_CORRUPT, "%s: ends before erased data",
+				 h->path);
+	return RK_OK;
+}
+
+enum rk_code
+history_measure(struct history *h, struct erased *e, struct rk_error *err)
+{
+	const size_t len = e->data + e->len;
+	enum rk_code rc;
+	uint8_t *line;
+
+	if (flush_line(h, e, err))
+		return err->code;
+	line = mem_resize(NULL, len, 1);
+	rc = linefile_read(&h->parts, line, len, e->offset, err);
+	if (!rc)
+		erased_measure(e, line);
+	mem_free(line);
+	return rc ? error_wrap(err, "%s", h->path) : RK_OK;
+}
+
 enum rk_code
 history_erase(struct history *h, const struct erased *e, struct rk_error *err)
 {
@@ -271,11 +300,9 @@ history_erase(struct history *h, const struct erased *e, struct rk_error *err)
 
 	if (e->index < h->first || e->index > h->last)
 		return RK_OK;
-	if (history_flush(h, err))
+	assert(e->has_crc32c);
+	if (flush_line(h, e, err))
 		return err->code;
-	if (erased_end(e) > h->sums.bytes)
-		return error_set(err, RK_CORRUPT, "%s: ends before erased data",
-				 h->path);
 	tally_erase(&h->tally, e->index);
 	bytes_close(&h->partial); /* It may be of this line. */
 	old = mem_resize(NULL, len, 1);

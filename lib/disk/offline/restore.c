@@ -92,7 +92,8 @@ saved_take(struct saved *s, const char *dir, const struct snapshot_header *h,
 
 	stored.state_bytes = 0; /* A directory has it in a file of its own. */
 	/* An interrupted attempt may have left it. */
-	if (file_remove(part.text, err) || copy_payload(s, part.text, err) ||
+	if (erasing_admit(dir, h, err) || file_remove(part.text, err) ||
+	    copy_payload(s, part.text, err) ||
 	    snapshot_take(dir, part.text, &stored, err))
 		return err->code;
 	return file_unlink(part.text, err);
@@ -112,6 +113,7 @@ write_snapshot(struct saved *s, const struct target *t, struct rk_error *err)
 			   &ignored, &before, err))
 		return error_wrap(err, "%s: members", s->name);
 	after.version = before.version;
+	after.omits_authors = before.omits_authors;
 	/* Entries that the old cluster forgot stay forgotten. */
 	after.kept = h.begin;
 	memcpy(h.cluster, t->identity.cluster, sizeof h.cluster);
@@ -259,6 +261,7 @@ add_members(const struct saved *s, const struct target *t, struct lines *l)
 	};
 
 	after.version = s->addresses.version;
+	after.omits_authors = s->addresses.omits_authors;
 	after.kept = s->addresses.kept;
 	members_encode(&data, &t->members, &after);
 	entry.data = data.data;

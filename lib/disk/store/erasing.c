@@ -21,6 +21,12 @@ erasing_find(const char *dir, struct erased_list *list, bool *found,
 	*found = rc != RK_ABSENT;
 	if (!rc && erased_decode(root, list, err))
 		rc = error_wrap(err, "%s/" NAME, dir);
+	for (size_t i = 0; !rc && i < list->count; i++) {
+		if (!list->items[i].has_crc32c)
+			rc = error_set(err, RK_CORRUPT,
+				       "%s/" NAME ": item %zu has no checksum",
+				       dir, i);
+	}
 	json_decref(root);
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
@@ -40,11 +46,22 @@ erasing_write(const char *dir, const struct erased_list *list,
 	struct bytes text = {.data = NULL};
 	enum rk_code rc;
 
-	erased_encode(list, &text);
+	erased_encode_private(list, &text);
 	bytes_append_char(&text, '\n');
-	rc = twin_write(dir, NAME, (struct slice){text.data, text.len}, err);
+	rc = erased_has_private(&text) ? identity_raise(dir, err) : RK_OK;
+	if (!rc)
+		rc = twin_write(dir, NAME, (struct slice){text.data, text.len},
+				err);
 	bytes_close(&text);
 	return rc;
+}
+
+enum rk_code
+erasing_admit(const char *dir, const struct snapshot_header *h,
+	      struct rk_error *err)
+{
+	return erased_has_private(&h->erased) ? identity_raise(dir, err)
+					      : RK_OK;
 }
 
 enum rk_code

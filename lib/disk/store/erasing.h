@@ -20,10 +20,17 @@ RK_CHECKED enum rk_code erasing_read(const char *dir, struct erased_list *list,
 /* Like erasing_read(); `*found` tells whether the file exists. */
 RK_CHECKED enum rk_code erasing_find(const char *dir, struct erased_list *list,
 				     bool *found, struct rk_error *err);
+/* Each item must have its `crc32c`. */
 RK_CHECKED enum rk_code erasing_write(const char *dir,
 				      const struct erased_list *list,
 				      struct rk_error *err);
 RK_CHECKED enum rk_code erasing_remove(const char *dir, struct rk_error *err);
+
+/* Call this before the snapshot `h`, from elsewhere, is stored in `dir`. It
+ * raises the format of the directory if `h` needs that. */
+RK_CHECKED enum rk_code erasing_admit(const char *dir,
+				      const struct snapshot_header *h,
+				      struct rk_error *err);
 
 /* Adjust the header of an older snapshot: add these data to its list, and set
  * its checksum to that of the payload without them. */

@@ -44,11 +44,13 @@ decode(const json_t *json, struct identity *found, struct rk_error *err)
 		return err->code;
 	found->witness = found->format == IDENTITY_FORMAT_WITNESS &&
 			 json_object_get(json, "witness") != NULL;
-	if (found->format != STORE_FORMAT && !found->witness)
+	if (found->format != STORE_FORMAT &&
+	    found->format != STORE_FORMAT_ERASES && !found->witness)
 		return error_set(err, RK_CORRUPT,
 				 "format %" PRIu64
-				 "; this program reads format %d",
-				 found->format, STORE_FORMAT);
+				 "; this program reads formats %d and %d",
+				 found->format, STORE_FORMAT,
+				 STORE_FORMAT_ERASES);
 	if (json_get_text(json, "cluster", &cluster, err) ||
 	    json_get_u64(json, "node", LIMIT_NUMBER, &found->node, err) ||
 	    json_get_text(json, "incarnation", &incarnation, err))
@@ -92,7 +94,11 @@ encode(const struct identity *identity, bool checksum, struct bytes *text)
 void
 identity_encode(const struct identity *identity, struct bytes *text)
 {
-	encode(identity, true, text);
+	struct identity created = *identity;
+
+	if (created.format == STORE_FORMAT_ERASES)
+		created.format = STORE_FORMAT;
+	encode(&created, true, text);
 }
 
 /* Corruption of a random id is not visible in the id itself. So encode the
@@ -204,12 +210,22 @@ identity_lacks_links(const char *dir)
 }
 
 static enum rk_code
-create(const char *dir, const struct identity *wanted, struct identity *found,
-       struct rk_error *err)
+store(const char *dir, const struct identity *identity, struct rk_error *err)
 {
 	struct bytes text = {0};
 	enum rk_code rc;
 
+	encode(identity, true, &text);
+	rc = file_replace(dir, IDENTITY_NAME,
+			  (struct slice){text.data, text.len}, err);
+	bytes_close(&text);
+	return rc;
+}
+
+static enum rk_code
+create(const char *dir, const struct identity *wanted, struct identity *found,
+       struct rk_error *err)
+{
 	if (!is_id_text(wanted->cluster) || wanted->node == 0)
 		return error_set(
 			err, RK_USAGE,
@@ -229,11 +245,7 @@ create(const char *dir, const struct identity *wanted, struct identity *found,
 		wanted->witness ? IDENTITY_FORMAT_WITNESS : STORE_FORMAT;
 	if (found->incarnation[0] == '\0')
 		identity_new_incarnation(found->incarnation);
-	encode(found, true, &text);
-	rc = file_replace(dir, IDENTITY_NAME,
-			  (struct slice){text.data, text.len}, err);
-	bytes_close(&text);
-	return rc;
+	return store(dir, found, err);
 }
 
 static enum rk_code
@@ -284,7 +296,7 @@ is_newer(const char *dir)
 		       &json, &ignored) == RK_OK &&
 	     json_get_u64(json, "format", LIMIT_NUMBER, &number, &ignored) ==
 		     RK_OK &&
-	     number != STORE_FORMAT;
+	     number != STORE_FORMAT && number != STORE_FORMAT_ERASES;
 	end = is ? memmem(text.data, text.len, name, sizeof name - 1) : NULL;
 	if (end != NULL)
 		is = json_get_u64(json, "crc32c", UINT32_MAX, &number,
@@ -323,6 +335,19 @@ identity_read_either(const char *dir, struct identity *found,
 	    parse(copy_in(&begun), found, &ignored))
 		return rc;
 	return RK_OK;
+}
+
+enum rk_code
+identity_raise(const char *dir, struct rk_error *err)
+{
+	struct identity found;
+
+	if (identity_read_either(dir, &found, err))
+		return err->code;
+	if (found.format != STORE_FORMAT)
+		return RK_OK;
+	found.format = STORE_FORMAT_ERASES;
+	return store(dir, &found, err);
 }
 
 enum rk_code

@@ -1,8 +1,8 @@
 /* identity.h - which member a directory belongs to: DIR/identity.json and
  * DIR/lock.
  *
- * The file is written once, when the directory is new, and checked at every
- * startup, so that no other member and no other cluster uses the directory.
+ * The file is written when the directory is new, and checked at every startup,
+ * so that no other member and no other cluster uses the directory.
  *
  * Before the first line or file that older versions cannot parse is written,
  * raise `format` in this file, as a witness does. A CLUSTER_VERSION is not
@@ -24,6 +24,10 @@
 /* The format of a witness's identity. Programs that do not know witnesses
  * refuse it, and so never mistake the directory for that of a data member. */
 #define IDENTITY_FORMAT_WITNESS 2
+
+/* The format of an identity, and of a snapshot's header, once data were erased
+ * without a public checksum: see entry/erased.h. */
+#define STORE_FORMAT_ERASES 4
 
 /* Size of a cluster's or incarnation's id as text: 16 hex digits and a NUL. */
 #define STORE_ID_TEXT 17
@@ -60,7 +64,11 @@ RK_CHECKED enum rk_code identity_open(const char *dir,
 RK_CHECKED enum rk_code identity_repair(const char *dir, bool *is_repaired,
 					struct rk_error *err);
 
-/* Append the text of the file to `text`. */
+/* Give a data member's directory STORE_FORMAT_ERASES, unless it has that.
+ * RK_REJECTED: the disk is full. */
+RK_CHECKED enum rk_code identity_raise(const char *dir, struct rk_error *err);
+
+/* Append the text of the file, as it was created, to `text`. */
 void identity_encode(const struct identity *identity, struct bytes *text);
 
 /* Write a new random incarnation id to `text`. */

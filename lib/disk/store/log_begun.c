@@ -233,3 +233,29 @@ log_begun_checkpoint(const char *dir, int *fd, struct log_checkpoint checkpoint,
 	(void)!file_write(*fd, data, sizeof data,
 			  CHECKPOINTS_AT + slot * sizeof data, &ignored);
 }
+
+enum rk_code
+log_begun_drop_checkpoints(const char *dir, uint64_t bytes,
+			   struct rk_error *err)
+{
+	static const uint8_t none[CHECKPOINT_BYTES];
+	enum rk_code rc = RK_OK;
+	struct log_begun b;
+	int fd;
+
+	if (log_begun_read(dir, &b, err))
+		return err->code;
+	if (file_open(path_join(dir, LOG_BEGUN_NAME).text, FILE_WRITE, &fd,
+		      err))
+		return err->code == RK_ABSENT ? RK_OK : err->code;
+	for (size_t i = 0; i < LOG_CHECKPOINTS && !rc; i++) {
+		if (b.checkpoints[i].bytes != 0 &&
+		    b.checkpoints[i].bytes <= bytes)
+			rc = file_write(fd, none, sizeof none,
+					CHECKPOINTS_AT + i * sizeof none, err);
+	}
+	if (!rc)
+		rc = file_sync_data(fd, err);
+	file_close(fd);
+	return rc;
+}

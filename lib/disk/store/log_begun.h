@@ -103,4 +103,10 @@ RK_CHECKED enum rk_code log_begun_sync(int fd, const struct log_note *note,
 void log_begun_checkpoint(const char *dir, int *fd,
 			  struct log_checkpoint checkpoint, uint64_t now_ms);
 
+/* Overwrite the checkpoints within the first `bytes` of the history, and sync
+ * the file. Slow; any thread. */
+RK_CHECKED enum rk_code log_begun_drop_checkpoints(const char *dir,
+						   uint64_t bytes,
+						   struct rk_error *err);
+
 #endif /* DISK_STORE_LOG_BEGUN_H */

@@ -19,10 +19,10 @@
  * `erased` lists for each entry: its index; the line's offset; the positions of
  * type and data in the line; the data's length; 1 for base64; the change
  * (exclusive or) of the checksum up to the data's end; and the first snapshot
- * without the data.
+ * without the data. If such a change is null, the format is 4.
  *
- * In a backup, the state of a machine may follow the payload. The format is 3
- * then, `size` and `checksum` describe both, and `"entries":{"size":N,
+ * In a backup, the state of a machine may follow the payload. The format is at
+ * least 3 then, `size` and `checksum` describe both, and `"entries":{"size":N,
  * "crc32c":N}` after them describes the payload. */
 
 #include <assert.h>
@@ -121,6 +121,8 @@ append_ids(struct bytes *out, const char *name, const struct id_set *set)
 static int
 format_of(const struct snapshot_header *h)
 {
+	if (erased_has_private(&h->erased))
+		return STORE_FORMAT_ERASES;
 	if (h->state_bytes != 0)
 		return FORMAT_STATE;
 	return h->begin.index > 1 || h->erased.len > 0 ? FORMAT_EXTENDED
@@ -401,11 +403,11 @@ decode_fields(const json_t *root, struct slice rest, struct snapshot_header *h,
 
 	if (json_get_u64(root, "format", LIMIT_NUMBER, &format, err))
 		return err->code;
-	if (format < STORE_FORMAT || format > FORMAT_STATE)
+	if (format < STORE_FORMAT || format > STORE_FORMAT_ERASES)
 		return error_set(err, RK_CORRUPT,
 				 "snapshot header: format %" PRIu64
 				 "; this program reads up to %d",
-				 format, FORMAT_STATE);
+				 format, STORE_FORMAT_ERASES);
 	if (get_copy(root, "cluster", h->cluster, sizeof h->cluster, err) ||
 	    json_get_u64(root, "index", LIMIT_NUMBER, &last->index, err) ||
 	    json_get_u64(root, "term", LIMIT_NUMBER, &last->term, err) ||
@@ -415,7 +417,9 @@ decode_fields(const json_t *root, struct slice rest, struct snapshot_header *h,
 	    json_get_u64(root, "size", LIMIT_NUMBER, &h->bytes, err) ||
 	    get_checksum(root, &h->crc32c, err))
 		return err->code;
-	if (format == FORMAT_STATE && get_entries(root, h, err))
+	if ((format == FORMAT_STATE ||
+	     (format > FORMAT_STATE && json_object_get(root, "entries"))) &&
+	    get_entries(root, h, err))
 		return err->code;
 	if (format >= FORMAT_EXTENDED &&
 	    (get_begin(root, h, err) || get_erased(root, h, err)))

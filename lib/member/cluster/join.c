@@ -310,6 +310,7 @@ join_begin(struct node *n, const struct rk_member *member,
 	*addresses = m.addresses;
 	/* Its own log has no entries yet, so none are forgotten. */
 	addresses->version = 0;
+	addresses->omits_authors = false;
 	addresses->kept = (struct beginning){.index = 0};
 	return RK_OK;
 }

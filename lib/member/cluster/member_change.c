@@ -183,7 +183,9 @@ set_all(struct membership *m, const struct addresses *members,
 		return error_set(err, RK_USAGE, "more than %d members",
 				 LIMIT_MEMBERS);
 	*m = (struct membership){
-		.addresses = {.version = now.version, .kept = now.kept}};
+		.addresses = {.version = now.version,
+			      .kept = now.kept,
+			      .omits_authors = now.omits_authors}};
 	for (i = 0; i < members->count; i++) {
 		rk_id id = members->members[i].id;
 
@@ -220,20 +222,14 @@ record(struct membership *m, const struct addresses *seen)
 	}
 }
 
-static void
-raise_version(struct membership *m, uint64_t version)
-{
-	if (m->addresses.version < version)
-		m->addresses.version = version;
-}
-
 static bool
 differs(const struct membership *a, const struct membership *b)
 {
 	size_t i;
 
 	if (a->addresses.kept.index != b->addresses.kept.index ||
-	    a->addresses.version != b->addresses.version)
+	    a->addresses.version != b->addresses.version ||
+	    a->addresses.omits_authors != b->addresses.omits_authors)
 		return true;
 	if (!id_set_equals(&a->sets.voters, &b->sets.voters) ||
 	    !id_set_equals(&a->sets.learners, &b->sets.learners) ||
@@ -283,19 +279,19 @@ member_change(const struct membership *now, const struct change_spec *w,
 		if (w->kept.index <= now->addresses.kept.index)
 			break;
 		then->addresses.kept = w->kept;
-		raise_version(then, VERSION_FORGETS);
+		addresses_raise(&then->addresses, VERSION_FORGETS);
 		break;
 	case CHANGE_ERASE:
-		raise_version(then, VERSION_FORGETS);
+		addresses_raise(&then->addresses, VERSION_ERASES);
 		break;
 	case CHANGE_KEYS:
-		raise_version(then, VERSION_KEYS);
+		addresses_raise(&then->addresses, VERSION_KEYS);
 		break;
 	case CHANGE_LATER:
-		raise_version(then, VERSION_LATER);
+		addresses_raise(&then->addresses, VERSION_LATER);
 		break;
 	case CHANGE_AUTHORS:
-		raise_version(then, VERSION_AUTHORS);
+		addresses_raise(&then->addresses, VERSION_AUTHORS);
 		break;
 	case CHANGE_FENCE:
 		/* Any new configuration gets it: members_encode_own(). */

@@ -18,7 +18,7 @@ authors_for_line(const struct node *n, const char *by)
 {
 	return (struct slice){
 		(const uint8_t *)by,
-		n->addresses.version >= VERSION_AUTHORS ? strlen(by) : 0};
+		addresses_allow_authors(&n->addresses) ? strlen(by) : 0};
 }
 
 static bool
@@ -26,7 +26,7 @@ can_raise(const struct node *n, bool *some_silent)
 {
 	struct rk_error ignored;
 
-	return n->addresses.version < VERSION_AUTHORS &&
+	return !addresses_allow_authors(&n->addresses) &&
 	       versions_want_authors(n) &&
 	       versions_need(n, VERSION_AUTHORS, "record authors", some_silent,
 			     &ignored) == RK_OK;

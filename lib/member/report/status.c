@@ -312,6 +312,7 @@ add_head(json_t *o, const struct node *n)
 
 	if (n->settings.sign_head_ms == 0 || n->settings.witness != 0)
 		return;
+	put(o, "sign_head_ms", number(n->settings.sign_head_ms));
 	put_known(o, "head_verified", s.last, s.last);
 	reserve(o, STATUS_HEAD_WARNING);
 }

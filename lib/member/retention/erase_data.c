@@ -270,6 +270,8 @@ advance(struct node *n, struct change *c, struct erase_plan *p,
 		w->bytes += p->list.items[i].len;
 	put_derived(&w->answer, "derived", &p->search.found, &p->list);
 	put_derived(&w->answer, "remaining", &p->search.unproven, NULL);
+	/* Clients refuse a leader that would record a checksum of the data. */
+	bytes_printf(&w->answer, ",\"version\":%d", VERSION_ERASES);
 	if (w->found == 0)
 		return RK_OK;
 	erased_encode(&p->list, &c->erased);

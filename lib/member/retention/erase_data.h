@@ -14,7 +14,7 @@ struct erase_spec {
 	/* How many of `indexes` have data, and their bytes. */
 	size_t found;
 	uint64_t bytes;
-	struct bytes answer; /* The fields that name derived entries. */
+	struct bytes answer; /* More fields of the reply. */
 };
 
 void erase_spec_free(void *spec);

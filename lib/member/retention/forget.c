@@ -124,7 +124,11 @@ forget_check_versions(const struct node *n, struct change *c,
 		      struct rk_error *err)
 {
 	bool may_come;
-	enum rk_code rc = versions_need(n, VERSION_FORGETS, "forget entries",
+	const enum rk_code rc =
+		c->spec.type == CHANGE_ERASE
+			? versions_need(n, VERSION_ERASES, "erase data safely",
+					&may_come, err)
+			: versions_need(n, VERSION_FORGETS, "forget entries",
 					&may_come, err);
 
 	/* A request waits a little for a member that has just been started. */

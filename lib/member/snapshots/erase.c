@@ -9,8 +9,10 @@
 
 #include "member/snapshots/erase.h"
 
+#include "base/error.h"
 #include "base/mem.h"
 #include "disk/store/erasing.h"
+#include "disk/store/log_begun.h"
 #include "entry/line.h"
 #include "member/node/disk.h"
 #include "member/node/overwritten.h"
@@ -71,6 +73,98 @@ set_stage(struct node *n, enum erasing_stage stage)
 
 /* ---- erasing ---- */
 
+/* A member takes the leader's snapshot only after it has erased what that
+ * lacks. If its disk is too full for that, the leader must not count on it. */
+static enum rk_code
+report_space(struct node *n, enum rk_code rc, const struct rk_error *err)
+{
+	space_note(n, &n->erasures.is_unnoted,
+		   rc == RK_REJECTED &&
+			   n->erasing->learnt > machine_applied(n->machine),
+		   rc ? err->text : NULL);
+	return rc;
+}
+
+static bool
+has_other_data_member(const struct node *n)
+{
+	for (size_t i = 0; i < n->addresses.count; i++) {
+		const struct member_address *a = &n->addresses.members[i];
+
+		if (a->id != n->self.id && !a->witness)
+			return true;
+	}
+	return false;
+}
+
+/* Whether the repair of the line has failed, and another member may have a
+ * snapshot to replace it. */
+static bool
+is_beyond_repair(const struct node *n, const struct erased *e)
+{
+	size_t count;
+	const struct lost *lost = scrub_lost(n, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		if (lost[i].from < erased_end(e) && e->offset < lost[i].to)
+			return !scrub_lacks_space(n) &&
+			       has_other_data_member(n);
+	}
+	return false;
+}
+
+/* Find out how erasing `e` changes the checksums. Only the intact line shows
+ * that, so wait for the repair of a damaged one: RK_REJECTED. RK_CORRUPT if
+ * that has failed. */
+static enum rk_code
+measure_one(struct node *n, struct erased *e, struct rk_error *err)
+{
+	const struct erased *noted = erased_find(&n->erasing->noted, e->index);
+	enum rk_code rc;
+
+	/* Its line may be overwritten already, perhaps in part. */
+	if (noted != NULL) {
+		*e = *noted;
+		return RK_OK;
+	}
+	rc = history_measure(machine_history(n->machine), e, err);
+	if (rc != RK_CORRUPT)
+		return rc ? report_space(n, rc, err) : RK_OK;
+	if (erased_end(e) <= history_written(machine_history(n->machine)) &&
+	    !is_beyond_repair(n, e))
+		return RK_REJECTED;
+	if (snapshot_sums_remove(n->dir, err))
+		return err->code;
+	return error_set(err, RK_CORRUPT,
+			 "entry %" PRIu64 " is damaged, and cannot be erased",
+			 e->index);
+}
+
+/* Measure the entries of `todo` that are not forgotten, for a portion of the
+ * budget. */
+static enum rk_code
+measure(struct node *n, bool *is_done, struct rk_error *err)
+{
+	const rk_index first = history_first(machine_history(n->machine));
+	const struct portion portion = budget_portion(&n->budget);
+	const struct erased_list *todo = &n->erasing->todo;
+	enum rk_code rc = RK_OK;
+	bool is_over = false;
+
+	*is_done = false;
+	for (struct erased *e = todo->items;
+	     e < todo->items + todo->count && !rc; e++) {
+		if (e->has_crc32c || e->index < first)
+			continue;
+		if (is_over)
+			return RK_OK;
+		rc = measure_one(n, e, err);
+		is_over = portion_is_over(portion);
+	}
+	*is_done = !rc;
+	return rc;
+}
+
 /* How many entries at the start of `todo` the next step erases. */
 static size_t
 count_step(const struct erased_list *todo)
@@ -94,7 +188,8 @@ overwrite(struct node *n, size_t count, struct rk_error *err)
 	size_t i;
 
 	for (i = 0; i < e->todo.count; i++) {
-		if (erased_find(&e->noted, e->todo.items[i].index) == NULL)
+		if (e->todo.items[i].has_crc32c &&
+		    erased_find(&e->noted, e->todo.items[i].index) == NULL)
 			erased_add(&e->noted, &e->todo.items[i]);
 	}
 	/* Only once, as the disk may be full by the next step. */
@@ -109,20 +204,6 @@ overwrite(struct node *n, size_t count, struct rk_error *err)
 			return err->code;
 	}
 	return RK_OK;
-}
-
-/* A member takes the leader's snapshot only after it has erased what that
- * lacks. If its disk is too full for that, the leader must not count on it. */
-static enum rk_code
-overwrite_or_report(struct node *n, size_t count, struct rk_error *err)
-{
-	const enum rk_code rc = overwrite(n, count, err);
-
-	space_note(n, &n->erasures.is_unnoted,
-		   rc == RK_REJECTED &&
-			   n->erasing->learnt > machine_applied(n->machine),
-		   rc ? err->text : NULL);
-	return rc;
 }
 
 /* The janitor may be removing DIR/erasing for the previous erasure, or writing
@@ -200,6 +281,8 @@ erase_pending(struct node *n)
 	struct erasing *e = n->erasing;
 	struct rk_error err;
 	size_t count, i;
+	bool is_measured;
+	enum rk_code rc;
 
 	if (n->settings.witness != 0) { /* It has only the log. */
 		e->todo.count = 0;
@@ -208,12 +291,19 @@ erase_pending(struct node *n)
 	}
 	if (must_wait(n))
 		return;
+	rc = measure(n, &is_measured, &err);
+	if (!rc && !is_measured) {
+		e->is_under_way = true;
+		e->retry_ms = 0;
+		node_wake(n);
+		return;
+	}
 	count = count_step(&e->todo);
-	if (!handle_result(n,
-			   awaits_repair(n, count)
-				   ? RK_REJECTED
-				   : overwrite_or_report(n, count, &err),
-			   &err)) {
+	if (!rc)
+		rc = awaits_repair(n, count)
+			     ? RK_REJECTED
+			     : report_space(n, overwrite(n, count, &err), &err);
+	if (!handle_result(n, rc, &err)) {
 		/* That may take long, and reads must go on. */
 		e->is_under_way = false;
 		return;
@@ -313,6 +403,7 @@ erase_from_snapshot(struct node *n, const struct snapshot_header *h)
 	struct erased_list list = {.count = 0};
 	struct erasing *e = n->erasing;
 	struct rk_error ignored; /* The header is checked again later. */
+	bool is_due;
 	size_t i;
 
 	if (snapshot_header_erased(h, &list, &ignored))
@@ -325,13 +416,15 @@ erase_from_snapshot(struct node *n, const struct snapshot_header *h)
 			schedule(n, &list.items[i]);
 	}
 	erased_close(&list);
-	if (e->todo.count != 0) {
+	is_due = e->todo.count != 0;
+	if (is_due)
 		erase_pending(n);
-		return true;
-	}
+	/* Do this also if the erasure waits for a repair. The snapshot may be
+	 * stored meanwhile, and then only the note tells a start that older
+	 * files have the data. */
 	if (n->erasures.is_in_log)
 		purge_log(n);
-	return false;
+	return is_due;
 }
 
 void
@@ -358,8 +451,11 @@ erase_resume(struct node *n, const struct snapshot_header *h,
 	     struct rk_error *err)
 {
 	struct erasing *e = n->erasing;
+	struct rk_error ignored;
 	bool is_unfinished;
 
+	/* An identity that was restored from its copy has its first format. */
+	(void)!erasing_admit(n->dir, h, &ignored);
 	if (snapshot_header_erased(h, &n->erasures.done, err) ||
 	    erasing_find(n->dir, &e->noted, &is_unfinished, err))
 		return err->code;
@@ -431,6 +527,25 @@ struct remove_job {
 	rk_index base; /* The log continues no snapshot before it; or 0. */
 };
 
+/* A checksum of the history from before the erasure, together with the history
+ * after it, would reveal short data. The newest snapshot covers all of those,
+ * so they are not needed. */
+static enum rk_code
+drop_checkpoints(const char *dir, struct rk_error *err)
+{
+	struct snapshot_header *headers;
+	enum rk_code rc = RK_OK;
+	size_t count;
+
+	if (snapshot_list(dir, &headers, &count, err))
+		return err->code;
+	if (count != 0)
+		rc = log_begun_drop_checkpoints(dir, snapshot_end(headers),
+						err);
+	snapshot_list_free(headers, count);
+	return rc;
+}
+
 /* An older snapshot may have a history of its own, in which nothing was
  * overwritten. DIR/erasing goes last, so that a start resumes this. */
 static enum rk_code
@@ -441,7 +556,9 @@ run_remove(void *job, const char *dir, struct rk_error *err)
 	if (r->stage == ERASING_FILES)
 		return log_remove_old(dir, err);
 	if (r->base != 0 &&
-	    snapshot_remove_older(dir, (struct log_end){.index = r->base}, err))
+	    (snapshot_remove_older(dir, (struct log_end){.index = r->base},
+				   err) ||
+	     drop_checkpoints(dir, err)))
 		return err->code;
 	return erasing_remove(dir, err);
 }
@@ -471,6 +588,8 @@ done_remove(struct node *n, void *job, struct rk_error *err)
 	e->is_busy = false;
 	if (n->ending.is_closing) {
 		; /* The next startup resumes. */
+	} else if (err->code == RK_REJECTED) {
+		; /* The disk is full: the next tick tries again. */
 	} else if (err->code) {
 		node_fail(n, err);
 	} else if (e->stage != r->stage) {

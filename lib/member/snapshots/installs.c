@@ -20,6 +20,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "disk/offline/archive.h"
+#include "disk/store/erasing.h"
 #include "disk/store/history_files.h"
 #include "member/cluster/diverged.h"
 #include "member/cluster/incarnations.h"
@@ -567,6 +568,9 @@ install_chunk(struct node *n, const struct message *m,
 		reply_offset(n, reply, 0);
 		return;
 	}
+	if (!rc && snapshot_sink_offset(i->sink) >= s->total_bytes &&
+	    snapshot_sink_header(i->sink) != NULL)
+		rc = erasing_admit(n->dir, snapshot_sink_header(i->sink), &err);
 	if (!rc && i->lacking_bytes != 0)
 		rc = error_set(&err, RK_REJECTED,
 			       "it needs %" PRIu64 " MiB more than are free",

@@ -103,6 +103,15 @@ addresses_set_joining(struct addresses *a, rk_id id, bool joining)
 }
 
 void
+addresses_raise(struct addresses *a, uint64_t version)
+{
+	if (version >= VERSION_AUTHORS && !addresses_allow_authors(a))
+		a->omits_authors = version > VERSION_AUTHORS;
+	if (a->version < version)
+		a->version = version;
+}
+
+void
 addresses_set_knows(struct addresses *a, rk_id id, uint64_t version)
 {
 	existing(a, id)->knows = version;
@@ -494,6 +503,8 @@ members_encode(struct bytes *out, const struct configuration *c,
 	encode_optional(out, a);
 	if (a->version != 0)
 		json_put_u64(out, "version", a->version);
+	if (a->omits_authors)
+		json_put_bool(out, "omits_authors", true);
 	if (a->kept.index != 0) {
 		json_put_open(out, "kept", '{');
 		json_put_u64(out, "index", a->kept.index);
@@ -673,6 +684,9 @@ members_decode(struct slice text, struct configuration *c, struct addresses *a,
 		 decode_each(root, "witness", decode_witness, &urls, err) ||
 		 decode_joining(root, &sets, &urls, err) ||
 		 decode_version(root, &urls.version, err) ||
+		 (json_object_get(root, "omits_authors") != NULL &&
+		  json_get_bool(root, "omits_authors", &urls.omits_authors,
+				err)) ||
 		 decode_kept(root, &urls, err) ||
 		 (json_object_get(root, "fence") != NULL &&
 		  json_get_u64(root, "fence", LIMIT_NUMBER, &urls.fence, err));

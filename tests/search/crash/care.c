@@ -20,18 +20,24 @@
 
 /* In the order of lib/member/snapshots/erase.c. */
 static enum rk_code
-erase(struct work *w, const struct erased_list *todo, rk_index since)
+erase(struct work *w, struct erased_list *todo, rk_index since)
 {
 	struct history *h = machine_history(w->machine);
 	enum rk_code rc;
-	struct erased e;
 	size_t i;
 
 	for (i = 0; i < todo->count; i++) {
-		e = todo->items[i];
-		e.since = since;
-		if (!erased_find(&w->erasing, e.index))
-			erased_add(&w->erasing, &e);
+		struct erased *e = &todo->items[i];
+		const struct erased *noted = erased_find(&w->erasing, e->index);
+
+		e->since = since;
+		if (noted) {
+			*e = *noted;
+		} else if (e->index >= history_first(h)) {
+			if (history_measure(h, e, &w->err))
+				return w->err.code;
+			erased_add(&w->erasing, e);
+		}
 	}
 	rc = erasing_write(w->dir, &w->erasing, &w->err);
 	if (rc == RK_OK)

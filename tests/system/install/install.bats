@@ -81,7 +81,7 @@ setup() {
 	next_version
 	on_installed host1 host2 host3 <<-'end'
 		for id in 1 2 3; do
-			on host$id "sed 's/^tls .*/insecure = yes/; /^require-tls/d; /^sign-head/d' \
+			on host$id "sed 's/^tls .*/insecure = yes/; /^require-tls/d' \
 				/usr/share/doc/raftkit/examples/member.conf \
 				>/etc/raftkit/$id.conf"
 			on host$id "systemctl enable --now raftkit@$id"

@@ -57,6 +57,39 @@ setup() {
 	move_with_witness "$NEW" "$OLD" 1 2 3
 }
 
+@test "mixed: nothing is erased beside a released member, which then refuses the new format" {
+	local index id
+	cluster_start 3
+	index=$(raft-append secret)
+	start_with "$OLD" 2
+	for id in 1 2; do
+		lead_by "$id"
+		run -7 raft-forget --yes --erase "$index"
+		[[ $output == *'member 2 has an older version'*'upgrade it first'* ]]
+	done
+	[ "$(raft-dump --raw)" = secret ]
+	start_with "$NEW" 2
+	raft-cluster kill 3
+	repeat_after 6,7 raft-forget --yes --erase "$index"
+	raft-snapshot save -q -o backup
+	run -9 "$OLD/raft-snapshot" restore backup -D restored --id=1 --members=1=127.0.0.1:1
+	[[ $output == *'format 4; this program reads'* ]]
+	run -9 "$OLD/raft-dump" backup
+	[[ $output == *'format 4; this program reads'* ]]
+
+	# This member has missed the erasure.
+	PATH=$OLD:$PATH raft-cluster restart 3
+	wait_for grep -q 'member 3 runs raftkit 0.10.0' "$RAFT_CLUSTER_DIR"/[12].trace
+	start_with "$NEW" 3
+	wait_for fails grep -rqa secret "$RAFT_CLUSTER_DIR"/[123]
+	raft-cluster down
+	for id in 1 2 3; do
+		run -9 "$OLD/raft-node" serve -D "$RAFT_CLUSTER_DIR/$id" --id="$id" -l 127.0.0.1:0
+		[[ $output == *'format 4; this program reads'* ]]
+		raft-dump --check "$RAFT_CLUSTER_DIR/$id"
+	done
+}
+
 @test "mixed: programs linked with the released library run with this one" {
 	work_with_our_library
 }

@@ -104,7 +104,7 @@ version_names_the_formats(void **state)
 {
 	(void)state;
 	assert_non_null(
-		strstr(rk_version(), ", data format 1 to 3, wire protocol 1"));
+		strstr(rk_version(), ", data format 1 to 4, wire protocol 1"));
 }
 
 int

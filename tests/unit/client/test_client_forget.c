@@ -12,7 +12,7 @@
 #define FORGOTTEN                                                              \
 	"{\"changed\":true,\"dry_run\":false,\"first\":120001,"                \
 	"\"entries\":120000,\"bytes\":9007199254740991,\"index\":200007,"      \
-	"\"derived\":[]}"
+	"\"derived\":[],\"version\":7}"
 
 #define NOTHING_LEFT                                                           \
 	"{\"changed\":false,\"dry_run\":false,\"first\":120001,"               \

@@ -117,6 +117,42 @@ what_is_no_data_is_not_erased(void **state)
 }
 
 static void
+recode(const char *text, const char *record, const char *note)
+{
+	struct erased_list list = {.count = 0};
+	struct bytes out = {.data = NULL};
+	struct rk_error err;
+	json_t *root;
+
+	assert_int_equal(json_read(slice_of(text), 1 << 20, &root, &err),
+			 RK_OK);
+	assert_int_equal(erased_decode(root, &list, &err), RK_OK);
+	erased_encode(&list, &out);
+	assert_int_equal(erased_has_private(&out), strcmp(record, note) != 0);
+	assert_int_equal(out.len, strlen(record));
+	assert_memory_equal(out.data, record, out.len);
+	out.len = 0;
+	erased_encode_private(&list, &out);
+	assert_int_equal(out.len, strlen(note));
+	assert_memory_equal(out.data, note, out.len);
+	json_decref(root);
+	erased_close(&list);
+	bytes_close(&out);
+}
+
+static void
+only_an_old_record_has_the_checksum(void **state)
+{
+	static const char old[] = "[[1,0,20,90,4,0,5,9]]";
+	static const char both[] =
+		"[[1,0,20,90,4,0,5,9],[2,99,20,90,4,0,null,9,6]]";
+
+	(void)state;
+	recode(old, old, old);
+	recode(both, "[[1,0,20,90,4,0,5,9],[2,99,20,90,4,0,null,9]]", both);
+}
+
+static void
 a_list_comes_back_as_it_was(void **state)
 {
 	static const char *const wrong[] = {
@@ -127,6 +163,9 @@ a_list_comes_back_as_it_was(void **state)
 		"[[1,0,90,20,4,0,5,9]]",
 		"[[1,0,20,90,99999999999,0,5,9]]",
 		"[[1,0,20,\"90\",4,0,5,9]]",
+		"[[1,0,20,90,4,0,5,9,5]]",
+		"[[1,0,20,90,4,0,null,null]]",
+		"[[1,0,20,90,4,0,null,9,4294967296]]",
 	};
 	struct erased_list list = {.count = 0}, back = {.count = 0};
 	struct bytes text = {.data = NULL}, again = {.data = NULL};
@@ -136,9 +175,10 @@ a_list_comes_back_as_it_was(void **state)
 
 	(void)state;
 	for (i = 1; i <= 50; i++)
-		erased_add(&list, &(struct erased){i, (uint64_t)i << 20, 25,
-						   90 + i % 9, i * i, i % 2,
-						   UINT32_MAX - i, i + 9});
+		erased_add(&list,
+			   &(struct erased){i, (uint64_t)i << 20, 25,
+					    90 + i % 9, i * i, i % 2,
+					    UINT32_MAX - i, i + 9, true, true});
 	erased_encode(&list, &text);
 	assert_int_equal(json_read(slice_of_bytes(&text), 1 << 20, &root, &err),
 			 RK_OK);
@@ -329,6 +369,7 @@ main(void)
 		cmocka_unit_test(only_type_and_data_of_a_line_change),
 		cmocka_unit_test(what_is_no_data_is_not_erased),
 		cmocka_unit_test(a_list_comes_back_as_it_was),
+		cmocka_unit_test(only_an_old_record_has_the_checksum),
 		cmocka_unit_test(sums_follow_a_change_anywhere),
 		cmocka_unit_test(a_history_has_the_same_lines_but_for_the_data),
 	};

@@ -292,6 +292,35 @@ is_repaired(struct store_fixture *f)
 	return is;
 }
 
+/* No damage makes it pass for the identity of a newer version. */
+static void
+raised_identity_is_repaired_after_any_flipped_bit(void **state)
+{
+	struct store_fixture *f = *state;
+	struct bytes data = {0};
+	struct identity found;
+	char path[256];
+	bool created;
+
+	assert_int_equal(try_open(f, &wanted, &created), RK_OK);
+	assert_int_equal(store_open_log(f), RK_OK);
+	store_close_log(f);
+	snprintf(path, sizeof path, "%s/identity.json", f->dir);
+	assert_int_equal(identity_raise(f->dir, &f->err), RK_OK);
+	assert_int_equal(identity_read(f->dir, &found, &f->err), RK_OK);
+	assert_int_equal(found.format, STORE_FORMAT_ERASES);
+	assert_false(is_repaired(f));
+	store_read_file(path, &data);
+	for (uint64_t bit = 0; bit < data.len * 8; bit++) {
+		store_flip(path, bit / 8, (uint8_t)(1U << bit % 8));
+		assert_int_equal(identity_read_either(f->dir, &found, &f->err),
+				 RK_OK);
+		assert_same(&found, &f->id);
+		store_flip(path, bit / 8, (uint8_t)(1U << bit % 8));
+	}
+	bytes_close(&data);
+}
+
 /* Its format is not STORE_FORMAT, and no checksum shows the damage. */
 static void
 witness_is_repaired_if_the_name_of_its_checksum_is_damaged(void **state)
@@ -441,6 +470,7 @@ main(void)
 		TEST(identity_without_a_checksum_is_read),
 		TEST(f11_cut_or_damaged_identity_is_corrupt),
 		TEST(lost_identity_is_not_made_anew_beside_a_log),
+		TEST(raised_identity_is_repaired_after_any_flipped_bit),
 		TEST(witness_is_repaired_if_the_name_of_its_checksum_is_damaged),
 		TEST(newer_format_is_not_replaced_by_the_copy),
 		TEST(directory_is_locked_within_a_process),

@@ -22,7 +22,7 @@ struct forgery {
 };
 
 static const struct forgery forgeries[] = {
-	{"\"format\":1", "\"format\":4", "format 4"},
+	{"\"format\":1", "\"format\":5", "format 5"},
 	{"\"format\":1", "\"format\":2", "\"begin\""},
 	{"\"format\":1", "\"form\":1", "\"format\""},
 	{"\"cluster\":", "\"cluste\":", "\"cluster\""},

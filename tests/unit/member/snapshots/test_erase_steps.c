@@ -113,6 +113,27 @@ restart_between_steps_leaves_no_data(void **state)
 	assert_false(shows_secret(f, last - ENTRIES + 1, "linearizable"));
 }
 
+/* The member has not noted the erasure yet, and so reads the lines again. */
+static void
+restart_while_the_lines_are_read_leaves_no_data(void **state)
+{
+	struct alone *f = *state;
+	struct bytes body = {0};
+	const rk_index last = append_secrets(f, 20, &body);
+
+	is_slow = true;
+	alone_say(&f->clients[1], "POST /v1/forget", (const char *)body.data);
+	bytes_close(&body);
+	while (!erase_is_under_way(f->node))
+		alone_pass(f);
+	assert_int_equal(f->node->erasing->noted.count, 0);
+	alone_stop(f);
+	is_slow = false;
+	alone_start(f);
+	assert_false(shows_secret(f, last, "linearizable"));
+	assert_false(shows_secret(f, last - 19, "linearizable"));
+}
+
 /* Otherwise the leader would count on it, and neither commit nor refuse
  * entries.
  */
@@ -275,6 +296,7 @@ main(void)
 		TEST(full_disk_does_not_stop_the_next_step),
 		TEST(job_that_is_put_back_after_an_attempt_is_erased),
 		TEST(two_long_plans_do_not_replace_each_other),
+		TEST(restart_while_the_lines_are_read_leaves_no_data),
 		TEST(restart_between_steps_leaves_no_data),
 		TEST(repeated_request_finishes_with_a_job_set_aside_meanwhile),
 	};

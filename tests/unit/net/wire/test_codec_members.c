@@ -478,12 +478,12 @@ a_cluster_that_uses_a_newer_version_is_not_for_this_program(void **state)
 	assert_int_equal(decode_with_version("2", &err), RK_OK);
 	assert_int_equal(decode_with_version("3", &err), RK_OK);
 	assert_int_equal(decode_with_version("4", &err), RK_OK);
-	assert_int_equal(decode_with_version("6", &err), RK_OK);
+	assert_int_equal(decode_with_version("7", &err), RK_OK);
 	assert_int_equal(decode_with_version("\"2\"", &err), RK_USAGE);
-	assert_int_equal(decode_with_version("7", &err), RK_CORRUPT);
+	assert_int_equal(decode_with_version("8", &err), RK_CORRUPT);
 	assert_string_equal(err.text,
-			    "configuration: the cluster uses version 7, this "
-			    "program knows 6: run a newer one");
+			    "configuration: the cluster uses version 8, this "
+			    "program knows 7: run a newer one");
 }
 
 int

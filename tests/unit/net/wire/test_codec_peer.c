@@ -386,7 +386,7 @@ request_of_no_term_is_refused(void **state)
 static void
 who_does_not_say_what_it_knows_knows_version_1(void **state)
 {
-	static const char key[] = ",\"knows\":6";
+	static const char key[] = ",\"knows\":7";
 	const struct message m = peers_message(MESSAGE_TIMEOUT_NOW);
 	struct peer_message got;
 	struct rk_error err;
