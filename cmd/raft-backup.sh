@@ -61,8 +61,7 @@ file_system_of() { # PATH
 
 # Whether $dir is on the disk of a member whose data directory is in $BACKUP_MARGIN_FOR.
 shares_disk() {
-	[ "${BACKUP_MARGIN_FOR-}" ] || return 1
-	for identity in "$BACKUP_MARGIN_FOR"/*/identity.json; do
+	for identity in "${BACKUP_MARGIN_FOR:-/var/lib/raftkit}"/*/identity.json; do
 		[ -e "$identity" ] || continue
 		[ "$(file_system_of "$identity")" != "$(file_system_of "$dir")" ] || return 0
 	done

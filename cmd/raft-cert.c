@@ -260,8 +260,8 @@ name_access(const struct cert_cmd *o, struct rk_error *err)
 }
 
 #define SEND_ADVICE                                                            \
-	"only the directory has the change; `raft-cert send -e HOST' gives "   \
-	"it to the members"
+	"only the directory has the change; `raft-cert send -e HOST DIR' "     \
+	"gives it to the members"
 
 /* Turn `err` into the failure of a revocation that has reached no member. */
 static enum rk_code

@@ -63,22 +63,46 @@ print_json(FILE *to, const struct rk_entry *e)
 	fwrite(rest, 1, e->line_len - (size_t)(rest - e->line), to);
 }
 
-/* Write the job's data, or its entries in the form of -J or --format. */
+/* Whether the command gets a batch with one entry on each line. */
 static bool
-write_input(int fd, const struct cmd *c, const struct rk_job *job,
+gives_lines(const struct each *e, const struct rk_worker *worker)
+{
+	return worker != NULL && e->options.batch > 1 && !e->cmd->json &&
+	       e->cmd->format == NULL;
+}
+
+/* The length of an entry without its final newline, if it has one. */
+static size_t
+line_len(const struct rk_data *entry)
+{
+	return entry->len -
+	       (entry->len > 0 &&
+		((const char *)entry->data)[entry->len - 1] == '\n');
+}
+
+/* Write the job's data, or its entries as lines, or in the form of -J or
+ * --format. */
+static bool
+write_input(int fd, const struct each *e, const struct rk_job *job,
 	    struct rk_worker *worker)
 {
+	const struct cmd *const c = e->cmd;
+	const bool as_lines = gives_lines(e, worker);
 	struct rk_entry entry;
 	bool is_written;
 	size_t i;
 	FILE *to;
 
-	if (worker == NULL || (!c->json && c->format == NULL))
+	if (worker == NULL || (!as_lines && !c->json && c->format == NULL))
 		return cmd_write_all(fd, job->data, job->len) == job->len;
 	to = fdopen(dup(fd), "w");
 	if (to == NULL)
 		return false;
-	for (i = 0; rk_worker_entry(worker, i, &entry); i++) {
+	for (i = 0; as_lines && i < job->count; i++) {
+		fwrite(job->entries[i].data, 1, line_len(&job->entries[i]), to);
+		putc('\n', to);
+	}
+	for (i = 0; !as_lines && rk_worker_entry(worker, i, &entry); i++) {
 		if (c->json)
 			print_json(to, &entry);
 		else
@@ -198,14 +222,14 @@ each_count_fitting(const struct each *e, const struct rk_job *job,
 
 	if (e->gives_arguments)
 		return count_arguments(e, job, worker, why);
-	if (worker == NULL || e->options.batch == 1 || e->cmd->json ||
-	    e->cmd->format != NULL)
+	if (!gives_lines(e, worker))
 		return count_entries(job, worker);
-	while (i < job->count &&
-	       memchr(job->entries[i].data, '\n', job->entries[i].len) == NULL)
+	while (i < job->count && memchr(job->entries[i].data, '\n',
+					line_len(&job->entries[i])) == NULL)
 		i++;
-	*why = "the job has a newline, which would split it in a batch; add "
-	       "-J, --format or --arg";
+	*why = "the job has several lines, which a batch would take for "
+	       "several jobs; add -J or --arg, or a --format that separates "
+	       "the jobs";
 	return i;
 }
 
@@ -230,7 +254,7 @@ each_make_task(const struct each *e, const struct rk_job *job,
 		return false;
 	t->has_arguments = e->gives_arguments;
 	if ((t->has_arguments ? write_arguments(t->input, e->cmd, job, worker)
-			      : write_input(t->input, e->cmd, job, worker)) &&
+			      : write_input(t->input, e, job, worker)) &&
 	    (!e->adds_newline || end_with_newline(t->input)) &&
 	    lseek(t->input, 0, SEEK_SET) == 0)
 		return true;

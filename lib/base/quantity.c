@@ -261,5 +261,7 @@ quantity_parse_keep(const char *text, uint64_t *bytes, uint64_t *ms,
 			 "'%.64s' is not a size such as 10GiB or a duration "
 			 "such as 30d%s",
 			 text,
-			 strchr(text, ',') != NULL ? "; omit the comma" : "");
+			 text[strspn(text, "0123456789")] == ','
+				 ? "; omit the comma"
+				 : "");
 }

@@ -66,7 +66,7 @@ serve() { # DIR OPTION...
 		for tls in '' tls; do
 			rm -rf ours theirs
 			echo '127.0.0.21 one' >hosts
-			own=(ours --id=1 --allow-host=one --members=1=one:7400 ${tls:+--tls=ours.tls})
+			own=(ours --id=1 --new-cluster --allow-host=one --members=1=one:7400 ${tls:+--tls=ours.tls})
 			serve "${own[@]}" -l 127.0.0.21:7400
 			mkfifo "in$tls"
 			raft-append -e one ${tls:+--tls=ours.tls} <"in$tls" >"out$tls" &

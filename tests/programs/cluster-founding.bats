@@ -176,7 +176,7 @@ two" ]
 		# shellcheck disable=SC2086 # Options are words.
 		run -2 timeout 60 raft-node serve -D d1 --id=1 --insecure $where
 		[[ $output == *'d1 belongs to no cluster'*'add --new-cluster'*--join* ]]
-		[ ! -e d1 ]
+		[ ! -e d1/identity.json ]
 	done
 	serve 1 --advertise="proxy.test:$port" --new-cluster
 	raft-append -e "$(at 1)" one

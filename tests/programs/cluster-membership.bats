@@ -361,7 +361,7 @@ second" ]
 	local port status name
 	port=$(free_port)
 	raft-node serve -D "$BATS_TEST_TMPDIR/d1" --id=1 -l "127.0.0.1:$port" \
-		--cluster="1=http://one.example:$port" \
+		--new-cluster --cluster="1=http://one.example:$port" \
 		2>"$BATS_TEST_TMPDIR/trace-1" 3>&- &
 	echo "$!" >"$BATS_TEST_TMPDIR/pid-1"
 	wait_for curl -fsS "127.0.0.1:$port/readyz"

@@ -153,7 +153,7 @@ with_names() {
 			[[ $code == 20? || $code == 404 ]]
 		}
 		repeat_after "$NOT_YET" deletes
-		wait_for sh -c "curl -sS -w '%{http_code}' '$key' | grep 404$"
+		wait_for sh -c "curl -sS -w '%{http_code}' '${key%\?*}' | grep 404$"
 		wait "$holder" || [ $? = 123 ]
 		grep 'its entry was deleted' said
 	end

@@ -82,6 +82,22 @@ state_of() { # GROUP
 	wait_for raft-status --check
 }
 
+@test "groups: jobs that are lost already hold nothing, but the group's later jobs do" {
+	local job
+	cluster_start 1 --keep=1MiB
+	raft-each -k jobs -g old --drain -- true
+	raft-append --print=none -k jobs a b
+	forget_all
+	overflow
+	raft-forget --yes --before="$(raft-append last)"
+	[ "$(state_of old)" = lost ]
+	job=$(raft-append -k jobs c)
+	overflow_held_by old
+	[[ $(field_of 1 keep_warning) == *" entry $job" ]]
+	[ "$(state_of old)" = lost ]
+	[ "$(raft-each -q -k jobs -g old --skip --drain -- cat)" = c ]
+}
+
 @test "groups: POST /v1/forget stops at a waiting job, unless it is forced" {
 	local job last
 	cluster_start 1

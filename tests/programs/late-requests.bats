@@ -4,11 +4,12 @@
 
 load helpers
 
-# Member 2 leads, and clients ask member 1 first.
+# Member 2 leads, and clients ask member 1 first. Without --insecure, a member would refuse
+# each client that has left, as it cannot tell that client's user.
 setup() {
 	local exports
 	cd "$BATS_TEST_TMPDIR" || return
-	exports=$(raft-cluster up -o "$STEADY")
+	exports=$(raft-cluster up -o "$STEADY --insecure")
 	eval "$exports"
 	lead_by 2
 	leader=only=$(url_of 2)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Requests of low priority leave the last of the disks to locks and jobs.
 
-load helpers
+load library/examples
 load margin
 
 post_low() { # ID PATH
@@ -86,6 +86,7 @@ flood() {
 }
 
 @test "margin: an abandoned group stops appends, but not locks, Patroni or its own workers" {
+	provide_library
 	cluster_start 3 "$STEADY" --keep=1MiB
 	move_to_disks 600m 600m 600m
 	lead_by 1
@@ -123,6 +124,14 @@ flood() {
 	key_request PUT pg/status -d '{"optime":1}'
 	key_request PUT pg/history -d '[]'
 	refuses_appends mailer
+
+	# Python sends no condition, neither under raft-lock nor in a handler.
+	run -1 python3 -c 'import raftkit; raftkit.append("refused")'
+	[[ $output == *'the group mailer'* ]]
+	raft-lock deploy -- python3 -c 'import raftkit; raftkit.append("v3", key="deployed")'
+	python3 -c 'import raftkit, sys
+sys.exit(raftkit.work(lambda job: raftkit.append("seen"), "watch", "deployed", drain=True))'
+	curl -fsS -H 'Raft-Priority: job' -d x "$(url_of 2)/v1/log"
 
 	# Every tenth job fails twice, and is set aside. The others append two results.
 	# shellcheck disable=SC2016 # The command's own shell expands them.

@@ -54,7 +54,7 @@ load ../system/operations/on_hosts
 		wait $! || { cat job; false; }
 		cron_runs host2 /etc/cron.d/raft-backup
 		cron_runs host3 /etc/cron.d/raft-backup
-		[ "$(ls mnt/raft-*.snap | wc -l)" -eq 1 ]
+		[ "$(ls mnt/backup/raft-*.snap | wc -l)" -eq 1 ]
 	end
 }
 

@@ -367,8 +367,8 @@ load ../system/operations/on_hosts
 			done
 		done
 		on host1 '[ "$(grep -c "less than 256 MiB" /var/log/raftkit-backup@1*)" = 4 ]'
-		on host1 'BACKUP_MARGIN_FOR=/var/lib/raftkit raft-backup $b; [ $? = 7 ]'
-		on host1 'rm "$(raft-backup $b)"'
+		on host1 'raft-backup $b; [ $? = 7 ]'
+		on host1 'rm "$(BACKUP_MARGIN_FOR=/srv raft-backup $b)"'
 		# A disk without a member has no margin.
 		on host1 'mkdir /srv/small && mount -t tmpfs -o size=20m none /srv/small'
 		on host1 'echo BACKUP_DIR=/srv/small >/etc/raftkit/1.backup && systemctl start raftkit-backup@1'

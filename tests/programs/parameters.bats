@@ -98,6 +98,10 @@ looked_up() {
 		url=$(url_of "$id")
 		is_refused 'unknown parameter: kye' -d x "$url/v1/log?split=lines&kye=a"
 		holds '.hint == "this route takes split"' <answer
+		is_refused 'unknown parameter: key' -d x "$url/v1/log?key=a"
+		holds '.hint == "POST /v1/keys takes it"' <answer
+		is_refused 'unknown parameter: in' -X PUT -d x "$url/v1/keys/k?in=1h"
+		holds '.hint == "POST /v1/later takes it"' <answer
 		is_refused 'unknown parameter: cas' -X PUT -d x "$url/v1/keys/k?cas=0"
 		holds '.hint == "this route takes if reserved ticket ttl ID job"' <answer
 		is_refused 'unknown parameter: frm' "$url/v1/log?LIMIT=1&frm=2"

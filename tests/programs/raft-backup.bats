@@ -153,7 +153,7 @@ load helpers
 @test "raft-backup: the manual's job for cron is silent if it succeeds, and only then" {
 	cluster_start 1
 	cd "$BATS_TEST_TMPDIR"
-	job=$(sed -n 's|^BACKUP=\(.*\)/mnt|BACKUP="\1b"|p; s|^0 3 \* \* \* root |exec |p' \
+	job=$(sed -n 's|^BACKUP=\(.*\)/mnt/backup|BACKUP="\1b"|p; s|^0 3 \* \* \* root |exec |p' \
 		"$BATS_TEST_DIRNAME/../../man/raft-once.1.md")
 	run -3 sh -c "${job/ backup / first }"
 	[[ $output == *'b: no such directory' ]]

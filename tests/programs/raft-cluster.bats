@@ -28,8 +28,8 @@ dead() { # ID
 }
 
 @test "raft-cluster: an unknown option or count exits 2" {
-	run -2 raft-cluster up -x
-	[[ $output == $'raft-cluster: unknown option -x\nusage: '*$'\nTry \'raft-cluster --help\'.' ]]
+	run -2 --separate-stderr raft-cluster up -x
+	[[ $stderr == $'raft-cluster: unknown option -x\nusage: '*$'\nTry \'raft-cluster --help\'.' ]]
 	run -2 raft-cluster up --size=3
 	[[ $output == 'raft-cluster: unknown option --size'$'\n'usage:* ]]
 	run -2 raft-cluster up -n

@@ -62,6 +62,16 @@ add_bytes() { # COUNT
 	queue '.left == 0 and .failed == 2'
 }
 
+@test "arg: a shell script that would get its job as \$0 is refused, as are two keys" {
+	add a
+	run -125 each --drain --arg -- sh -c 'echo "$1"'
+	[[ $output == *'add the word sh after the script'* ]]
+	run -125 each --drain --arg -- timeout 60 /bin/bash -ec 'echo "$@"'
+	run -125 each --drain -k other -- true
+	[[ $output == *'-k takes one key'* ]]
+	[ "$(each --drain --arg -- sh -c 'echo "$0"')" = a ]
+}
+
 @test "arg: --latest gives the newest entry of each key as an argument" {
 	add old 'a b'
 	raft-each --latest -k jobs --drain --arg -- "${SHOW[@]}" | cmp - <(printf '1\0a b\0')
@@ -71,13 +81,13 @@ add_bytes() { # COUNT
 }
 
 @test "batch: a job of two lines fails alone, unless an option keeps the jobs apart" {
-	add a b $'c\nd' e $'f\n' g
+	add a b $'c\nd' $'e\n' $'f\n\n' g
 	expect_status 1 each --drain --batch=9 --tries=2 -- sh -c 'cat >>out; ! mkdir tried 2>/dev/null'
-	[ "$(uniq out | sort -u | xargs)" = 'a b e g' ]
-	raft-each -g g --failed -J | holds -s 'map(.data) == ["c\nd", "f\n"] and
-		all(.message | endswith("-J, --format or --arg"))'
+	[ "$(sort -u out | paste -sd ,)" = a,b,e,g ]
+	raft-each -g g --failed -J | holds -s 'map(.data) == ["c\nd", "f\n\n"] and
+		all(.message | test("-J or --arg, or a --format"))'
 	raft-each -g g --retry
-	[ "$(each --drain --batch=9 --format='<%d>' -- cat)" = $'<c\nd><f\n>' ]
+	[ "$(each --drain --batch=9 --format='<%d>' -- cat)" = $'<c\nd><f\n\n>' ]
 }
 
 @test "input: a command that would miss its jobs creates no group, but may join one" {

@@ -63,7 +63,7 @@ is_refused() { # LINE...
 
 @test "raft-node: a value that the command line replaces is reported" {
 	OPTIONS='--keep=1GiB --keep=30d --id=3 --id=2' configure 'keep = 90d' 'id = 1'
-	[[ $stderr == *"option: \`keep = 1GiB' is ignored; \`30d' from option"* ]]
+	[[ $stderr == *"option: \`keep = 30d' conflicts with \`1GiB' from option"* ]]
 	[[ $stderr == *"conf:1: \`keep = 90d' is ignored; \`30d' from option"* ]]
 	[[ $stderr == *"--id takes one value: '3' is ignored, and '2' applies"* ]]
 	[[ $stderr == *"conf: \`id = 1' is ignored; \`2' applies"* ]]
@@ -93,6 +93,13 @@ is_refused() { # LINE...
 	[[ $(field_of 1 keep_warning) == *conf:2*conflicts*conf:1* ]]
 	run -1 raft-status --check
 	[ "$(raft-dump -k audit/deploy --raw | xargs)" = '1 2 3 4 5' ]
+}
+
+@test "raft-node: two options of keep for the same keys conflict, too" {
+	cluster_start 1 '--keep=365d --keep=1s'
+	raft-append first second
+	wait_for grep -e '--keep: nothing is forgotten: .*conflicts' "$RAFT_CLUSTER_DIR/1.trace"
+	[ "$(raft-dump --raw | xargs)" = 'first second' ]
 }
 
 @test "raft-node: a follower's conflicting lines of keep stop the leader, too" {

@@ -116,7 +116,7 @@ has_sent_all_but() { # VIEW [NAME...]
 	wait_for compare
 	# These need a fault, or a change of the members.
 	has_sent_all_but MEMBERS indirect status.{error_kind,files_warning,settings_warning,keep_cause,fence} \
-		status.{learners,joining}.# status.{old_voters,voters_old,incarnations,witness}{,.#}
+		status.omits_authors status.{learners,joining}.# status.{old_voters,voters_old,incarnations,witness}{,.#}
 }
 
 @test "fields: the known names are those of jobs, queues, locks and groups" {

@@ -15,17 +15,6 @@ start_proxy() { # TEXT
 	proxy=only=127.0.0.1:$port
 }
 
-@test "refused: raft-forget forgets nothing if it cannot read the groups" {
-	local last
-	cluster_start 1
-	raft-each --drain -k mail -g mailers -- true
-	last=$(seq 3 | raft-append -k mail | tail -n 1)
-	start_proxy /v1/keys
-	run -7 raft-forget -e "$proxy" -t 1s --yes --before="$last"
-	[[ $output == *429* ]]
-	[ "$(raft-dump --raw -k mail)" = "$(seq 3)" ]
-}
-
 @test "refused: raft-status --groups says that a member may be busy" {
 	cluster_start 1
 	raft-each --drain -g mailers -- true

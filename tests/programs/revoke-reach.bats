@@ -123,8 +123,8 @@ refuse() { # CLIENT ID...
 	waiter=$!
 	members=("$waiter")
 	RAFT_TIMEOUT=1s run -4 raft-cert send "$RAFT_TLS"
-	# Without -e, it needs no cluster.
-	RAFT_TIMEOUT=1h raft-cert revoke "$RAFT_TLS" alice
+	# Without -e, it does not wait for a cluster.
+	RAFT_TIMEOUT=1h run -4 raft-cert revoke "$RAFT_TLS" alice
 	kill -0 "$waiter"
 	raft-cluster restart all
 	wait "$waiter"

@@ -65,7 +65,7 @@ put() { # KEY DATA
 	raft-cluster kill 1
 	raft-cluster restart 1
 	wait_for work_is '[[.queues[].left], .locks]' '[[103,0],[]]'
-	[ "$(curl -fsS "$RAFT_ENDPOINTS/v1/keys?limit=3&prefix=mail&raw")" = $'bad\n3' ]
+	[ "$(curl -fsS "$RAFT_ENDPOINTS/v1/keys?limit=3&prefix=mail&raw")" = $'good\nbad\n3' ]
 	[ "$(curl -fsS "$RAFT_ENDPOINTS/v1/keys?limit=0")" = "" ]
 	run -22 curl -fsS "$RAFT_ENDPOINTS/v1/keys?limit=x"
 }

@@ -264,6 +264,7 @@ rk_worker_open(struct rk_client *c, const char *group,
 	if (check_options(options, err))
 		return err->code;
 	w = mem_alloc(1, sizeof *w);
+	client_open_workers++;
 	w->process = getpid();
 	w->client = c;
 	set_options(w, options);
@@ -326,6 +327,7 @@ rk_worker_close(struct rk_client *c, struct rk_worker *worker,
 	mem_free(w->workers.rows);
 	mem_free((char *)(uintptr_t)w->options.key);
 	mem_free(w);
+	client_open_workers--;
 	return rc;
 }
 

@@ -111,6 +111,14 @@ margin_is_low_priority(const struct inbound_request *r)
 }
 
 bool
+margin_is_for_job(const struct inbound_request *r)
+{
+	const char *priority = inbound_header(r, HEADER_PRIORITY);
+
+	return priority != NULL && strcasecmp(priority, PRIORITY_JOB) == 0;
+}
+
+bool
 margin_refuse(struct node *n, struct inbound_request *r)
 {
 	char names[SPACE_NAMES_BYTES], advice[ADVICE_BYTES];

@@ -37,6 +37,10 @@ void margin_heard(struct node *n, rk_id peer, bool has_reached);
 
 bool margin_is_low_priority(const struct inbound_request *r);
 
+/* Whether a job or the holder of a lock makes the write, so that it is not
+ * ordinary. */
+bool margin_is_for_job(const struct inbound_request *r);
+
 /* For a leader: refuse `r` if it has low priority, unless a majority of the
  * reachable data members has more free space than its margin. While the log is
  * well above its size, or a group holds it, all of them must: a member whose

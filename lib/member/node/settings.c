@@ -397,12 +397,16 @@ replace(struct settings *s, size_t i, const char *name, const char *text,
 	const char *origin)
 {
 	struct value *v = &s->values[i];
+	const struct rk_setting old = {
+		.name = name, .value = v->text, .origin = v->origin};
+	const struct rk_setting new = {.value = text, .origin = origin};
 
-	unused_note(&s->unused,
-		    &(struct rk_setting){.name = name,
-					 .value = v->text,
-					 .origin = v->origin},
-		    &(struct rk_setting){.value = text, .origin = origin});
+	/* Only a value from another source overrides a `keep`. */
+	if (strcmp(name, "keep") == 0 && v->text[0] != '\0' &&
+	    strcmp(v->origin, "default") != 0 && strcmp(v->origin, origin) == 0)
+		unused_note_conflict(&s->unused, &new, &old);
+	else
+		unused_note(&s->unused, &old, &new);
 	store(v, text, origin);
 }
 

@@ -23,8 +23,8 @@ struct unused_values *settings_unused(const struct rk_settings *s);
 void unused_note(struct unused_values *u, const struct rk_setting *lost,
 		 const struct rk_setting *won);
 
-/* Note that two lines of a file give `keep` values for the same keys. Nothing
- * is noted if the values are equal. */
+/* Note that two lines of a file, or two options, give `keep` values for the
+ * same keys. Nothing is noted if the values are equal. */
 void unused_note_conflict(struct unused_values *u,
 			  const struct rk_setting *again,
 			  const struct rk_setting *first);

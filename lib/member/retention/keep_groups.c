@@ -247,6 +247,29 @@ move(struct groups_pass *p, rk_index *next, struct rk_error *err)
 	return RK_OK;
 }
 
+/* Entries that the group needs are forgotten already, and so hold nothing. Set
+ * `*needed` to the first one that is left. */
+static enum rk_code
+pass_loss(struct groups_pass *p, rk_index *needed, struct rk_error *err)
+{
+	const struct position *position = &p->position;
+	const rk_index begin = p->purpose.begin;
+	bool is_found;
+
+	*needed = begin;
+	for (size_t i = 0; i < position->count; i++) {
+		if (position->ranges[i].to < begin)
+			continue;
+		if (position->ranges[i].from > begin)
+			*needed = position->ranges[i].from;
+		return RK_OK;
+	}
+	if (position->next < begin)
+		return find_job(p, needed, &is_found, err);
+	*needed = position->next;
+	return move(p, needed, err);
+}
+
 /* Note what the group needs, and move it if it has no job there. A group whose
  * entries cannot be searched needs them all. */
 static enum rk_code
@@ -262,14 +285,21 @@ note_needs(struct groups_pass *p, struct rk_error *err)
 	if (p->purpose.is_forced ||
 	    (needed == p->position.next && needed >= p->purpose.begin))
 		(void)!move(p, &needed, &ignored);
+	else if (needed != 0 && needed < p->purpose.begin)
+		(void)!pass_loss(p, &needed, &ignored);
 	if (p->purpose.is_forced || p->is_under_way || needed >= p->purpose.end)
 		return RK_OK;
-	if (p->hold.why[0] == '\0' || needed < p->hold.at) {
-		p->hold.at = needed;
+	if (p->hold.why[0] != '\0' && needed >= p->hold.at)
+		return RK_OK;
+	p->hold.at = needed;
+	if (needed == 0)
+		snprintf(p->hold.why, sizeof p->hold.why,
+			 "the position of the group %s is unreadable",
+			 p->group.name);
+	else
 		snprintf(p->hold.why, sizeof p->hold.why,
 			 "the group %s is at entry %" PRIu64, p->group.name,
 			 needed);
-	}
 	return RK_OK;
 }
 

@@ -135,6 +135,8 @@ inbound_open(const struct inbound_settings *settings, struct inbound **in,
 
 	assert(settings->handle != NULL);
 	assert(settings->route != NULL);
+	assert(settings->trust != NULL ||
+	       settings->clear_text != CLEAR_TEXT_NONE);
 	assert(settings->local_users < SCOPE_ADMIN);
 	n->settings = *settings;
 	n->kernel = -1;

@@ -16,7 +16,8 @@ check-links check-links-quick:
 	@$(MAKE) --no-print-directory $@-now
 
 # A compiler beside the tests would cause elections.
-check-links-now: links $(if $(filter released,$(LINKS)),released)
+check-links-now: links
+	$(if $(filter released,$(LINKS)),@sh tests/system/released/build.sh >/dev/null)
 	@$(RUN_LINKS) $(LINKS)
 
 check-links-quick-now: links

@@ -267,7 +267,7 @@ a_damaged_note_is_read_from_its_copy(void **state)
 		note.data[at] ^= 1;
 		list.count = again.len = 0;
 		assert_int_equal(erasing_read(m.dir, &list, &err), RK_OK);
-		erased_encode(&list, &again);
+		erased_encode_private(&list, &again);
 		assert_int_equal(again.len + 1, note.len);
 		assert_memory_equal(again.data, note.data, again.len);
 	}

@@ -390,11 +390,12 @@ repeated_request_records_the_loss_of_the_last_group(void **state)
 {
 	struct alone *f = *state;
 	unsigned attempts = 0;
-	char body[40];
+	char body[64];
 
 	put(f, "jobs", "is lost");
 	put(f, "", "stays");
-	snprintf(body, sizeof body, "{\"before_index\":%" PRIu64 "}", last(f));
+	snprintf(body, sizeof body,
+		 "{\"before_index\":%" PRIu64 ",\"force\":true}", last(f));
 	put_groups(f, "1 next=1");
 	is_slow = true;
 	while (alone_ask(f, "POST /v1/forget\nRaft-Wait-Ms: 0", body) != 200) {

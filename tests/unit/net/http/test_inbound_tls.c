@@ -202,6 +202,7 @@ who_may_speaks_clear_text_until_tls_is_wanted(void **state)
 			if (!is_safe)
 				break;
 			http_close(&t.http);
+			t.http.settings.clear_text = CLEAR_TEXT_ALL;
 			talk_serve(&t, NULL);
 		}
 		talk_be(&t, "member-2");
