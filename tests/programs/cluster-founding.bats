@@ -191,12 +191,14 @@ two" ]
 }
 
 @test "founding: --new-cluster makes a cluster that has grown degraded" {
-	local public=(--insecure -l "0.0.0.0:$(<port-1)" --advertise="$(at 1)")
+	local first public=(--insecure -l "0.0.0.0:$(<port-1)" --advertise="$(at 1)")
 	serve 1 "${public[@]}" --new-cluster
 	raft-status -e "$(at 1)" --wait=healthy
 	serve 2 --join="$(at 1)"
 	wait_for has_voters 2
-	RAFT_ENDPOINTS=$(at 1) reports_problem "$(at 1)" new-cluster settings_warning
+	first=$(at 1)
+	export RAFT_ENDPOINTS=$first
+	reports_problem "$first" new-cluster settings_warning
 	run -1 raft-status -e "$(at 1)" --check
 	end 1
 	serve 1 "${public[@]}" --new-cluster

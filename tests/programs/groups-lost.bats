@@ -38,7 +38,7 @@ overflow_held_by() { # GROUP
 }
 
 is_held_by() { # PATTERN
-	[[ $(field_of 1 keep_warning) == "--keep waits: the group "$1" is at entry "* ]]
+	[[ $(field_of 1 keep_warning) == '--keep waits: the group '$1' is at entry '* ]]
 }
 
 post_forget() { # BODY [QUERY]

@@ -421,14 +421,14 @@ serve_both_families() { # NAME OPTION...
 	for plain in 1 ''; do
 		PLAIN=$plain serve_both_families "a$plain"
 		for host in "${hosts[@]}"; do
-			ask=(--connect-to "::$host" localhost)
-			[ "$(status_for 0 "${ask[@]}"/v1/keys/k -T /etc/passwd)" -lt 300 ]
-			[ "$(status_for 0 "${ask[@]}"/ -H 'Accept: text/html')" -eq 200 ]
-			[ "$(status_for "$BOB" "${ask[@]}"/ -H 'Accept: text/html')" -eq 403 ]
-			[ "$(status_for "$BOB" "${ask[@]}"/v1/keys/k)" -eq 403 ]
-			[ "$(status_for "$BOB" "${ask[@]}"/v1/keys/k --oauth2-bearer x)" -eq 403 ]
-			[ "$(status_for "$BOB" "${ask[@]}"/v1/peer/log -H Raft-Scope:member)" -eq 403 ]
-			[ "$(status_for "$BOB" "${ask[@]}"/readyz)" -eq 200 ]
+			ask=(--connect-to "::$host")
+			[ "$(status_for 0 "${ask[@]}" localhost/v1/keys/k -T /etc/passwd)" -lt 300 ]
+			[ "$(status_for 0 "${ask[@]}" localhost/ -H 'Accept: text/html')" -eq 200 ]
+			[ "$(status_for "$BOB" "${ask[@]}" localhost/ -H 'Accept: text/html')" -eq 403 ]
+			[ "$(status_for "$BOB" "${ask[@]}" localhost/v1/keys/k)" -eq 403 ]
+			[ "$(status_for "$BOB" "${ask[@]}" localhost/v1/keys/k --oauth2-bearer x)" -eq 403 ]
+			[ "$(status_for "$BOB" "${ask[@]}" localhost/v1/peer/log -H Raft-Scope:member)" -eq 403 ]
+			[ "$(status_for "$BOB" "${ask[@]}" localhost/readyz)" -eq 200 ]
 		done
 		run -8 as "$BOB" raft-append -e "$RAFT_ENDPOINTS" no
 		[[ $output == *"$BOB@"*"local-users = append"*"usermod -aG raftkit"* ]]
@@ -436,9 +436,9 @@ serve_both_families() { # NAME OPTION...
 		[ -z "$plain" ] || [[ $output != *certificate* ]]
 		run -1 grep 'every user' "a$plain.trace"
 	done
-	raft-cert token a.tls bob >token
+	raft-cert token a.tls bob >secret
 	raft-cert send -q a.tls
-	wait_for as "$BOB" curl -qsf --oauth2-bearer "$(<token)" "$RAFT_ENDPOINTS/v1/keys/k"
+	wait_for as "$BOB" curl -qsf --oauth2-bearer "$(<secret)" "$RAFT_ENDPOINTS/v1/keys/k"
 }
 
 @test "loopback: the user is known at a member that listens on all addresses" {

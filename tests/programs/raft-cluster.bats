@@ -221,7 +221,7 @@ dead() { # ID
 		run -1 sh -c "eval \"\$(raft-cluster $words)\""
 		run -4 sh -c "eval \"\$(raft-cluster $words)\"; raft-append -t 1s x"
 	done
-	[ -z "$(raft-dump --raw)" ]
+	prints_nothing raft-dump --raw
 }
 
 @test "raft-cluster: up exits 6 when its output cannot be written" {

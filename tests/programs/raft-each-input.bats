@@ -20,8 +20,8 @@ add_bytes() { # COUNT
 	for entry in set/*; do
 		add -1 <"$entry"
 		[ "$entry" != set/nul ] || continue
-		{ printf '1\0' && cat "$entry" && printf '\0'; } >>single
-		{ cat "$entry" && printf '\0'; } >>all
+		{ printf '1\0'; cat "$entry"; printf '\0'; } >>single
+		{ cat "$entry"; printf '\0'; } >>all
 	done
 	expect_status 1 each --drain --tries=3 --arg -- "${SHOW[@]}" >out
 	cmp out single

@@ -9,6 +9,7 @@ from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial
 from queue import Empty, Queue
+from typing import Any
 
 from ._slots import SIGNAL_S, _await, _Interrupted, _start
 from ._work import Job, log
@@ -127,5 +128,6 @@ async def run_on_loop(work: Callable[[Handler, threading.Event], int | None], ha
     finally:
         own_stop.set()
         tasks.cancel()
-        await asyncio.wait([ended, *tasks.running.values()])
+        pending: list[asyncio.Future[Any]] = [ended, *tasks.running.values()]
+        await asyncio.wait(pending)
     return ended.result()

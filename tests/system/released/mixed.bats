@@ -26,23 +26,23 @@ setup() {
 	"$OLD/raft-each" -g g -k jobs --newline -- cat >ran 3>&- &
 	worker=$!
 	until [ -e enough ]; do
-		echo $((++id)) | tee -a jobs | "$OLD/raft-append" -k jobs --print=none || exit
+		echo $((++id)) | tee -a sent | "$OLD/raft-append" -k jobs --print=none || exit
 	done 3>&- &
 	appender=$!
 	wait_for test -e locked -a -s ran
 	for id in 1 2 3; do
 		# As in the package's upgrade, the member gets SIGTERM, and hands over if it leads.
 		start_with "$NEW" "$id"
-		wait_for grep -qx "$(($(wc -l <jobs) + 10))" ran
+		wait_for grep -qx "$(($(wc -l <sent) + 10))" ran
 	done
 	touch enough
 	wait "$appender"
 	wait "$holder"
-	wait_for cmp jobs ran
+	wait_for cmp sent ran
 	kill "$worker"
 	wait "$worker" || ended=$?
 	[ "$ended" -eq 143 ]
-	raft-dump --raw -k jobs | cmp - jobs
+	raft-dump --raw -k jobs | cmp - sent
 }
 
 @test "mixed: a cluster of this version moves to the released one and back" {

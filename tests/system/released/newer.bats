@@ -16,6 +16,7 @@ setup() {
 @test "newer: a member refuses an entry that needs a newer version" {
 	start fresh -D fresh --id=1 --members="$members"
 	RAFT_ENDPOINTS=$(address_of 1)
+	export RAFT_ENDPOINTS
 	wait_for get /livez -f
 	jq -c --arg cluster "$(get /v1/status | jq -r .cluster)" '.cluster = $cluster' head >message
 	cat entry >>message
