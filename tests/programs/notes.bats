@@ -21,8 +21,8 @@ on_terminal() { # COMMAND
 	run -0 --separate-stderr raft-dump -k mail --entry-key=sms --raw
 	[ "$output" = b ]
 	[ "$stderr" = "raft-dump: -k takes one value: 'mail' is ignored, and 'sms' applies" ]
-	run -0 raft-each -g g -j2 -k mail -k sms --drain true
-	[ "$output" = "raft-each: -k takes one value: 'mail' is ignored, and 'sms' applies" ]
+	run -0 raft-each -g g -j3 -j2 -k mail --drain true
+	[ "$output" = "raft-each: -j takes one value: '3' is ignored, and '2' applies" ]
 	run -0 raft-lock --ttl=1m name --ttl=2m true
 	[[ $output == *"--ttl takes one value: '1m' is ignored"* ]]
 	run -0 raft-append -e unix:nobody -e "$RAFT_ENDPOINTS" x
