@@ -54,9 +54,10 @@ setup() {
 	on_installed host1 host2 host3 <<-'end'
 		follow 'Set up by hand'
 		follow 'Back up'
-		commands_of 'Members without systemd' 2 | tr -d '\0' | sed '1s|.*|cat <<end|' | sh >mnt/job
+		commands_of 'Members without systemd' 2 | tr -d '\0' | sed '1d; 2s|.*|cat <<end|' | sh >mnt/job
+		mkdir mnt/backup
 		for name in host1 host2 host3; do cron_runs "$name" /mnt/job; done
-		[ "$(ls mnt/raft-*.snap | wc -l)" -eq 1 ]
+		[ "$(ls mnt/backup/raft-*.snap | wc -l)" -eq 1 ]
 		on host2 'raft-append "a word"'
 		[ "$(on host3 'raft-dump --raw')" = 'a word' ]
 		on host1 'RAFT_CONFIG= raft-append -e localhost:7400 open; [ $? = 8 ]'

@@ -17,7 +17,7 @@ setup() {
 
 # No client may wait longer than it does by default, lose its lock, or run a job twice.
 @test "mixed: a released cluster is upgraded one host at a time without an outage" {
-	local id holder worker ended=0
+	local id=0 holder worker ended=0
 	PATH=$OLD:$PATH SAFE=1 cluster_start 3
 	"$OLD/raft-each" -g g -k jobs --drain -- true
 	unset RAFT_TIMEOUT
@@ -26,7 +26,8 @@ setup() {
 	"$OLD/raft-each" -g g -k jobs --newline -- cat >ran 3>&- &
 	worker=$!
 	until [ -e enough ]; do
-		echo $((++id)) | tee -a sent | "$OLD/raft-append" -k jobs --print=none || exit
+		id=$((id + 1))
+		echo "$id" | tee -a sent | "$OLD/raft-append" -k jobs --print=none || exit
 	done 3>&- &
 	appender=$!
 	wait_for test -e locked -a -s ran
