@@ -111,6 +111,9 @@ uint64_t check_number_in(const char *text, const char *key);
 
 struct check_keys *check_keys_new(void);
 void check_keys_free(struct check_keys *k);
+/* Whether the leader has written `line` for retention: a copy, or the record of
+ * its setting. */
+bool check_is_for_retention(const struct line *line);
 /* `line` was the first to be applied there, and may have a key. */
 void check_key_applied(struct checks *c, const struct line *line);
 /* The table of keys of a member. */

@@ -130,7 +130,8 @@ extend(struct checks *c, struct slice more)
 		fact->is_hidden = line.type != RK_ENTRY_DATA || line.repeat ||
 				  line_is_reserved(&line);
 		check_rule_applied(c, &line);
-		if (line.type == RK_ENTRY_DATA && !older_copy_has_key(&line))
+		if (line.type == RK_ENTRY_DATA &&
+		    !check_is_for_retention(&line))
 			check_data(c, &line);
 		else if (line.type == RK_ENTRY_CONFIGURATION)
 			check_configuration(c, &line);

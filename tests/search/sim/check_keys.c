@@ -246,6 +246,14 @@ check_limits(const struct check_keys *k, rk_index index)
 		   index, count, leases);
 }
 
+bool
+check_is_for_retention(const struct line *line)
+{
+	return older_copy_has_key(line) ||
+	       (line->key.len == strlen(PAST_RULES_KEY) &&
+		memcmp(line->key.data, PAST_RULES_KEY, line->key.len) == 0);
+}
+
 void
 check_key_applied(struct checks *c, const struct line *line)
 {
@@ -261,7 +269,7 @@ check_key_applied(struct checks *c, const struct line *line)
 	size_t client;
 
 	if (!line->key.len || (line->repeat && !line->was) ||
-	    older_copy_has_key(line))
+	    check_is_for_retention(line))
 		return;
 	f = &k->keys[number_of(
 		(struct slice){(uint8_t *)text, line_key(line, text)})];
