@@ -91,3 +91,12 @@ picture() { # NAME
 	browser Page.captureScreenshot '{"captureBeyondViewport":true}' |
 		jq -r .data | base64 -d >"$PICTURES/$1.png"
 }
+
+# What the browser complains of. A request that the member refuses is no fault of
+# the page.
+complaints() {
+	in_page 1 >/dev/null # All that came before this answer is there.
+	jq -c 'select(.method == "Log.entryAdded" and .params.entry.source != "network" or
+		.method == "Runtime.exceptionThrown" or
+		.method == "Runtime.consoleAPICalled")' "$BROWSER/events"
+}

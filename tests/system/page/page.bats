@@ -16,15 +16,6 @@ teardown() {
 	cluster_stop
 }
 
-# What the browser complains of. A request that the member refuses is no fault of
-# the page.
-complaints() {
-	in_page 1 >/dev/null # All that came before this answer is there.
-	jq -c 'select(.method == "Log.entryAdded" and .params.entry.source != "network" or
-		.method == "Runtime.exceptionThrown" or
-		.method == "Runtime.consoleAPICalled")' "$BROWSER/events"
-}
-
 # The servers that it has asked.
 origins() {
 	in_page '[...new Set(performance.getEntriesByType("resource")
@@ -168,8 +159,8 @@ argument_of() { # N
 	shows '#queues' "${shown//\//}"
 	shows '#locks' " $tag 12"
 	shows '#locks' 'reboot web3 held until back'
-	wait_for shows '#newest-keys' "</script>$tag\\u001b[31m"
-	wait_for shows '#newest-entries' '2 bytes, not text'
+	wait_for shows '#newest-keys' "</script>$tag\\x1b[31m"
+	wait_for shows '#newest-entries' '\xff\xfe'
 	[ "$(argument_of 0)" = "@once/$name" ]
 	[ "$(argument_of 1)" = "$name" ]
 	[ "$(argument_of 2)" = "${name//\//}" ]
@@ -179,7 +170,8 @@ argument_of() { # N
 	fits
 	picture hostile
 	seq -f '%099999.0f' 25 | raft-append --print=none
-	wait_for shows '#newest-entries' 'too large for this page'
+	wait_for shows '#newest-entries' '0000…'
+	fits
 
 	browser Emulation.setScriptExecutionDisabled '{"value":true}'
 	browse "$(url_of 1)/?login=0"
@@ -234,8 +226,7 @@ argument_of() { # N
 
 @test "page: a list that a proxy has cut after a line is not shown" {
 	cluster_start 1
-	# Only a long list is a stream.
-	printf '%01048576d' 0 | raft-append --one
+	raft-append first
 	raft-append last
 	browse "$(url_of 1)/"
 	wait_for shows '#newest-entries' last
@@ -243,8 +234,10 @@ argument_of() { # N
 	in_page 'const whole = fetch;
 		fetch = async (url, options) => {
 			const reply = await whole(url, options);
+			// The member sends this header if a reply is long or slow.
 			return !url.pathname.endsWith("/log") ? reply :
-				new Response((await reply.text()).match(/.*\n/)[0], reply);
+				new Response((await reply.text()).match(/.*\n/)?.[0] ?? "",
+					{headers: [...reply.headers, ["Raft-End", "1"]]});
 		}; 1'
 	wait_for shows '#newest-entries' 'Not shown: the reply was cut off.'
 }
