@@ -176,6 +176,9 @@ succeed(struct target *t)
 			      "member %" PRIu64 " can be reached again", t->id);
 	clear_failures(t);
 	id_set_add(&n->reach->own.reaches, t->id);
+	/* A follower has no other way to learn that a voter is back. */
+	if (!node_is_leader(n))
+		contact_found(n, t->id);
 	/* One slow probe may only have lost packets. */
 	t->took_ms += t->took_ms + span_ms(n, 1) / 4;
 	if (t->took_ms > n->now_ms - t->sent_ms)
@@ -355,7 +358,8 @@ advance(struct target *t)
 
 	if (r->list_ms == 0 || !is_listed ||
 	    n->now_ms >= r->list_ms + span_ms(n, LIST_LIFE)) {
-		if (is_failing(t) || t->call != NULL)
+		if (is_failing(t) || t->call != NULL ||
+		    id_set_contains(&n->down, t->id))
 			t->next_ms = 0;
 		stop(t);
 		/* The last result for a member that is down has expired. */

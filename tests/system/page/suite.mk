@@ -6,7 +6,8 @@ check-page:
 check-page-now: export PATH := $(PATH):$(abspath build/debian/prometheus/usr/bin)
 check-page-now: all $B/tests/skewed.so
 	@$(RUN_TESTS) tests/system/page/page.bats tests/system/page/trouble.bats \
-		tests/system/page/site.bats tests/system/page/entries.bats
+		tests/system/page/site.bats tests/system/page/entries.bats \
+		tests/system/page/verdict.bats
 
 # README's picture of that page. It needs root, or user namespaces.
 picture:

@@ -424,6 +424,20 @@ voter_is_missed_if_each_probe_loses_two_packets(void **state)
 	assert_int_equal(calls[2].count, 1);
 }
 
+static void
+follower_notices_at_once_that_a_voter_is_back(void **state)
+{
+	(void)state;
+	pass_ms(1000);
+	contact_lost(node, 3, "connection refused");
+	id_set_remove(&heartbeat.contacts.reaches, 3);
+	pass_ms(1000);
+	assert_true(id_set_contains(&node->down, 3));
+	id_set_add(&heartbeat.contacts.reaches, 3);
+	pass_ms(200);
+	assert_false(id_set_contains(&node->down, 3));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -445,6 +459,7 @@ main(void)
 		TEST(follower_tells_its_leader_while_a_long_message_arrives),
 		TEST(gap_in_the_heartbeats_makes_a_follower_probe_its_leader),
 		TEST(member_without_descriptors_probes_at_once),
+		TEST(follower_notices_at_once_that_a_voter_is_back),
 	};
 
 	return unit_run("reach", tests, LEN(tests));
