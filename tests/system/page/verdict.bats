@@ -59,3 +59,59 @@ is_silent_since_after() { # TIME
 	shows '#to-do' 'Member 4 is down'
 	fails shows '#to-do' 'No answer since '
 }
+
+# From the next load on, gather every title and visible headline in `said'. A request whose URL
+# matches the regular expression `held' gets no answer.
+watch_loads() { # HELD
+	browser Page.addScriptToEvaluateOnNewDocument "$(jq -nc --arg held "$1" '{source: ("
+		var said = new Set, held = new RegExp(\($held | tojson));
+		new MutationObserver(() => {
+			const header = document.querySelector(`header`);
+			said.add(document.title);
+			if (header?.checkVisibility({visibilityProperty: true}))
+				said.add(header.querySelector(`h1`)?.textContent);
+		}).observe(document, {subtree: true, childList: true, attributes: true, characterData: true});
+		const pass = fetch;
+		fetch = (url, options) => !held.test(url) ? pass(url, options) :
+			new Promise((_, fail) => options.signal.onabort = () => fail(options.signal.reason));
+	")}')" >/dev/null
+}
+
+never_said_healthy() {
+	is_true 'said.size > 1 && ![...said].some(text => /healthy/.test(text))'
+}
+
+@test "verdict: it never says healthy before it knows the work" {
+	cluster_start 1
+	run -1 raft-once --every=1d backup -- false
+	watch_loads '^$'
+	browse "$(url_of 1)/"
+	wait_for shows h1 'needs attention: 1 job is in trouble.'
+	never_said_healthy
+	is_true '[...said].some(text => text?.startsWith("checking: the jobs"))'
+	prints_nothing complaints
+}
+
+@test "verdict: it is not green while the leader does not report on the work" {
+	cluster_start 1
+	watch_loads 'work.level=leader'
+	browse "$(url_of 1)/"
+	is_true '!document.querySelector("link").href.includes("1a7f5a")'
+	wait_for shows h1 'work unknown: the leader does not report'
+	never_said_healthy
+	in_page 'held = /^$/; 1'
+	wait_for shows h1 'healthy: '
+	is_true 'document.title === "healthy: raftkit, member 1"'
+}
+
+@test "verdict: a worker's command that cannot be started is named at once" {
+	cluster_start 1
+	raft-append -k mail ann
+	run -127 raft-each -g mailers -k mail -- './<b>missing'
+	browse "$(url_of 1)/"
+	wait_for shows h1 'needs attention: 1 queue is in trouble.'
+	shows '#to-do' "Queue mailers: its command cannot be started on $HOSTNAME."
+	shows '#to-do' './<b>missing: No such file or directory'
+	raft-each -g mailers -k mail --drain -- true
+	wait_for shows h1 'healthy: '
+}
