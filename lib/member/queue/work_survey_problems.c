@@ -167,7 +167,8 @@ describe_job(struct problem_text *t, const struct job_facts *j,
 }
 
 static void
-advise_on_job(struct problem_text *t, const struct job_facts *j)
+advise_on_job(struct problem_text *t, const struct job_facts *j,
+	      const struct run_record *run)
 {
 	const bool is_late = t->finding->kind == FINDING_OVERDUE &&
 			     !judge_is_from_future(j, t->now_ms);
@@ -195,6 +196,13 @@ advise_on_job(struct problem_text *t, const struct job_facts *j)
 			 "see its runs"
 		       : "to see its runs",
 	       "raft-dump -k", key);
+	/* Any call runs a failed job that has no period. */
+	if (t->finding->kind == FINDING_FAILED && !judge_is_running(j) &&
+	    run->every_ms != 0)
+		advise(t, "to run it again now, add its command to",
+		       t->name[0] == '-' ? "raft-once --force --"
+					 : "raft-once --force",
+		       t->name);
 	if (!judge_is_running(j))
 		advise(t, "if it is retired (a further call would run it anew)",
 		       removal, t->name);
@@ -211,7 +219,7 @@ problems_put_job(struct bytes *out, const struct work_record *job,
 		struct problem_text t = begin(&all.items[i], job->name, now_ms);
 
 		describe_job(&t, &job->run, run);
-		advise_on_job(&t, &job->run);
+		advise_on_job(&t, &job->run, run);
 		end(&t, out);
 	}
 	bytes_append_char(out, ']');

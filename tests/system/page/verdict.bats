@@ -115,3 +115,35 @@ never_said_healthy() {
 	raft-each -g mailers -k mail --drain -- true
 	wait_for shows h1 'healthy: '
 }
+
+@test "verdict: the worst problem comes first, as in the plugin" {
+	local i
+	cluster_start 1
+	raft-append -k mail ann
+	expect_status 1 raft-each -q -g a-failed -k mail --drain -- false
+	for i in $(seq 9); do
+		run -1 raft-once --every=1d "job$i" -- false
+	done
+	raft-each -g z-lost -k images --drain -- true
+	raft-append -k images cat
+	raft-forget --yes -q --force --before="$(raft-append last)"
+	run_census 1 raft-status --work --plugin
+	[[ $output == 'RAFT WARNING - queue z-lost: '* ]]
+	browse "$(url_of 1)/"
+	wait_for shows '#to-do' 'And 3 more.'
+	[ "$(in_page '[...document.querySelectorAll("#to-do bdi")].map(name => name.innerText).join(" ")')" = \
+		"z-lost $(echo job{1..7})" ]
+}
+
+@test "verdict: the command for a failed nightly job runs it again" {
+	local name command
+	cluster_start 1
+	browse "$(url_of 1)/"
+	for name in backup '-a b'; do
+		run -1 raft-once --every=1d -- "$name" false
+		wait_for shows '#to-do' "Job $name failed"
+		command=$(text_of '#to-do' | grep '^raft-once --force ')
+		[ "$(sh -c "$command echo ran")" = ran ]
+		wait_for shows h1 'healthy: '
+	done
+}
