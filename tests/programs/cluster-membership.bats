@@ -103,6 +103,24 @@ load members
 	wait_for is_kind 4 voter
 }
 
+@test "membership: a member that was added with --learner stays one when it joins" {
+	local url
+	cluster_start 1
+	free_port >"$BATS_TEST_TMPDIR/port-2"
+	url=http://127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-2")
+	raft-member add --learner 2 "$url"
+	join 2
+	wait_for all_recorded 2
+	wait_for has_role "$url" learner
+	raft-append x
+	[ "$(kind_of 2)" = learner ]
+	end KILL 2
+	raft-append 'needs no learner'
+	join 2
+	repeat_after 7 raft-member promote 2
+	[ "$(kind_of 2)" = voter ]
+}
+
 @test "membership: a learner that was removed while it was away is told" {
 	local url
 	cluster_start 3

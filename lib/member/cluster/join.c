@@ -377,7 +377,8 @@ on_answer(void *user, struct outbound_call *call,
 		trace_once(n, err.text);
 }
 
-/* The role to ask for, which never changes this member's current role. */
+/* The role to ask for. A leader of 0.10.0 would promote a learner that asks for
+ * more. */
 static const char *
 role_wanted(const struct node *n)
 {

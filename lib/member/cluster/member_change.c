@@ -128,7 +128,9 @@ add_again(struct membership *m, const struct change_spec *w,
 		addresses_set_incarnation(&m->addresses, w->id, w->incarnation);
 	if (w->is_witness)
 		addresses_set_witness(&m->addresses, w->id, true);
-	if (w->kind > membership_kind(m, w->id))
+	/* A member's own request, which has its incarnation, never changes its
+	 * kind. It may not know yet that it was added as a learner. */
+	if (w->incarnation[0] == '\0' && w->kind > membership_kind(m, w->id))
 		assign(m, w->id, w->kind);
 	return RK_OK;
 }

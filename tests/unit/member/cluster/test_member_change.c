@@ -71,6 +71,30 @@ add_of_a_member_changes_nothing(void **state)
 }
 
 static void
+learner_cannot_promote_itself(void **state)
+{
+	const struct change_spec own = add(4, "http://h:4", TWO);
+	struct change_spec w = add(4, "http://h:4", "");
+	struct membership added, heard, then;
+	struct rk_error err;
+	bool is_changed;
+
+	(void)state;
+	w.kind = MEMBER_LEARNER;
+	expect(w, RK_OK, true, &added);
+	assert_int_equal(member_change(&added, &own, &heard, &is_changed, &err),
+			 RK_OK);
+	assert_int_equal(membership_kind(&heard, 4), MEMBER_LEARNER);
+	assert_int_equal(member_change(&heard, &own, &then, &is_changed, &err),
+			 RK_OK);
+	assert_false(is_changed);
+	w.kind = MEMBER_JOINING;
+	assert_int_equal(member_change(&heard, &w, &then, &is_changed, &err),
+			 RK_OK);
+	assert_int_equal(membership_kind(&then, 4), MEMBER_JOINING);
+}
+
+static void
 add_moves_only_the_same_incarnation(void **state)
 {
 	struct membership then;
@@ -296,6 +320,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(add_makes_a_learner_that_waits_for_its_vote),
 		cmocka_unit_test(add_of_a_member_changes_nothing),
+		cmocka_unit_test(learner_cannot_promote_itself),
 		cmocka_unit_test(add_moves_only_the_same_incarnation),
 		cmocka_unit_test(remove_forgets_address_and_incarnation),
 		cmocka_unit_test(remove_spares_another_incarnation),
