@@ -199,6 +199,25 @@ have_same_answers() { # INDEX
 	done
 }
 
+@test "machine-recipes: config.sh touches no other file, and follows the umask" {
+	mkdir etc
+	echo template | tee etc/app.json.in >etc/app.json.new
+	(umask 027 && sh "$recipes/config.sh" etc/app.json <<<80)
+	fails sh "$recipes/config.sh" etc/app.json <<<'{'
+	[ "$(ls -A etc | xargs)" = 'app.json app.json.in app.json.new' ]
+	[ "$(cat etc/* | xargs)" = '80 template template' ]
+	[ "$(stat -c %a etc/app.json)" = 640 ]
+}
+
+@test "machine-recipes: database.sh returns text that looks like an error unchanged" {
+	local text='Parse error near line 7: x' line_feed='|| char(10) ||'
+	members_start sh "$recipes/database.sh"
+	[ "$(raft-append "select '$text';")" = "$text" ]
+	[ "$(raft-append "select '$text' $line_feed '$text' $line_feed 'end';")" = "$text"$'\n'"$text"$'\nend' ]
+	[ "$(raft-append "values ('$text'), (''), (' a');")" = "$text"$'\n\n a' ]
+	[[ $(raft-append "select '$text'; selec;") == "$text"$'\nParse error: '* ]]
+}
+
 @test "machine-recipes: database.sh rolls back an entry that violates a deferred constraint" {
 	members_start sh "$recipes/database.sh"
 	raft-append 'pragma foreign_keys = on; create table p(id primary key);' \
