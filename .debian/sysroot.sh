@@ -14,11 +14,12 @@ arch=$1 dir=$(realpath -m "$2")
 root=$dir/root new=$dir/root.new apt=$dir/apt
 packages=$(awk '/^(build|test) / && $2 ~ /-dev$/ { print $2 }' tests/tools/deps.txt)
 
-# Print a line for sources.list, with this machine's mirror if it has one.
+# Print a line for sources.list, with this machine's mirror if it has one. From a file:
+# mirror, apt would leave the packages where they are; from copy: it puts them into DIR.
 source_of() { # SUITE PATH
 	# shellcheck disable=SC2016 # For apt-get.
 	mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' "Codename: $1" |
-		head -n 1)
+		sed -n '1{s/^file:/copy:/;p}')
 	echo "deb ${mirror:-http://deb.debian.org/$2} $1 main"
 }
 
