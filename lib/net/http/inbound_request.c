@@ -172,7 +172,8 @@ write_help_page(struct bytes *out, const struct link *l, const char *why)
 		     "<!DOCTYPE html>\n<title>raftkit: access denied</title>\n"
 		     "<meta name=viewport content=\"width=device-width\">\n"
 		     "<meta name=color-scheme content=\"light dark\">\n"
-		     "<h1>Access denied</h1>\n<p>The member says: %s.\n"
+		     "<h1>Access denied</h1>\n"
+		     "<p>The member says: <span id=why>%s</span>.\n"
 		     "There are three ways to see its status page.\n"
 		     "<h2>With ssh</h2>\n<p>Forward a port to its host:\n",
 		     why);
@@ -204,6 +205,40 @@ write_help_page(struct bytes *out, const struct link *l, const char *why)
 			     : "open this address with https:// and log in");
 }
 
+static void
+reply_refusal(struct inbound_request *r, enum problem_kind kind,
+	      const char *why)
+{
+	const struct link *const l = r->link;
+	const char *type = "application/problem+json";
+	struct bytes body = {.data = NULL};
+
+	if (problem_code(kind) == RK_DENIED && is_for_login(r)) {
+		kind = PROBLEM_UNAUTHORIZED;
+		inbound_add_header(r, "WWW-Authenticate",
+				   "Basic realm=\"raftkit\"");
+	}
+	if (kind == PROBLEM_UNAUTHORIZED)
+		inbound_add_header(r, "WWW-Authenticate",
+				   "Bearer realm=\"raftkit\"");
+	if (problem_code(kind) == RK_DENIED && is_for_page(r)) {
+		type = "text/html; charset=utf-8";
+		write_help_page(&body, l, why);
+	} else {
+		problem_encode(&body, kind, why, NULL, l->hint);
+	}
+	inbound_reply(r, problem_status(kind), type, &body);
+}
+
+bool
+inbound_deny_page(struct inbound_request *r, const char *why)
+{
+	if (r->link == NULL || !is_for_page(r))
+		return false;
+	reply_refusal(r, PROBLEM_FORBIDDEN, why);
+	return true;
+}
+
 void
 request_refuse(struct link *l, enum problem_kind kind, const char *why)
 {
@@ -211,8 +246,6 @@ request_refuse(struct link *l, enum problem_kind kind, const char *why)
 	const struct inbound_settings *s = &l->in->settings;
 	char allow[INBOUND_ALLOW_BYTES] = INBOUND_METHODS;
 	struct inbound_request *r = l->request;
-	const char *type = "application/problem+json";
-	struct bytes body = {.data = NULL};
 
 	if (r == NULL)
 		r = request_new(l, &none,
@@ -225,25 +258,11 @@ request_refuse(struct link *l, enum problem_kind kind, const char *why)
 		s->allow(s->context, r->path, allow, sizeof allow);
 	if (kind == PROBLEM_METHOD)
 		inbound_add_header(r, "Allow", allow);
-	if (problem_code(kind) == RK_DENIED && is_for_login(r)) {
-		kind = PROBLEM_UNAUTHORIZED;
-		inbound_add_header(r, "WWW-Authenticate",
-				   "Basic realm=\"raftkit\"");
-	}
-	if (kind == PROBLEM_UNAUTHORIZED)
-		inbound_add_header(r, "WWW-Authenticate",
-				   "Bearer realm=\"raftkit\"");
 	if (kind == PROBLEM_BUSY)
 		inbound_add_header(r, "Retry-After", "1");
 	/* The start of the next request is unknown. */
 	l->is_last = l->lingers = true;
-	if (problem_code(kind) == RK_DENIED && is_for_page(r)) {
-		type = "text/html; charset=utf-8";
-		write_help_page(&body, l, why);
-	} else {
-		problem_encode(&body, kind, why, NULL, l->hint);
-	}
-	inbound_reply(r, problem_status(kind), type, &body);
+	reply_refusal(r, kind, why);
 }
 
 /* ---- the head ---- */

@@ -188,7 +188,7 @@ argument_of() { # N
 @test "page: a browser without certificate is told how to get in, and gets in" {
 	local address token
 	raft-cert new -q certs
-	token=$(raft-cert token -q --scope=read certs ann)
+	token=$(raft-cert token -q --offline --scope=read certs ann)
 	address=127.0.0.1:$(free_port)
 	raft-node serve -D data --id=1 --new-cluster --tls=certs -l "$address" \
 		2>trace 3>&- 7>&- 8<&- &

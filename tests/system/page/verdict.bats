@@ -147,3 +147,77 @@ never_said_healthy() {
 		wait_for shows h1 'healthy: '
 	done
 }
+
+# Start a member with certificates, and make `token' with these options.
+serve_with_token() { # [OPTION...]
+	address=127.0.0.1:$(free_port)
+	export RAFT_ENDPOINTS=$address
+	raft-cert new -q certs
+	token=$(raft-cert token -q --offline --scope=read "$@" certs ann)
+	raft-node serve -D data --id=1 --new-cluster --tls=certs -l "$address" \
+		2>trace 3>&- 7>&- 8<&- &
+	process=$!
+	wait_for raft-status -e "$address" --tls=certs
+	browser Security.setIgnoreCertificateErrors '{"ignore":true}'
+}
+
+# Print the parameters of the Nth event Fetch.EVENT; fail if it has not come yet.
+fetch_event() { # EVENT N
+	browser Browser.getVersion >/dev/null # This gathers the events.
+	jq -se --arg method "Fetch.$1" "map(select(.method == \$method))[$2 - 1].params" "$BROWSER/events"
+}
+
+# Wait for that event, and answer it as the browser's user would.
+respond_to() { # EVENT N COMMAND PARAMS
+	wait_for fetch_event "$1" "$2"
+	browser "Fetch.$3" "$(fetch_event "$1" "$2" | jq -c "{requestId} + $4")"
+}
+
+@test "verdict: a revoked token is not taken for a dead member" {
+	local address token
+	serve_with_token
+	browser Page.navigate "{\"url\":\"https://any:$token@$address/?login\"}"
+	wait_for shows h1 'healthy: '
+	raft-cert revoke certs ann
+	wait_for shows h1 'access denied by this member since '
+	shows header 'Cause: the token is not known here, or was revoked.'
+	is_true 'document.title === "access denied: raftkit" &&
+		document.querySelector("header a").search === "?login"'
+}
+
+@test "verdict: a token with --keys is told why it gets no page, and asked for another" {
+	local address token
+	serve_with_token --keys='logs/*'
+	browse "https://$address/"
+	browser Fetch.enable '{"handleAuthRequests":true,"patterns":[{"urlPattern":"*login"}]}'
+	in_page 'setTimeout(() => document.querySelector("a").click())'
+	respond_to requestPaused 1 continueRequest '{}'
+	respond_to authRequired 1 continueWithAuth \
+		"{authChallengeResponse: {response: \"ProvideCredentials\", username: \"any\", password: \"$token\"}}"
+	respond_to authRequired 2 continueWithAuth '{authChallengeResponse: {response: "CancelAuth"}}'
+	wait_for shows h1 'Access denied'
+	shows body 'this page needs a certificate or a token without --keys.'
+	# Other clients still get JSON.
+	curl -sS --cacert certs/ca.pem -u "any:$token" "https://$address/" | holds '.status == 403'
+}
+
+# Let the page's requests for paths that end in PATH get this, a promise of a reply.
+answer_with() { # PATH EXPRESSION
+	in_page "window.pass ??= fetch;
+		fetch = (url, options) => url.pathname.endsWith('$1') ? $2 : pass(url, options); 1"
+}
+
+@test "verdict: failures are told in the page's words, not the browser's" {
+	cluster_start 1
+	browse "$(url_of 1)/"
+	answer_with /work 'Promise.resolve(new Response("<p>Welcome"))'
+	wait_for shows header 'Jobs, queues and locks are not shown: the reply was not understood.'
+	answer_with /keys 'Promise.resolve(new Response("{Bad Gateway", {status: 502}))'
+	wait_for shows '#newest-keys' 'Not shown: the reply had status 502.'
+	answer_with / 'new Promise(resolve => setTimeout(resolve, 10000)).then(() => pass(url, options))'
+	wait_for shows header 'Cause: the reply took too long.'
+	in_page 'fetch = pass; 1'
+	raft-cluster kill 1
+	wait_for shows header 'Cause: the connection failed.'
+	shows h1 'no answer from this member since '
+}
