@@ -251,12 +251,18 @@ static int
 acquire(struct lock *l)
 {
 	enum rk_code rc = RK_OK;
+	char key[SLOTS_KEY_BYTES];
 	bool is_busy = false;
 	struct rk_error err;
+	unsigned slot;
 
 	if (l->wait_ms != CMD_NEVER)
 		cmd_hold_set_deadline(&l->hold, cmd_boot_ms() + l->wait_ms);
-	if (l->hold.lease.is_kept)
+	for (slot = 1; !rc && slot <= l->slots; slot++) {
+		slots_key(key, l->name, slot);
+		rc = cmd_hold_check_outer(&l->hold, key, l->name, &err);
+	}
+	if (!rc && l->hold.lease.is_kept)
 		rc = prepare_kept(l, &is_busy, &err);
 	if (!rc && l->slots > 1)
 		rc = slots_acquire(&l->hold, l->name, l->slots, l->no_wait,

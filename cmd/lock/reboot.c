@@ -148,7 +148,7 @@ reboot_choose_own(const struct reboot *r, struct cmd_hold *h, const char *name,
 			return rc;
 		if (rc || !is_own(r, value.data, value.len))
 			continue;
-		cmd_hold_choose(h, key, name);
+		cmd_hold_choose(h, key);
 		h->lease.replaces = is_unused(r, &value) ? value.index : 0;
 		*count = 1;
 	}

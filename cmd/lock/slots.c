@@ -57,7 +57,7 @@ choose(struct search *s, unsigned slot)
 	char key[SLOTS_KEY_BYTES];
 
 	slots_key(key, s->name, slot);
-	cmd_hold_choose(s->hold, key, s->name);
+	cmd_hold_choose(s->hold, key);
 }
 
 static bool

@@ -23,7 +23,7 @@ struct cmd_cleanup {
 	/* These point to memory that the guard inherits. */
 	const struct cmd *cmd;
 	const char *command;
-	const char *outer; /* The program's $RAFT_IF. */
+	const char *outer; /* The program's $RAFT_IF; or NULL. */
 
 	sigset_t mask;
 	pid_t program;
@@ -39,7 +39,6 @@ struct cmd_cleanup *
 cmd_cleanup_new(const struct cmd *cmd, const char *command,
 		const sigset_t *mask, uint64_t least_ms)
 {
-	const char *outer = getenv("RAFT_IF");
 	struct cmd_cleanup *c = mmap(NULL, sizeof *c, PROT_READ | PROT_WRITE,
 				     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
@@ -47,7 +46,7 @@ cmd_cleanup_new(const struct cmd *cmd, const char *command,
 		return NULL;
 	*c = (struct cmd_cleanup){.cmd = cmd,
 				  .command = command,
-				  .outer = outer != NULL ? outer : "",
+				  .outer = getenv("RAFT_IF"),
 				  .mask = *mask,
 				  .program = getpid(),
 				  .least_ms = least_ms};
@@ -89,18 +88,13 @@ cmd_cleanup_reserve(struct cmd_cleanup *c)
 _Noreturn static void
 exec_shell(struct cmd_cleanup *c, pid_t expected)
 {
-	char *variable;
-
 	/* A service manager sends SIGTERM to all processes of a service. */
 	signal(SIGTERM, SIG_IGN);
 	signal(SIGPIPE, SIG_DFL);
 	setsid();
 	if (!replace_pid(c, expected, getpid()))
 		_exit(CMD_STATUS_NOT_EXECUTABLE);
-	if (asprintf(&variable, "RAFT_IF=%s%s%s", c->outer,
-		     c->outer[0] != '\0' ? "\n" : "", c->fence) < 0)
-		abort();
-	putenv(variable);
+	putenv(cmd_job_variable(c->outer, c->fence));
 	dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
 	sigprocmask(SIG_SETMASK, &c->mask, NULL);
 	execl("/bin/sh", "sh", "-c", "--", c->command, (char *)NULL);

@@ -75,6 +75,7 @@ conditions_explain(const struct conditions *all, rk_index there,
 		snprintf(err->hint, sizeof err->hint,
 			 "a condition in " FENCE
 			 " no longer holds once its lock is lost, and never "
-			 "holds in another cluster");
+			 "holds in another cluster. Start a process that is to "
+			 "outlive the lock with `env -u " FENCE "'");
 	return is_elsewhere || has_failed;
 }

@@ -558,9 +558,9 @@ release_orphaned(void *user, const char *fence)
 					    &err);
 }
 
-/* Whether this program runs within a command that already holds the key. */
-static bool
-is_held_outside(const char *key)
+/* The token that $RAFT_IF has for the key; 0: none. */
+static uint64_t
+inherited_token(const char *key)
 {
 	const char *line = getenv("RAFT_IF");
 	size_t len = strlen(key);
@@ -570,22 +570,42 @@ is_held_outside(const char *key)
 		line = strchr(line, '\n');
 		line += line != NULL;
 	}
-	return line != NULL;
+	return line != NULL ? strtoull(line + len + 1, NULL, 10) : 0;
+}
+
+enum rk_code
+cmd_hold_check_outer(struct cmd_hold *h, const char *key, const char *name,
+		     struct rk_error *err)
+{
+	const uint64_t token = inherited_token(key);
+	struct rk_key_value holder;
+	enum rk_code rc;
+
+	if (token == 0)
+		return RK_OK;
+	cmd_progress(h->cmd, "waiting for the cluster");
+	rc = rk_client_key_get(h->lease.client, key, RK_LINEARIZABLE, 0, 0,
+			       &holder, err);
+	if (rc)
+		return rc == RK_ABSENT ? RK_OK : rc;
+	/* A token is the index of its entry, or higher in a restored cluster.
+	 * So an entry beyond the token belongs to a later holder. */
+	if (holder.index <= token)
+		cmd_usage(h->cmd,
+			  "'%s' would wait for itself: an outer command "
+			  "holds this lock",
+			  name);
+	return RK_OK;
 }
 
 void
-cmd_hold_choose(struct cmd_hold *h, const char *key, const char *name)
+cmd_hold_choose(struct cmd_hold *h, const char *key)
 {
 	struct rk_error err;
 
 	assert(h->lease.lock == NULL);
 	if (rk_key_check(key, &err))
 		cmd_usage(h->cmd, "%s", err.text);
-	if (is_held_outside(key))
-		cmd_usage(h->cmd,
-			  "'%s' would wait for itself: an outer command "
-			  "holds this lock",
-			  name);
 	memcpy(h->lease.key, key, strlen(key) + 1);
 }
 
@@ -604,7 +624,7 @@ init_lease(struct cmd_hold *h, const char *tree, const char *name)
 			  name);
 	if (tree != NULL) {
 		snprintf(key, sizeof key, "%s%s", tree, name);
-		cmd_hold_choose(h, key, name);
+		cmd_hold_choose(h, key);
 	}
 	cmd_lease_check_ttl(h->cmd, l->ttl_ms);
 	gethostname(host, sizeof host - 1);

@@ -88,9 +88,15 @@ void cmd_hold_note_waiting(struct cmd_hold *h);
 void cmd_hold_open(struct cmd_hold *h, const struct cmd *c, const char *tree,
 		   const char *name, char **command);
 
-/* Use this key from now on; no lock may be held. Exits if it is invalid, or if
- * an outer command holds it. `name` is for the message. */
-void cmd_hold_choose(struct cmd_hold *h, const char *key, const char *name);
+/* Use this key from now on; no lock may be held. Exits if it is invalid. */
+void cmd_hold_choose(struct cmd_hold *h, const char *key);
+
+/* Exit if an outer command holds `key`; `name` is for the message. If $RAFT_IF
+ * has the key, this asks the cluster, because a process can outlive the lock
+ * under which it was started. Fails as rk_client_key_get() does. */
+RK_CHECKED enum rk_code cmd_hold_check_outer(struct cmd_hold *h,
+					     const char *key, const char *name,
+					     struct rk_error *err);
 
 /* Run commands under a lock that stays somebody else's; NULL: no longer. */
 void cmd_hold_borrow(struct cmd_hold *h, struct rk_lock *lock);

@@ -1,5 +1,6 @@
 /* job.c - start a command, and share the terminal with it. */
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -155,17 +156,54 @@ cmd_task_run(struct cmd_task *task, char **command)
 	return r;
 }
 
+/* The length of the key in a line KEY=TOKEN, without the /@N of a slot. */
+static size_t
+lock_len(const char *line)
+{
+	size_t len = strcspn(line, "\n"), digits;
+
+	while (len > 0 && line[--len] != '=')
+		continue;
+	for (digits = len;
+	     digits > 0 && isdigit((unsigned char)line[digits - 1]);)
+		digits--;
+	if (digits >= 2 && digits < len &&
+	    memcmp(line + digits - 2, "/@", 2) == 0)
+		return digits - 2;
+	return len;
+}
+
+char *
+cmd_job_variable(const char *outer, const char *fence)
+{
+	const size_t own_len = lock_len(fence);
+	char *variable;
+	size_t len, size;
+	FILE *const out = open_memstream(&variable, &size);
+
+	if (out == NULL)
+		abort();
+	fputs("RAFT_IF=", out);
+	for (; outer != NULL && *outer != '\0';
+	     outer += len + (outer[len] != '\0')) {
+		len = strcspn(outer, "\n");
+		if (lock_len(outer) != own_len ||
+		    memcmp(outer, fence, own_len) != 0)
+			fprintf(out, "%.*s\n", (int)len, outer);
+	}
+	fputs(fence, out);
+	if (fclose(out) != 0)
+		abort();
+	return variable;
+}
+
 void
 cmd_job_open(struct cmd_job *j, char **command, const sigset_t *mask)
 {
-	const char *outer = getenv("RAFT_IF");
-	bool is_nested = outer != NULL && outer[0] != '\0';
-
-	*j = (struct cmd_job){
-		.command = command, .mask = *mask, .program_group = getpgrp()};
-	if (asprintf(&j->prefix, "RAFT_IF=%s%s", is_nested ? outer : "",
-		     is_nested ? "\n" : "") < 0)
-		abort();
+	*j = (struct cmd_job){.command = command,
+			      .mask = *mask,
+			      .program_group = getpgrp(),
+			      .outer = getenv("RAFT_IF")};
 	j->terminal = open("/dev/tty", O_RDWR | O_NOCTTY | O_CLOEXEC);
 }
 
@@ -175,8 +213,7 @@ cmd_job_start(struct cmd_job *j, const char *fence, const struct cmd_task *task)
 	char *previous = j->variable;
 	int error;
 
-	if (asprintf(&j->variable, "%s%s", j->prefix, fence) < 0)
-		abort();
+	j->variable = cmd_job_variable(j->outer, fence);
 	putenv(j->variable);
 	free(previous);
 	j->task = *task; /* The environment points to it. */

@@ -61,13 +61,18 @@ struct cmd_job {
 	pid_t pid;   /* The command's; 0: it is not running. */
 	int stopped; /* The signal that has stopped it; or 0. */
 	struct cmd_task task;
-	char *prefix;   /* `RAFT_IF=`, and the lines of outer locks. */
-	char *variable; /* `prefix`, and the current fence. */
+	const char *outer; /* The program's $RAFT_IF; or NULL. */
+	char *variable;    /* The command's, from cmd_job_variable(). */
 };
 
 /* A shell does not announce that it moves a background job to the foreground.
  * So poll at this interval while the command waits for the terminal. */
 #define CMD_JOB_POLL_MS 200
+
+/* `RAFT_IF=`, the lines of `outer`, and `fence`; free() it. `outer` may be
+ * NULL. Its lines for the same lock as `fence` are left out: they are from an
+ * earlier holder, and would make every append fail. */
+char *cmd_job_variable(const char *outer, const char *fence);
 
 /* Call this in the program's process group, with SIGTTOU blocked. */
 void cmd_job_open(struct cmd_job *j, char **command, const sigset_t *mask);

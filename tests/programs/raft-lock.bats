@@ -162,6 +162,33 @@ passes_on_soon() {
 	[[ $output == *'would wait for itself'* ]]
 }
 
+@test "raft-lock: a process that has outlived a lock can take it again" {
+	local old other
+	cluster_start 1
+	old=$(raft-lock a -- printenv RAFT_IF)
+	RAFT_IF=$old run -7 raft-append late
+	[[ $output == *'env -u RAFT_IF'* ]]
+	RAFT_IF=$old raft-lock --after='raft-append cleanup' a -- raft-append command
+	RAFT_IF=@lock/a/@2=1 raft-lock --slots=2 a -- raft-append slot
+	[ "$(raft-dump --raw | xargs)" = 'command cleanup slot' ]
+	# It waits for another holder like any process.
+	run -124 raft-lock a -- env RAFT_IF="$old" raft-lock -n a -- true
+	# Another lock that has ended still stops its appends.
+	other=$(raft-lock ab -- printenv RAFT_IF)
+	RAFT_IF=$other$'\n'$old run -0 raft-lock a -- printenv RAFT_IF
+	[[ ${#lines[@]} = 2 && ${lines[0]} = "$other" && ${lines[1]} != "$old" ]]
+}
+
+@test "raft-once: a process that has outlived a run can run the job again" {
+	local old
+	cluster_start 1
+	old=$(raft-once a -- printenv RAFT_IF)
+	RAFT_IF=$old raft-once --force a -- raft-append again
+	[ "$(raft-dump --raw)" = again ]
+	run -125 raft-once b -- raft-once b -- true
+	[[ $output == *'would wait for itself'* ]]
+}
+
 @test "raft-lock: kill -9 leaves no process behind, and frees the lock" {
 	cluster_start 1
 	lock_begin --ttl=1h deploy -- sh -c 'trap "" TERM; sleep 1000 & echo $! >pids

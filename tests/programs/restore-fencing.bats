@@ -145,4 +145,6 @@ lock_index() {
 	raft-once -q nightly -- raft-append ran
 	raft-once -q nightly -- raft-append ran
 	[ "$(raft-dump --raw | grep -c ran)" = 1 ]
+	run -125 raft-lock a -- raft-lock -n a -- true
+	[[ $output == *'would wait for itself'* ]]
 }
