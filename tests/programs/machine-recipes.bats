@@ -204,7 +204,7 @@ have_same_answers() { # INDEX
 	echo template | tee etc/app.json.in >etc/app.json.new
 	(umask 027 && sh "$recipes/config.sh" etc/app.json <<<80)
 	fails sh "$recipes/config.sh" etc/app.json <<<'{'
-	[ "$(ls -A etc | xargs)" = 'app.json app.json.in app.json.new' ]
+	[ "$(echo etc/*)" = 'etc/app.json etc/app.json.in etc/app.json.new' ]
 	[ "$(cat etc/* | xargs)" = '80 template template' ]
 	[ "$(stat -c %a etc/app.json)" = 640 ]
 }
