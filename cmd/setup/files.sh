@@ -9,14 +9,34 @@ put() { # FILE LINE...
 	mv -T "$put_file.new" "$put_file"
 }
 
-setting() { # FILE NAME
-	sed -n "s/[[:space:]]*\(#.*\)\?\$//; s/^$2 *= *//p" "$1" | head -n 1
+print_settings() {
+	raft-node serve --config="$conf" --print-config
+}
+
+# Refuse settings with which the member would not start.
+check_settings() {
+	said=$(print_settings 2>&1 >/dev/null) || fail 7 "${said#raft-node: }" 'nothing was changed'
+}
+
+# Print the member's setting as raft-node reads it; nothing if it has its default.
+setting() { # NAME
+	print_settings 2>/dev/null | sed -nE "/  # default\$/d; s/^$1 = (.*)  # .*/\\1/p" |
+		sed -E 's/^"(.*)"$/\1/; s/""/"/g'
+}
+
+# Print `yes' if the member's switch is on.
+switch() { # NAME
+	setting "$1" | sed -nE 's/^(yes|true|on|1)$/yes/Ip'
+}
+
+lines_without() { # FILE NAME
+	sed -E "/^[[:space:]]*(--)?$2[[:space:]]*=/d" "$1"
 }
 
 # Change one line of a file; the operator's lines stay.
 set_line() { # FILE NAME VALUE
-	[ "$(setting "$1" "$2")" != "$3" ] || return 0
-	put "$1" "$(sed "/^$2 *=/d" "$1")" "$2 = $3"
+	! sed 's/[[:space:]]\+#.*//' "$1" | grep -qxF "$2 = $3" || return 0
+	put "$1" "$(lines_without "$1" "$2")" "$2 = $3"
 	changed "$1 has $2 = $3"
 }
 

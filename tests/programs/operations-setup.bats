@@ -167,6 +167,7 @@ load ../system/operations/on_hosts
 		allow_setup host1 host2 host3
 		on host1 'raft-setup -q new && raft-setup invite >/mnt/invitation'
 		on host2 'raft-setup join --witness --address=host3 - </mnt/invitation; [ $? = 5 ]'
+		on host2 'sed -i "s/^witness = yes/witness = on/" /etc/raftkit/2.conf'
 		on host2 'raft-setup join --witness --address=host2 - </mnt/invitation 2>/mnt/told'
 		grep 'member 2 gets its vote when another member has joined' mnt/told
 		join host3
@@ -272,6 +273,36 @@ load ../system/operations/on_hosts
 		allow_setup host3
 		on host3 'raft-setup invite ann >/mnt/invitation'
 		on client 'raft-setup client - </mnt/invitation && raft-append x'
+	end
+}
+
+@test "setup: it reads and replaces settings in every form that raft-node accepts" {
+	on_hosts host1 <<-'end'
+		allow_setup host1
+		conf=/etc/raftkit/1.conf
+		on host1 "raft-setup -q new && cp $conf /srv/plain"
+		for edit in 's/= \(.*\)/= "\1"/' 's/^[a-z]/  &/' 's/ = /\t= /' 's/^[a-z]/--&/'; do
+			on host1 "sed '$edit' /srv/plain >$conf && raft-setup -q new | grep -x 'nothing to do'"
+		done
+		on host1 "sed 's/^[a-z]/ &/; s/ = /\t= /' /srv/plain >$conf && echo 'witness = Off' >>$conf &&
+			raft-setup -q new --address=10.9.0.2:7500 && raft-append x"
+		on host1 "[ \$(grep -c advertise $conf) = 1 ]"
+		# A member that was set up by hand.
+		on host1 "sed -i '/^#/d; s/= \(.*\)/= \"\1\"/' $conf && raft-setup invite alice >/dev/null"
+	end
+}
+
+@test "setup: settings that raft-node refuses stop every change but a reset" {
+	on_hosts host1 <<-'end'
+		allow_setup host1
+		on host1 'raft-setup new --address=host1:99999; [ $? = 2 ] && [ ! -e /etc/raftkit/1.conf ]'
+		on host1 'raft-setup -q new && echo "advertise = host1:7500" >>/etc/raftkit/1.conf &&
+			cp /etc/raftkit/1.conf /srv/before'
+		for command in new 'invite alice'; do
+			on host1 "raft-setup $command 2>/mnt/said; [ \$? = 7 ] && cmp /etc/raftkit/1.conf /srv/before"
+			grep 'advertise = host1:7500.* conflicts with' mnt/said
+		done
+		on host1 'raft-setup reset && [ ! -e /etc/raftkit/1.conf ]'
 	end
 }
 
