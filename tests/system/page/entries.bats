@@ -36,30 +36,21 @@ agrees_with_dump() {
 	lists entries "$(dumped)"
 }
 
-# Click the Nth row from the top with the mouse, and wait for the entry.
+# Click the Nth row from the top, and wait for the entry. The mouse could miss, as
+# rows move when the sections above them grow.
 open_row() { # keys|entries N
-	local place
-	place=$(in_page "{
-		const row = document.querySelectorAll('#newest-$1 tbody tr')[$2 - 1];
-		row.scrollIntoView();
-		const {x, y} = row.getBoundingClientRect();
-		(x + 5) + ' ' + (y + 5);
-	}")
-	click "${place% *}" "${place#* }"
+	in_page "document.querySelectorAll('#newest-$1 td:last-child')[$2 - 1].click()"
 	wait_for is_true 'document.querySelector("dialog").open'
 }
 
+# Click outside the entry.
 close_row() {
-	click 1 1
-	wait_for is_true '!document.querySelector("dialog").open'
-}
-
-click() { # X Y
 	local type
 	for type in mousePressed mouseReleased; do
 		browser Input.dispatchMouseEvent \
-			"{\"type\":\"$type\",\"x\":$1,\"y\":$2,\"button\":\"left\",\"clickCount\":1}" >/dev/null
+			"{\"type\":\"$type\",\"x\":1,\"y\":1,\"button\":\"left\",\"clickCount\":1}"
 	done
+	wait_for is_true '!document.querySelector("dialog").open'
 }
 
 # Append as many entries of raftkit's own, as locks and workers do.
@@ -108,8 +99,9 @@ bury() { # COUNT
 	wait_for lists keys "a$long" "b$long" later
 
 	open_row keys 2
-	shows dialog "Entry $index"$'\n'
-	shows dialog 'key b'
+	# The shell would take long to read all of the dialog.
+	[ "$(text_of 'dialog h2')" = "Entry $index" ]
+	shows 'dialog p' 'key b'
 	is_true 'document.querySelector("dialog samp").textContent === "b" + "2".padStart(1048575, "0")'
 	picture entry
 	raft-forget --yes -q --erase "$first" "$index"

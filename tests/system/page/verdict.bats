@@ -163,8 +163,9 @@ serve_with_token() { # [OPTION...]
 
 # Print the parameters of the Nth event Fetch.EVENT; fail if it has not come yet.
 fetch_event() { # EVENT N
-	browser Browser.getVersion >/dev/null # This gathers the events.
-	jq -se --arg method "Fetch.$1" "map(select(.method == \$method))[$2 - 1].params" "$BROWSER/events"
+	# Any command gathers the events.
+	browser Browser.getVersion >/dev/null
+	jq -c "select(.method == \"Fetch.$1\").params" "$BROWSER/events" | sed -n "$2p" | grep .
 }
 
 # Wait for that event, and answer it as the browser's user would.
