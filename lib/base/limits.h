@@ -164,4 +164,8 @@
 #define LIMIT_PEER_LOG_BYTES       LIMIT_SUMS_BLOCK_BYTES
 #define LIMIT_PEER_LOG_REPLY_BYTES (2 * LIMIT_PEER_LOG_BYTES + LIMIT_LINE_BYTES)
 
+/* The threads that a client with TLS and its copies keep for reuse. Each keeps
+ * the used part of its stack in memory. */
+#define LIMIT_IDLE_THREADS 64
+
 #endif /* BASE_LIMITS_H */

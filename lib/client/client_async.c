@@ -15,7 +15,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
-#include "base/thread.h"
 #include "base/wakeup.h"
 #include "client/client.h"
 #include "client/client_sender.h"
@@ -34,7 +33,7 @@ struct list {
 struct rk_queue {
 	/* Constant. */
 	pid_t process;
-	pthread_t thread;
+	struct runner *runner;
 	struct rk_queue_options options;
 
 	/* Only for the thread. */
@@ -258,7 +257,7 @@ queue_free(struct rk_queue *q)
 	mem_free(q);
 }
 
-static void *
+static void
 run(void *arg)
 {
 	struct rk_queue *q = arg;
@@ -273,7 +272,6 @@ run(void *arg)
 	pthread_mutex_unlock(&q->mutex);
 	if (q->is_orphan)
 		queue_free(q);
-	return NULL;
 }
 
 /* ---- checking a call ---- */
@@ -287,7 +285,7 @@ is_inherited(const struct rk_queue *q)
 static bool
 is_in_callback(const struct rk_queue *q)
 {
-	return pthread_equal(q->thread, pthread_self()) != 0;
+	return runner_is_self(q->runner);
 }
 
 static enum rk_code
@@ -374,7 +372,8 @@ start(struct rk_queue *q, struct rk_client *c, struct rk_error *err)
 		return err->code;
 	rk_client_watch(q->sender.client, q->cancelled.fd, wakeup_cancels,
 			NULL);
-	return thread_start(&q->thread, run, q, err);
+	return runner_start(client_of(q->sender.client)->runners, run, q,
+			    &q->runner, err);
 }
 
 enum rk_code
@@ -586,11 +585,11 @@ rk_queue_close(struct rk_queue *q)
 	pthread_cond_signal(&q->work);
 	pthread_mutex_unlock(&q->mutex);
 	if (!is_in_callback(q)) {
-		pthread_join(q->thread, NULL);
+		runner_join(q->runner);
 		queue_free(q);
 	} else if (!was_closing) {
 		rk_queue_cancel(q);
 		q->is_orphan = true;
-		pthread_detach(q->thread);
+		runner_detach(q->runner);
 	}
 }

@@ -10,7 +10,6 @@
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "base/thread.h"
 #include "client/client.h"
 
 /* The pause before a cut is sent again. */
@@ -63,7 +62,7 @@ plan_cut(struct cutter *t, struct range_plan *plan)
 	return plan->give != 0;
 }
 
-static void *
+static void
 run(void *user)
 {
 	struct cutter *t = user;
@@ -83,7 +82,6 @@ run(void *user)
 					 &taker, &ignored))
 			set_timer(t, AGAIN_MS);
 	}
-	return NULL;
 }
 
 static void
@@ -111,7 +109,8 @@ start_thread(struct cutter *t, struct rk_client *client,
 		error_set(err, RK_FAILED, "create a timer: %s",
 			  strerror(errno));
 	else if (!rk_client_copy(client, &t->client, err) &&
-		 !thread_start(&t->thread, run, t, err))
+		 !runner_start(client_of(t->client)->runners, run, t,
+			       &t->runner, err))
 		return RK_OK;
 	free_thread(t, true);
 	return err->code;
@@ -132,7 +131,7 @@ cutter_close(struct cutter *t, bool has_thread)
 {
 	if (t->client != NULL && has_thread) {
 		wakeup_set(&t->stop, true);
-		pthread_join(t->thread, NULL);
+		runner_join(t->runner);
 	}
 	if (t->client != NULL)
 		free_thread(t, has_thread);

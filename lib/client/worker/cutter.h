@@ -23,7 +23,7 @@ struct cutter {
 	/* These are constant while the thread runs. */
 	struct rk_client *client;  /* The thread's; NULL: there is none yet. */
 	struct group_state *group; /* The thread's. */
-	pthread_t thread;
+	struct runner *runner;
 	struct wakeup stop;
 	int timer;
 

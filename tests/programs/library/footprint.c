@@ -62,13 +62,26 @@ report(struct footprint before, const char *object)
 	       now.threads - before.threads, object);
 }
 
-/* A thread is still listed for a moment after it was joined. */
+static void
+connect_client(void)
+{
+	struct rk_key_value value;
+
+	CHECK(rk_client_open_env(&client, &err) == RK_OK);
+	CHECK(rk_client_key_get(client, "slow", RK_LINEARIZABLE, 0, 0, &value,
+				&err) == RK_OK);
+}
+
+/* With TLS, a thread stays until the client is closed. It is still listed for a
+ * moment after it was joined. */
 static void
 check_returned(struct footprint before)
 {
+	CHECK(measure().descriptors == before.descriptors);
+	rk_client_close(client);
 	while (measure().threads > before.threads)
 		poll(NULL, 0, 10);
-	CHECK(measure().descriptors == before.descriptors);
+	connect_client();
 }
 
 /* Wait until the lock's thread has a connection. */
@@ -86,11 +99,8 @@ static void
 open_client(void)
 {
 	const struct footprint before = measure();
-	struct rk_key_value value;
 
-	CHECK(rk_client_open_env(&client, &err) == RK_OK);
-	CHECK(rk_client_key_get(client, "slow", RK_LINEARIZABLE, 0, 0, &value,
-				&err) == RK_OK);
+	connect_client();
 	report(before, "client");
 }
 

@@ -36,3 +36,14 @@ call() { # FUNCTION
 	SAFE=1 cluster_start 1
 	call without_files
 }
+
+@test "python: with certificates, keys(), table() and follow() leave no memory behind" {
+	SAFE=1 cluster_start 1
+	# glibc counts the free memory in a thread's cache as used.
+	GLIBC_TUNABLES=glibc.malloc.tcache_count=0 call no_leak_with_tls
+}
+
+@test "python: with certificates, locks, tables and workers reuse their threads" {
+	SAFE=1 cluster_start 1
+	call reused_threads
+}
