@@ -23,14 +23,23 @@ enum packing decoder_packing(const char magic[DECODER_MAGIC_BYTES]);
 
 struct decoder;
 
-/* Take `fd`, whose file has one of the four compressions. */
-struct decoder *decoder_new(enum packing packing, int fd);
+enum decoder_status {
+	DECODER_MORE, /* The file has not ended yet. */
+	DECODER_END,  /* Nothing follows the last stream, or only NULs. */
+	DECODER_REST, /* Bytes follow that do not continue the streams. */
+	DECODER_FAILED,
+};
 
-/* Also close the descriptor. */
+/* `packing` is one of the four compressions. */
+struct decoder *decoder_new(enum packing packing);
 void decoder_free(struct decoder *d);
 
-/* Get the next bytes. There are fewer than `len` only at the end, or if
- * `*error` is set to an errno. EBADMSG: the data are damaged or incomplete. */
-size_t decoder_read(struct decoder *d, char *to, size_t len, int *error);
+/* Decompress up to `*len` bytes, and set `*len` to their number. That may be 0
+ * even before the end, as one call does only a small amount of work. `fd` is
+ * any descriptor of the file. Call this only until the status is final.
+ *
+ * DECODER_FAILED sets errno. EBADMSG: the data are damaged or incomplete. */
+enum decoder_status decoder_read(struct decoder *d, int fd, char *to,
+				 size_t *len);
 
 #endif /* SHIP_DECODER_H */

@@ -21,6 +21,7 @@ struct fileset {
 	struct file *files; /* By inode. A file with two names is there once. */
 	struct file **by_age; /* The oldest first, and `live` last. */
 	size_t count, cap;
+	struct archives *archives;
 	struct file *live; /* NULL: there is none. */
 	bool is_pattern;
 	/* With FILESET_RENAMED: an archive beside the positions is left out. */

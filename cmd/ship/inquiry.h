@@ -23,6 +23,8 @@ struct question {
 };
 
 struct answer {
+	/* An archive was paused, so the role is not known yet: archive.h. */
+	bool is_paused;
 	struct role role; /* Its strings are those below. */
 	struct path log, original;
 	enum role_type type;

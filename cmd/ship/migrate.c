@@ -37,7 +37,7 @@ read_text(struct state *s, const char *name, char *to, size_t size,
 	struct file f;
 
 	memset(to, 0, size);
-	if (!logfile_init(&f, path.text, NAMING_OTHER))
+	if (!logfile_init(&f, path.text, NAMING_OTHER, NULL))
 		return errno == ENOENT ? RK_OK : state_fail(path.text, err);
 	if (s->archives_ns < f.stamp.mtime_ns)
 		s->archives_ns = f.stamp.mtime_ns;

@@ -27,6 +27,8 @@ struct search {
 	size_t source_count;
 	bool may_find_more; /* There is a pattern that can match. */
 	uint64_t found;     /* A hash of the paths of the last search. */
+	/* That search has left out a file, as an archive was paused. */
+	bool is_paused;
 	/* When that began, and the one before it; 0: there was none. */
 	int64_t began_ns, earlier_ns;
 	/* Its files whose role can change although all names stay. */

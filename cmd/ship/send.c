@@ -13,9 +13,14 @@
 #include "shared/progress.h"
 #include "ship/match.h"
 
-/* A turn lasts this long from its first batch on; or as long as it took to get
- * there, as each turn must decompress an archive from its beginning. */
+/* A turn lasts this long from its first batch on, and as long again as it took
+ * to get there: an archive may have lost its decoder since the last turn. */
 #define TURN_MS 100
+
+/* The next turn reads the buffer's lines again, as far as they were not sent.
+ */
+_Static_assert(CHANNEL_BUFFER_BYTES + FILE_WINDOW <= ARCHIVE_HISTORY_BYTES,
+	       "a turn must not rewind an archive");
 
 static void
 begin_session(struct sender *s)
@@ -247,10 +252,17 @@ has_long_line(const char *text, size_t len)
 }
 
 static void
-finish_at_end(struct position *p)
+finish_at_end(const struct sender *s, struct position *p)
 {
-	if (p->phase == PHASE_ROTATED && p->offset >= p->file->length)
-		p->phase = PHASE_FINISHED;
+	if (p->phase != PHASE_ROTATED || p->offset < p->file->length)
+		return;
+	p->phase = PHASE_FINISHED;
+	archive_finish(p->file);
+	if (p->file->has_rest)
+		state_miss(s->state,
+			   "lines may be missing: %s: other bytes follow the "
+			   "end of its compressed data",
+			   p->path);
 }
 
 /* The window before `text` is in the buffer, too. The state has a copy of the
@@ -263,7 +275,7 @@ make_pending(struct sender *s, struct position *p, const char *text, size_t len)
 	p->offset += (int64_t)len;
 	p->tail_hash = hash_bytes(text + len - window, window);
 	match_mark_head(p);
-	finish_at_end(p);
+	finish_at_end(s, p);
 	s->state->pending = text;
 	s->state->pending_len = len;
 	if (p->inherited.seq != 0) {
@@ -409,7 +421,7 @@ send_file(struct sender *s, struct position *p, bool is_closed,
 		if (send_rest(s, p, is_closed, err))
 			return err->code;
 	}
-	finish_at_end(p);
+	finish_at_end(s, p);
 	logfile_release(f);
 	return RK_OK;
 }

@@ -116,6 +116,14 @@ has_vanished(const struct log *l, const struct answer *live)
 	       l->placement.found.inode != 0;
 }
 
+/* Leave the log for its next turn, as an archive was paused. */
+static enum rk_code
+postpone(struct log *l)
+{
+	l->sender.has_more = true;
+	return RK_OK;
+}
+
 static enum rk_code
 visit(struct search *s, struct log *l,
       enum rk_code (*step)(struct log *, struct rk_error *),
@@ -127,9 +135,14 @@ visit(struct search *s, struct log *l,
 
 	if (l->is_obsolete)
 		return RK_OK;
+	if (l->awaits_search)
+		return postpone(l);
+	archives_begin_turn(&s->all->shipping->archives);
 	/* Another process may have made the state since the search. */
 	if (sh->has_many && !l->has_state && !state_exists(sh->base, l->path)) {
 		ask_about_live(s->all, l, &live);
+		if (live.is_paused)
+			return postpone(l);
 		l->is_obsolete =
 			live.role.kind != ROLE_LIVE || has_vanished(l, &live);
 		/* A dangling link may lead to another log after a rotation. */
@@ -141,6 +154,8 @@ visit(struct search *s, struct log *l,
 	if (sh->has_many) {
 		logs_note_files(s->all, l);
 		ask_about_live(s->all, l, &live);
+		if (live.is_paused)
+			return postpone(l);
 		l->placement.is_displaced = live.role.kind != ROLE_LIVE;
 	}
 	rc = step(l, err);
