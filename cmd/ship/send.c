@@ -416,6 +416,13 @@ send_file(struct sender *s, struct position *p, bool is_closed,
 
 	if (logfile_length(f) < 0)
 		return match_fail(f, err);
+	/* Only an older version can have begun to ship such a file. */
+	if (f->is_nested) {
+		state_miss(s->state, "lines may be missing: %s: %s", p->path,
+			   logfile_why_unreadable(f));
+		p->phase = PHASE_FINISHED;
+		return RK_OK;
+	}
 	if (p->offset < f->length) {
 		reopen_last_line(s, p);
 		if (send_rest(s, p, is_closed, err))
