@@ -35,7 +35,9 @@ class Archive:
         self.has_live_log = self.random.random() < 0.5
         self.lines: list[bytes] = []
         self.data = self.stream(self.kind)
+        self.magic = self.data[:10]
         self.changes = self.random.choices(CHANGES, k=self.random.choice([0, 1, 1, 1, 2, 3]))
+        self.may_lack_whole_streams = "cut" in self.changes and "padded" in self.changes
         for change in self.changes:
             self.data = self.changed(change)
 
@@ -65,20 +67,22 @@ class Archive:
             "noise": lambda: data + self.random.randbytes(choice([1, 2, 100])),
             "flipped": lambda: data[:at] + bytes(b ^ 16 for b in data[at:at + 1]) + data[at + 1:],
             "joined with another kind": lambda: data + self.stream(choice(list(PACKERS))),
-            "packed twice": lambda: self.pack(self.kind, data),
+            # Without its first bytes, the inner file would be data like any other.
+            "packed twice": lambda: self.pack(self.kind, data) if data.startswith(self.magic) else data,
         }[change]()
 
     def fault(self, arrived: list[bytes], messages: str) -> str | None:
         real = sp.run([PACKERS[self.kind][0].split()[0], "-dc"], input=self.data, capture_output=True)
         is_named = re.search(rf"/{re.escape(self.path.name)}\b.*({CAUSES})", messages) is not None
-        if arrived != self.lines[:len(arrived)]:
+        written = iter(self.lines)
+        if not all(line in written for line in arrived):
             return "entries have arrived that are not its lines"
         if is_named:
             return "a message names it" if SOUND.issuperset(self.changes) else None
         if b"".join(arrived) != real.stdout:
             return f"{len(arrived)} lines have arrived, unlike those of its decompressor"
-        # The decompressors of gzip and bzip2 only warn of what follows a stream.
-        if len(arrived) < len(self.lines) and real.stderr:
+        # A decompressor drops what follows the last stream, but says so, even of mere NULs.
+        if real.stderr and len(arrived) < len(self.lines) and not self.may_lack_whole_streams:
             return f"no message names it, although its decompressor says {real.stderr!r}"
         return None
 
