@@ -13,7 +13,6 @@ import re
 import subprocess as sp
 import sys
 from collections import defaultdict
-from dataclasses import dataclass
 from pathlib import Path
 
 PACKERS = {"gz": ["gzip -n", "gzip -n -1"], "zst": ["zstd -q", "zstd -q --long", "pzstd -q -p 1"],

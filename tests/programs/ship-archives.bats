@@ -132,8 +132,9 @@ ends_with() { # KEY LINE
 }
 
 @test "archives: a follower reads a large one twice, however many turns that takes" {
-	seq -f '%0100.0f' 200000 >lines
-	head -n 20000 lines >app.log
+	# These lines compress badly, so that all other reads do not count beside the archive.
+	awk 'BEGIN { srand(1); while (++n <= 200000) print rand(), rand(), rand(), rand(), rand(), rand() }' >lines
+	head -n 160000 lines >app.log
 	many '*.log'
 	bzip2 -1 <lines >app.log.1.bz2
 	rm app.log
