@@ -36,7 +36,6 @@ class Archive:
         self.data = self.stream(self.kind)
         self.magic = self.data[:10]
         self.changes = self.random.choices(CHANGES, k=self.random.choice([0, 1, 1, 1, 2, 3]))
-        self.may_lack_whole_streams = "cut" in self.changes and "padded" in self.changes
         for change in self.changes:
             self.data = self.changed(change)
 
@@ -58,8 +57,9 @@ class Archive:
         return {
             "joined": lambda: data + self.stream(self.kind),
             "empty stream": lambda: data + self.pack(self.kind, b""),
-            "cut": lambda: data[:at],
-            "cut end": lambda: data[:-self.random.randint(1, 12)],
+            # One byte stays, or a stream of another kind could take the place of the first.
+            "cut": lambda: data[:at or 1],
+            "cut end": lambda: data[:-self.random.randint(1, 12)] or data[:1],
             "padded": lambda: data + nuls,
             "hole": lambda: data + nuls + self.stream(self.kind),
             "text": lambda: data + choice([b"B", b"Backup done\n", b"(done)\n", b"\n"]),
@@ -80,8 +80,10 @@ class Archive:
             return "a message names it" if SOUND.issuperset(self.changes) else None
         if b"".join(arrived) != real.stdout:
             return f"{len(arrived)} lines have arrived, unlike those of its decompressor"
-        # A decompressor drops what follows the last stream, but says so, even of mere NULs.
-        if real.stderr and len(arrived) < len(self.lines) and not self.may_lack_whole_streams:
+        # A decompressor drops what follows the last stream, but says so. That may be mere NULs,
+        # if a cut has removed the later streams.
+        may_be_padding = self.data.endswith(b"\0") and any("cut" in c for c in self.changes)
+        if real.stderr and len(arrived) < len(self.lines) and not may_be_padding:
             return f"no message names it, although its decompressor says {real.stderr!r}"
         return None
 
