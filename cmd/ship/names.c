@@ -2,6 +2,7 @@
 
 #include "ship/names.h"
 
+#include <ctype.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
@@ -170,6 +171,45 @@ names_is_rotated(const char *log, const char *path)
 	return strncmp(log, path, len) == 0 &&
 	       strchr(path + len, '/') == NULL &&
 	       names_judge(log + len, false, path + len) != NAMING_OTHER;
+}
+
+bool
+names_has_date(const char *name)
+{
+	return fnmatch("*[0-9][0-9][0-9][0-9]*", name, 0) == 0;
+}
+
+bool
+names_is_same_rotated(const char *log, const char *path, const char *name)
+{
+	const char *const base = log + names_dir_len(log);
+	size_t len = 0;
+
+	if (names_judge(base, false, name) == NAMING_OTHER)
+		return false;
+	/* A number in the log's name, as in app-8080.log, is no date. */
+	while (base[len] != '\0' && base[len] == name[len])
+		len++;
+	return !names_has_date(name + len) ||
+	       strcmp(path + names_dir_len(path), name) == 0;
+}
+
+bool
+names_extends(const char *name, const char *path)
+{
+	const char *const base = path + names_dir_len(path);
+
+	return strncmp(name, base, strlen(base)) == 0 &&
+	       !isalnum((unsigned char)name[strlen(base)]);
+}
+
+bool
+names_has_stem(const char *name, const char *path)
+{
+	const char *const base = path + names_dir_len(path);
+
+	return memmem(name, strlen(name), base, 1 + strcspn(base + 1, ".")) !=
+	       NULL;
 }
 
 /* The last place before `end` in `name` at which a number may have been put in;

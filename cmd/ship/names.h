@@ -35,6 +35,20 @@ enum naming names_judge(const char *base, bool is_pattern, const char *name);
 /* Whether `path` has a usual name of a rotated file of `log`. */
 bool names_is_rotated(const char *log, const char *path);
 
+/* Whether `name` has four digits in a row, as a year has. */
+bool names_has_date(const char *name);
+
+/* Whether `name` can be the present name of the rotated file of `log` that was
+ * at `path`. Rotations change the number of a file, but never its date. */
+bool names_is_same_rotated(const char *log, const char *path, const char *name);
+
+/* Whether `name` is that of `path` with a suffix, as in app.log.bak. */
+bool names_extends(const char *name, const char *path);
+
+/* Whether `name` contains that of `path` without its extension, as
+ * app20270102.log and app.old do for app.log. */
+bool names_has_stem(const char *name, const char *path);
+
 /* Whether `path` is named like an archive of `log`, in whichever directory: as
  * old/app.log.1 and log4j2's app-1.log.gz are for app.log. */
 bool names_is_distant(const char *log, const char *path);
