@@ -74,7 +74,7 @@ ask(void *search, const char *log, const struct file *f, struct role *role)
 		offer_to_search(s, q, f);
 	inquiry_ask(s->all, &q, &a);
 	is_own = a.role.log != NULL && strcmp(a.role.log, log) == 0;
-	if (is_own && a.role.reason == REASON_SAME_LINES)
+	if (is_own && a.role.reason == REASON_SAME_LINES && !a.role.is_excluded)
 		search_warn_of_copy(s, f->path, a.role.original);
 	*role = a.role;
 	role->log = role->original = NULL;

@@ -390,6 +390,35 @@ first_run() { # [PATTERN]
 	[ "$(entry_count)" = 7 ]
 }
 
+@test "roles: --exclude leaves out archives that are no logs, even if one was shipped before" {
+	first_run 'log/*'
+	echo 1 | xz >log/db.sql.xz
+	quietly 'log/*'
+	echo 2 | xz >log/db.sql.xz
+	echo 3 | xz >log/other.sql.xz
+	echo PK >log/report.zip
+	prints_nothing many -q --exclude='*.sql.xz' --exclude='*.zip' 'log/*'
+	[ "$(raft-dump --raw)" = 1 ]
+}
+
+@test "roles: --exclude silences a copy that stays, but a shipped log keeps its archives" {
+	local -r command=(raft-ship --many -k host --state=state --exclude='*.gz' "$PATTERN")
+	echo 1 | tee log/{app,job,kept}.log
+	first_run
+	gzip -k log/kept.log
+	echo 2 | tee -a log/{app,job}.log
+	gzip log/job.log
+	gzip <log/app.log >log/app.log.2.gz
+	next_moment
+	echo 3 | gzip >log/app.log.1.gz
+	echo 4 >log/app.log
+	prints_nothing "${command[@]}"
+	prints_nothing skewed 1 "${command[@]}"
+	log_has log/app.log '1 2 3 4'
+	log_has log/job.log '1 2'
+	log_has log/kept.log 1
+}
+
 @test "roles: growth does not bring in a file that --exclude names" {
 	echo a >log/app.log
 	echo secret >log/app-2027-01-04.log
