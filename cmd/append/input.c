@@ -11,6 +11,7 @@
 
 #include "append/input.h"
 #include "raftkit_config.h"
+#include "shared/encoding.h"
 #include "shared/progress.h"
 
 /* Large enough for several batches: the next one is read while one is sent. */
@@ -142,15 +143,6 @@ is_blank(const char *p, const char *end)
 	return p == end;
 }
 
-size_t
-input_mark_bytes(struct rk_data entry)
-{
-	static const char mark[] = "\xef\xbb\xbf";
-	const size_t len = strlen(mark);
-
-	return entry.len >= len && memcmp(entry.data, mark, len) == 0 ? len : 0;
-}
-
 /* With a blank as the separator of keys, a blank line may be an entry. */
 static bool
 is_skipped(const struct input *in, const char *begin, const char *end)
@@ -159,7 +151,7 @@ is_skipped(const struct input *in, const char *begin, const char *end)
 
 	if (in->key_separator == NULL || in->separator < 0)
 		return in->is_json && is_blank(begin, end);
-	return is_blank(begin + input_mark_bytes(line), end) &&
+	return is_blank(begin + encoding_mark_bytes(line), end) &&
 	       memmem(begin, line.len, in->key_separator,
 		      strlen(in->key_separator)) == NULL;
 }

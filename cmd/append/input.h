@@ -77,9 +77,6 @@ bool input_is_done(const struct input *in);
 uint64_t input_number(const struct input *in, const struct rk_data *entries,
 		      size_t at);
 
-/* The length of the byte order mark of UTF-8 at the start of `entry`, or 0. */
-size_t input_mark_bytes(struct rk_data entry);
-
 /* Show how much of the input was used. */
 void input_progress(const struct input *in);
 

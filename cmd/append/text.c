@@ -6,25 +6,12 @@
 #include <string.h>
 
 #include "append/text.h"
+#include "shared/encoding.h"
 
 #define CONVERT "; dos2unix converts such files"
 
 /* So many bytes of an entry's line include its type. */
 #define HEAD_BYTES 96
-
-/* Text in Latin letters has a NUL in every other byte. */
-static bool
-is_utf16(struct rk_data line)
-{
-	const unsigned char *p = line.data;
-
-	if (line.len < 4)
-		return false;
-	if (memcmp(p, "\xff\xfe", 2) == 0 || memcmp(p, "\xfe\xff", 2) == 0)
-		return true;
-	return (isprint(p[0]) && p[1] == 0 && isprint(p[2]) && p[3] == 0) ||
-	       (p[0] == 0 && isprint(p[1]) && p[2] == 0 && isprint(p[3]));
-}
 
 /* What is odd about a line's data; NULL: nothing. */
 static const char *
@@ -32,12 +19,15 @@ judge_data(const struct input *in, struct rk_data line, bool is_first)
 {
 	const char *p = line.data;
 
-	if (is_first && is_utf16(line))
+	if (is_first && encoding_is_packed(line))
+		return "this looks compressed, but is read as lines; unpack it "
+		       "first, as with zcat FILE | raft-append";
+	if (is_first && encoding_is_utf16(line))
 		return "this looks like UTF-16, but is read as bytes; convert "
 		       "it: iconv -f UTF-16 -t UTF-8";
 	if (line.len != 0 && p[line.len - 1] == '\r')
 		return "the CR at its end is kept as data" CONVERT;
-	if (in->key_separator == NULL && input_mark_bytes(line) != 0)
+	if (in->key_separator == NULL && encoding_mark_bytes(line) != 0)
 		return "its byte order mark is kept as data" CONVERT;
 	return NULL;
 }
@@ -67,7 +57,7 @@ static const char *
 judge_key(const struct input *in, struct rk_data entry)
 {
 	const char *separator = in->key_separator;
-	size_t mark = input_mark_bytes(entry);
+	size_t mark = encoding_mark_bytes(entry);
 	const char *key = (const char *)entry.data + mark;
 	const char *end =
 		memmem(key, entry.len - mark, separator, strlen(separator));
@@ -180,7 +170,7 @@ text_without_marks(const struct rk_data *entries, size_t count)
 	if (copy == NULL)
 		abort();
 	for (i = 0; i < count; i++) {
-		mark = input_mark_bytes(entries[i]);
+		mark = encoding_mark_bytes(entries[i]);
 		copy[i].data = (const char *)entries[i].data + mark;
 		copy[i].len = entries[i].len - mark;
 	}

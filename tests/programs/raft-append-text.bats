@@ -36,6 +36,17 @@ appends() { # STATUS FORMAT [OPTION...]
 	done
 }
 
+@test "raft-append: compressed input is appended as it is, with one note" {
+	local program
+	for program in gzip zstd xz bzip2; do
+		seq 1000 | "$program" >input
+		run -0 --separate-stderr raft-append --print=none <input
+		[[ $stderr == 'raft-append: line 1: this looks compressed'*zcat* ]]
+		[ "${#stderr_lines[@]}" = 1 ]
+		prints_nothing raft-append --print=none -1 <input
+	done
+}
+
 @test "raft-append: -K drops byte order marks, and skips blank lines" {
 	appends 0 "${MARK}a=1\n\n \r\n$MARK\n${MARK}b=2\n\n" -K=
 	[ -z "$stderr" ]
