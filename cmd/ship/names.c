@@ -6,6 +6,7 @@
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/mem.h"
 
@@ -13,20 +14,33 @@
 #define NUMBER_CHARS "-._" DIGITS
 #define DATE_CHARS   "TZ:+" NUMBER_CHARS
 
+/* `len`, less `suffix` if the first `len` bytes of `name` end with that. */
+static size_t
+len_without(const char *name, size_t len, const char *suffix)
+{
+	const size_t cut = strlen(suffix);
+
+	return len >= cut && strncasecmp(name + len - cut, suffix, cut) == 0
+		       ? len - cut
+		       : len;
+}
+
 size_t
 names_plain_len(const char *name)
 {
 	static const char *const suffixes[] = {
-		".gz",  ".zst",  ".zstd", ".xz", ".bz2", ".lz4", ".lz",
-		".lzo", ".lzma", ".zip",  ".7z", ".br",  ".Z"};
-	const char *dot = strrchr(name, '.');
+		".gz",  ".gzip",  ".zst", ".zstd", ".xz",  ".bz2",
+		".bz",  ".bzip2", ".lz4", ".lz",   ".lzo", ".lzma",
+		".zip", ".7z",    ".br",  ".rar",  ".tar", ".tgz",
+		".tbz", ".tbz2",  ".txz", ".tzst"};
+	const char *const dot = strrchr(name, '.');
+	bool is_suffix = dot != NULL && strcmp(dot, ".Z") == 0;
 	size_t i;
 
-	for (i = 0; dot != NULL && i < LEN(suffixes); i++) {
-		if (strcmp(dot, suffixes[i]) == 0)
-			return (size_t)(dot - name);
-	}
-	return strlen(name);
+	for (i = 0; dot != NULL && !is_suffix && i < LEN(suffixes); i++)
+		is_suffix = strcasecmp(dot, suffixes[i]) == 0;
+	return is_suffix ? len_without(name, (size_t)(dot - name), ".tar")
+			 : strlen(name);
 }
 
 bool

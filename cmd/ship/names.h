@@ -19,7 +19,7 @@ enum naming {
 	NAMING_LIVE,    /* FILE, or the newest match of the pattern. */
 };
 
-/* The length of `name` without the suffix of a compression. */
+/* The length of `name` without the suffix of an archive: .gz, .tar.gz, .ZIP. */
 size_t names_plain_len(const char *name);
 bool names_is_archive(const char *name);
 /* Whether `name` is `plain` with such a suffix. */

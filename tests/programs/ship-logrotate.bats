@@ -54,6 +54,11 @@ storm() { # [sure]
 	fails grep 'missing\|copy' said
 }
 
+@test "raft-ship: with logrotate's shred, no random bytes are appended" {
+	configure create compress shred 'shredcycles 5' 'rotate 2'
+	storm sure
+}
+
 @test "raft-ship: with logrotate's create, each line is appended once and in order" {
 	configure create 'rotate 20'
 	storm
