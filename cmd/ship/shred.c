@@ -55,6 +55,16 @@ has_noisy_log(const struct state *s, struct file *live)
 		is_noise(live->head, live->head_len));
 }
 
+/* Any archive looks random, but one that is being shredded has no format. */
+static bool
+looks_shredded(const struct state *s, const struct fileset *files,
+	       const struct file *f)
+{
+	if (f->packing != PACKING_NONE)
+		return f->packing == PACKING_OTHER && !content_is_settled(f);
+	return is_noise(f->head, f->head_len) && !has_noisy_log(s, files->live);
+}
+
 bool
 shred_has_overwritten(const struct state *s, const struct fileset *files,
 		      struct file *f)
@@ -63,8 +73,7 @@ shred_has_overwritten(const struct state *s, const struct fileset *files,
 	bool is_known = false;
 
 	if (f == files->live || !logfile_load(f) ||
-	    (f->packing != PACKING_NONE && f->packing != PACKING_OTHER) ||
-	    !is_noise(f->head, f->head_len) || has_noisy_log(s, files->live))
+	    !looks_shredded(s, files, f))
 		return false;
 	for (p = s->positions; p < s->positions + s->count; p++) {
 		if (!logfile_is_same(&p->stamp, &f->stamp))
@@ -74,7 +83,6 @@ shred_has_overwritten(const struct state *s, const struct fileset *files,
 			return false;
 		is_known = true;
 	}
-	/* An archive of zip looks random, too; but it is new, or it stays. */
-	return f->packing == PACKING_NONE ||
-	       (is_known && !content_is_settled(f));
+	/* A new archive without a known format is one of zip, or the like. */
+	return f->packing == PACKING_NONE || is_known;
 }

@@ -24,16 +24,20 @@ bytes_read_by() { # COMMAND [ARG...]
 	mkdir far
 	echo 0 >far/app.log
 	for day in 1 2 3 4; do
-		cp far/* . && quietly
-		cp far/* . && quietly
+		cp far/* .
+		quietly
+		cp far/* .
+		quietly
 		for n in 3 2 1; do
 			[ ! -e "far/app.log.$n.gz" ] || mv far/app.log.{"$n","$((n + 1))"}.gz
 		done
 		gzip <far/app.log >far/app.log.1.gz
 		echo "$day" >far/app.log
 	done
-	rsync -r --ignore-times far/ . && quietly
-	rsync -r --ignore-times far/ . && quietly
+	rsync -r --ignore-times far/ .
+	quietly
+	rsync -r --ignore-times far/ .
+	quietly
 	log_has app.log '0 1 2 3 4'
 }
 
@@ -41,33 +45,46 @@ bytes_read_by() { # COMMAND [ARG...]
 	echo 1 >app.log
 	quietly
 	echo 2 >app.log-20270101
-	mv app.log app.log-20261231 && echo 3 >app.log && gzip app.log-*
+	mv app.log app.log-20261231
+	echo 3 >app.log
+	gzip app.log-*
 	quietly
 	touch app.log-*
 	quietly
 	log_has app.log '1 2 3'
 	rm app.log-20270101.gz
-	mv app.log app.log-20270102 && echo 4 >app.log
+	mv app.log app.log-20270102
+	echo 4 >app.log
 	echo 2 | gzip >app.log-20270103.gz
 	quietly
 	log_has app.log '1 2 3 2 4'
 }
 
 @test "fetched: a copy by tar repeats no archive, although it is rotated before the next run" {
-	mkdir log && cd log
-	seq 3000 | gzip >app.log.2.gz && date_back 1 app.log.2.gz
-	echo old | gzip >app.log.1.gz && date_back 2 app.log.1.gz
+	mkdir log
+	cd log
+	seq 3000 | gzip >app.log.2.gz
+	date_back 1 app.log.2.gz
+	echo old | gzip >app.log.1.gz
+	date_back 2 app.log.1.gz
 	echo 1 >app.log
 	next_moment
 	many -q --state=../state '*.log'
 	next_moment
 	echo job | gzip >job.log.gz
 	mv app.log.{2,3}.gz
-	mv app.log.{1,2}.gz && gzip <app.log >app.log.1.gz && echo 2 >app.log
+	mv app.log.{1,2}.gz
+	gzip <app.log >app.log.1.gz
+	echo 2 >app.log
 	many --state=../state '*.log'
-	tar --format=gnu -cf ../copy.tar . && rm ./* && tar -xf ../copy.tar
-	mv app.log.{3,4}.gz && mv app.log.{2,3}.gz && mv app.log.{1,2}.gz
-	gzip <app.log >app.log.1.gz && echo 3 >app.log
+	tar --format=gnu -cf ../copy.tar .
+	rm ./*
+	tar -xf ../copy.tar
+	mv app.log.{3,4}.gz
+	mv app.log.{2,3}.gz
+	mv app.log.{1,2}.gz
+	gzip <app.log >app.log.1.gz
+	echo 3 >app.log
 	prints_nothing many --state=../state '*.log'
 	[ "$(raft-dump --raw | sort | xargs)" = '1 2 3 job' ]
 }
@@ -84,9 +101,12 @@ bytes_read_by() { # COMMAND [ARG...]
 }
 
 @test "fetched: files from before the first run stay skipped after bzip2" {
-	seq 3000 >app.2.log && date_back 1 app.2.log
-	echo old >app.1.log && date_back 1 app.1.log 5
-	echo 1 >app.log && date_back 1 app.log 75
+	seq 3000 >app.2.log
+	date_back 1 app.2.log
+	echo old >app.1.log
+	date_back 1 app.1.log 5
+	echo 1 >app.log
+	date_back 1 app.log 75
 	next_moment
 	quietly
 	bzip2 app.?.log
@@ -95,10 +115,13 @@ bytes_read_by() { # COMMAND [ARG...]
 }
 
 @test "fetched: bzip2 hides no line that was written in the second of the last run" {
-	seq 3000 >app.log.1 && date_back 1 app.log.1
-	echo next >app.log && date_back 1 app.log 5
+	seq 3000 >app.log.1
+	date_back 1 app.log.1
+	echo next >app.log
+	date_back 1 app.log 5
 	quietly
-	echo late >>app.log.1 && date_back 1 app.log.1 75
+	echo late >>app.log.1
+	date_back 1 app.log.1 75
 	bzip2 app.log.1
 	quietly
 	log_has app.log "$(seq 3000 | xargs) next late"

@@ -54,11 +54,6 @@ storm() { # [sure]
 	fails grep 'missing\|copy' said
 }
 
-@test "raft-ship: with logrotate's shred, no random bytes are appended" {
-	configure create compress shred 'shredcycles 5' 'rotate 2'
-	storm sure
-}
-
 @test "raft-ship: with logrotate's create, each line is appended once and in order" {
 	configure create 'rotate 20'
 	storm
@@ -97,6 +92,20 @@ NGINX=('create 0640' 'rotate 14' compress delaycompress notifempty missingok)
 
 has_all() {
 	raft-dump --raw | cmp - all
+}
+
+@test "raft-ship: runs during logrotate's shred append no random bytes, and miss nothing" {
+	local round
+	configure create compress shred 'shredcycles 30' 'rotate 1'
+	cluster_start 1
+	for round in 1 2 3; do
+		seq -f "$round %0999g" 2000 | tee -a all >>app.log
+		ship
+		rotate 3>&- &
+		while kill -0 "$!" 2>/dev/null; do prints_nothing ship; done
+		wait "$!"
+	done
+	has_all
 }
 
 @test "raft-ship -f: beside copytruncate and a busy writer, it ships all that the files have, once" {

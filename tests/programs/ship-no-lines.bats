@@ -18,11 +18,20 @@ overwrite() { # FILE [SIZE]
 }
 
 @test "no lines: an old file that is being shredded is neither shipped nor missed" {
-	requests a >app.log && ship
-	rotate && requests b >app.log && ship
-	rotate && gzip app.log.2 && requests c >app.log && ship
-	overwrite app.log.1 && overwrite app.log.2.gz
+	requests a >app.log
+	ship
+	rotate
+	requests b >app.log
+	ship
+	rotate
+	gzip app.log.2
+	requests c >app.log
+	ship
+	overwrite app.log.1
+	overwrite app.log.2.gz
 	requests d >>app.log
+	ship_silently
+	shred -n 0 --zero app.log.1 app.log.2.gz
 	ship_silently
 	rm app.log.1 app.log.2.gz
 	ship_silently
@@ -32,9 +41,11 @@ overwrite() { # FILE [SIZE]
 @test "no lines: the source of an archive may be shredded, in whole or in part" {
 	local size
 	for size in '' 4096; do
-		requests "a$size" >>app.log && ship
+		requests "a$size" >>app.log
+		ship
 		requests "b$size" >>app.log
-		rotate && gzip <app.log.1 >"app.log.1$size.gz"
+		rotate
+		gzip <app.log.1 >"app.log.1$size.gz"
 		overwrite app.log.1 "$size"
 		ship_silently
 		rm app.log.1
@@ -44,9 +55,11 @@ overwrite() { # FILE [SIZE]
 }
 
 @test "no lines: a file that was last seen empty, or never, may be shredded with a pattern" {
-	touch app.log && ship
+	touch app.log
+	ship
 	requests a >app.log
-	rotate && gzip -k app.log.1
+	rotate
+	gzip -k app.log.1
 	overwrite app.log.1
 	printf '\x92\x49\x24%.0s' {1..2000} >app.log.2
 	requests b >app.log
@@ -55,8 +68,10 @@ overwrite() { # FILE [SIZE]
 }
 
 @test "no lines: a rotated file of random bytes that stays is named once" {
-	requests a >app.log && ship
-	seq 1000 >app.log.1 && overwrite app.log.1
+	requests a >app.log
+	ship
+	seq 1000 >app.log.1
+	overwrite app.log.1
 	ship_silently
 	run -3 skewed 1 raft-ship -k app --state=state app.log
 	[[ $output == *'app.log.1 is not shipped: it has random bytes'* ]]
@@ -65,7 +80,9 @@ overwrite() { # FILE [SIZE]
 }
 
 @test "no lines: a named log of random bytes keeps its rotated files" {
-	seq 1000 >app.log.1 && overwrite app.log.1 && echo >>app.log.1
+	seq 1000 >app.log.1
+	overwrite app.log.1
+	echo >>app.log.1
 	tail -c 2000 app.log.1 >app.log
 	ship_silently
 	cat app.log.1 app.log >all
@@ -104,13 +121,15 @@ overwrite() { # FILE [SIZE]
 	run -0 ship
 	[[ $output == *'app.log: its byte order mark is kept as data' ]]
 	raft-dump -k app --raw | cmp - app.log
-	rotate && cp app.log.1 app.log
+	rotate
+	cp app.log.1 app.log
 	ship_silently
 }
 
 @test "no lines: an archive of a new log is shipped or named, whatever its suffix" {
 	local suffix
-	many -q '*.log' && next_moment
+	many -q '*.log'
+	next_moment
 	seq 200 >rows
 	for suffix in gzip GZ; do echo "$suffix" | gzip >"job-$suffix.log.$suffix"; done
 	echo bz | bzip2 >job.log.bz
@@ -131,9 +150,12 @@ overwrite() { # FILE [SIZE]
 }
 
 @test "no lines: a rotated file in a tar archive is named" {
-	echo 1 >app.log && ship
-	rotate && ship
-	echo 2 >rows && tar -czf app.log.0.tar.gz rows
+	echo 1 >app.log
+	ship
+	rotate
+	ship
+	echo 2 >rows
+	tar -czf app.log.0.tar.gz rows
 	run -3 ship
 	[[ $output == *'lines may be missing: '*app.log.0.tar.gz* ]]
 	has_shipped 1
