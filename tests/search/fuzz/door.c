@@ -454,6 +454,15 @@ inbound_member(const struct inbound_request *r)
 	return 0;
 }
 
+/* No client here is a browser. */
+bool
+inbound_deny_page(struct inbound_request *r, const char *why)
+{
+	(void)r;
+	(void)why;
+	return false;
+}
+
 bool
 inbound_is_encrypted(const struct inbound_request *r)
 {
