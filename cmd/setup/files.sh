@@ -10,7 +10,7 @@ put() { # FILE LINE...
 }
 
 print_settings() {
-	raft-node serve --config="$conf" --print-config
+	env -u RAFT_TLS raft-node serve --config="$conf" --print-config
 }
 
 # Refuse settings with which the member would not start.
