@@ -22,6 +22,9 @@ struct span {
 	uint64_t offset; /* Of their record in `file`. */
 	uint64_t run;    /* How many gaps came before it. */
 	bool is_unsure;  /* A later gap may have truncated it. */
+	/* That gap also has room for an entry in its place. */
+	bool may_be_replaced;
+	bool may_be_own; /* This member may have written it as the leader. */
 };
 
 struct log_salvage {

@@ -11,6 +11,9 @@
 /* No record with an entry is shorter. */
 #define ENTRY_RECORD_BYTES 104
 
+/* A shorter gap cannot hide both a truncation and an entry. */
+#define REPLACEMENT_BYTES (RECORD_HEAD_BYTES + ENTRY_RECORD_BYTES)
+
 /* The size of a gap is unknown. */
 #define ANY_BYTES UINT64_MAX
 
@@ -198,6 +201,13 @@ note_gap(struct scan *c, uint64_t bytes, uint64_t batch)
 	c->s->has_vote = false;
 }
 
+static void
+mark_unsure(const struct scan *c, struct span *span)
+{
+	span->is_unsure = true;
+	span->may_be_replaced |= c->gap_bytes >= REPLACEMENT_BYTES;
+}
+
 /* What was not committed before a gap may have been replaced in it. */
 static void
 close_gap(struct scan *c)
@@ -207,13 +217,13 @@ close_gap(struct scan *c)
 	struct span rest;
 
 	while (i > 0 && s->spans[i - 1].first > s->commit)
-		s->spans[--i].is_unsure = true;
+		mark_unsure(c, &s->spans[--i]);
 	if (i > 0 && span_last(&s->spans[i - 1]) > s->commit) {
 		rest = s->spans[i - 1];
 		rest.count = span_last(&rest) - s->commit;
 		rest.first = s->commit + 1;
 		rest.time_ms = 0;
-		rest.is_unsure = true;
+		mark_unsure(c, &rest);
 		s->spans[i - 1].count -= rest.count;
 		add_span(s, rest);
 		memmove(s->spans + i + 1, s->spans + i,
@@ -246,6 +256,14 @@ end_at(struct scan *c, struct log_end last)
 	s->last = last;
 }
 
+/* Whether this member may be the leader of `term` at this point of the log. */
+static bool
+may_lead(const struct log_salvage *s, rk_term term)
+{
+	return s->hard_state.term < term || (s->hard_state.term == term &&
+					     s->hard_state.vote == s->id->node);
+}
+
 static void
 apply_entries(struct scan *c, const struct segment_record *r, uint64_t offset)
 {
@@ -263,6 +281,7 @@ apply_entries(struct scan *c, const struct segment_record *r, uint64_t offset)
 		span->file = s->reading;
 		span->offset = offset;
 		span->run = c->run;
+		span->may_be_own = may_lead(s, line.term);
 		s->last = (struct log_end){line.index, line.term};
 		rest.data += line.len;
 		rest.len -= line.len;
@@ -529,6 +548,42 @@ find_end(struct scan *c, struct rk_error *err)
 	return RK_OK;
 }
 
+/* Whether this member may have received other entries with the indexes and the
+ * term of `span`. That happens only to a leader that was reverted with its
+ * memory, and only in a later term: see leader_detect_rollback(). */
+static bool
+may_have_rivals(const struct log_salvage *s, const struct span *span)
+{
+	return span->may_be_own &&
+	       (!s->has_vote || s->hard_state.term > span->term);
+}
+
+/* Whether a later entry of the term `above`, in the run `run`, shows that an
+ * unsure span is still part of the log. */
+static bool
+is_confirmed(const struct log_salvage *s, const struct span *span,
+	     rk_term above, uint64_t run)
+{
+	if (span->run == run)
+		return true;
+	if (span->may_be_replaced && may_have_rivals(s, span))
+		return false;
+	return span->term == above;
+}
+
+/* The entries before a gap at the end of the log usually stay, as a leader
+ * replaces them if their terms differ from its own. Those with rivals do not.
+ */
+static void
+close_last_gap(struct scan *c)
+{
+	const struct log_salvage *s = c->s;
+
+	if (c->gap_bytes >= REPLACEMENT_BYTES && s->count > 0 &&
+	    may_have_rivals(s, &s->spans[s->count - 1]))
+		close_gap(c);
+}
+
 /* Keep the entries before a gap that later ones confirm. */
 static void
 drop_unsure(struct log_salvage *s)
@@ -541,8 +596,7 @@ drop_unsure(struct log_salvage *s)
 	for (i = s->count; i-- > 0;) {
 		const struct span *span = &s->spans[i];
 
-		if ((span->is_unsure && span->term != above &&
-		     span->run != run) ||
+		if ((span->is_unsure && !is_confirmed(s, span, above, run)) ||
 		    (above != 0 && span->term > above)) {
 			s->unsure = mem_grow(s->unsure, &s->unsure_cap,
 					     s->unsure_count + 1, sizeof *span);
@@ -604,9 +658,10 @@ salvage_scan(struct log_salvage *s, struct rk_error *err)
 	if (s->is_unreadable)
 		s->seen = s->ending == LOG_ENDING_LOST ? LIMIT_NUMBER
 						       : s->had.index;
-	drop_unsure(s);
-	fit_to_snapshot(s);
 	if (s->begun.note.has_state)
 		note_vote(s, s->begun.note.hard_state);
+	close_last_gap(&c);
+	drop_unsure(s);
+	fit_to_snapshot(s);
 	return rc;
 }

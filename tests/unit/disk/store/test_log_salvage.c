@@ -15,7 +15,7 @@
 #include "entry/line.h"
 #include "store.h"
 
-#define ENTRIES 512
+#define ENTRIES 1024
 #define STEPS   40
 #define LIVES   150
 #define PAGE    4096
@@ -27,6 +27,8 @@ struct model {
 	rk_index commit;
 	struct hard_state hard_state;
 	rk_term terms[ENTRIES]; /* By index. */
+	/* By index: tells entries of one index and term apart. */
+	uint8_t variants[ENTRIES];
 };
 
 struct life {
@@ -34,6 +36,10 @@ struct life {
 	struct model now;
 	struct snapshot_header snapshot;
 	struct log_salvage *salvage;
+	/* The segment with the last truncation within one term, and the offset
+	 * of its batch; 0: there is none. */
+	char cut_path[256];
+	uint64_t cut_at;
 };
 
 /* The next read that reaches this byte of a segment fails from there on. */
@@ -88,12 +94,13 @@ static void
 lines_of(const struct model *m, rk_index from, rk_index last, struct bytes *out)
 {
 	for (; from <= last; from++)
-		store_line(out, from, m->terms[from], 100 + m->terms[from]);
+		store_line(out, from, m->terms[from],
+			   100 + m->terms[from] + m->variants[from]);
 }
 
-/* One batch: `count` entries of the current term from `first` on. */
+/* One batch: `count` entries from `first` on, whose terms the model has. */
 static void
-write_from(struct life *l, rk_index first, uint64_t count)
+write_known(struct life *l, rk_index first, uint64_t count)
 {
 	struct model *m = &l->now;
 	struct log_placement placement = {0};
@@ -108,14 +115,26 @@ write_from(struct life *l, rk_index first, uint64_t count)
 		.count = count,
 	};
 
-	for (m->last = first - 1; count > 0; count--)
-		m->terms[++m->last] = m->hard_state.term;
+	m->last = first - 1 + count;
 	lines_of(m, first, m->last, &lines);
 	op.lines = (struct slice){lines.data, lines.len};
 	assert_int_equal(log_write(l->f.log, &op, 1, &placement, &l->f.err),
 			 RK_OK);
 	log_placement_close(&placement);
 	bytes_close(&lines);
+}
+
+/* One batch: `count` entries of the current term from `first` on. */
+static void
+write_from(struct life *l, rk_index first, uint64_t count)
+{
+	rk_index i;
+
+	for (i = first; i < first + count; i++) {
+		l->now.terms[i] = l->now.hard_state.term;
+		l->now.variants[i] = 0;
+	}
+	write_known(l, first, count);
 }
 
 static void
@@ -132,6 +151,44 @@ write_some(struct life *l, uint64_t count)
 		l->now.commit = l->now.last;
 		write_from(l, l->now.last + 1, 1);
 	}
+}
+
+/* What follows the truncation of a leader that was reverted. */
+enum sequel {
+	SEQUEL_NEXT_BATCH,
+	SEQUEL_SAME_BATCH,
+	SEQUEL_RESTART,
+	SEQUEL_COUNT,
+};
+
+/* This member leads, and finds that it was reverted. It drops its uncommitted
+ * entries, and the next leader sends those up to `last`. From `fork` on they
+ * differ from the dropped ones, but have the same term. */
+static void
+drop_fork(struct life *l, rk_index fork, rk_index last, enum sequel sequel)
+{
+	struct model *m = &l->now;
+	const rk_term term = m->hard_state.term;
+	const uint64_t at = l->f.log->at;
+	const uint32_t seed = l->f.log->seed;
+	rk_index i;
+
+	for (i = fork; i <= last; i++) {
+		m->terms[i] = term;
+		m->variants[i] = 1;
+	}
+	if (sequel == SEQUEL_SAME_BATCH)
+		vote(l, 0);
+	write_known(l, m->commit + 1,
+		    sequel == SEQUEL_SAME_BATCH ? fork - m->commit : 0);
+	store_path(&l->f, l->cut_path, sizeof l->cut_path, l->f.log->name);
+	l->cut_at = l->f.log->seed == seed ? at : SEGMENT_HEAD_BYTES;
+	if (sequel == SEQUEL_RESTART)
+		store_reopen(&l->f);
+	if (sequel != SEQUEL_SAME_BATCH)
+		vote(l, 0);
+	while (m->last < last)
+		write_known(l, m->last + 1, 1);
 }
 
 static void
@@ -387,6 +444,113 @@ lost_truncation_brings_no_entry_back(void **state)
 	assert_int_equal(offer(l, &stale, 2), 0);
 	assert_int_equal(offer(l, &l->now, 2), 2);
 	expect_repaired(l, 1);
+}
+
+/* Where the line of this entry begins in `path`, for the last time. */
+static uint64_t
+find_line(const struct life *l, const char *path, rk_index index)
+{
+	struct bytes data = {0}, line = {0};
+	size_t at;
+
+	store_read_file(path, &data);
+	lines_of(&l->now, index, index, &line);
+	at = data.len - line.len;
+	while (at > 0 && memcmp(data.data + at, line.data, line.len) != 0)
+		at--;
+	assert_true(at > 0);
+	bytes_close(&data);
+	bytes_close(&line);
+	return at;
+}
+
+/* The entries 2 and 3 are replaced by others of their term. The damage begins
+ * with the truncation, and ends before the entry 3, 4 or 5, or never. */
+static void
+lost_truncation_within_a_term_brings_no_entry_back(void **state)
+{
+	struct life *l = *state;
+	enum sequel sequel;
+	rk_index next;
+
+	for (sequel = 0; sequel < SEQUEL_COUNT; sequel++) {
+		for (next = 3; next <= 6; next++) {
+			store_renew(&l->f);
+			store_reopen(&l->f);
+			l->now = (struct model){.last = 0};
+			vote(l, l->f.id.node);
+			write_some(l, 2);
+			write_from(l, 3, 1);
+			drop_fork(l, 2, 5, sequel);
+			store_close_log(&l->f);
+			clear(l->cut_path, l->cut_at,
+			      next == 6 ? UINT64_MAX
+					: find_line(l, l->cut_path, next) -
+						  RECORD_HEAD_BYTES);
+			assert_int_equal(salvage(l).whole.index, 1);
+			assert_int_equal(offer(l, &l->now, 2), next - 2);
+			expect_repaired(l, 1);
+		}
+	}
+}
+
+/* Of all that follows the truncation, only the last batch end is left. The
+ * history must not vouch for the dropped entries. */
+static void
+lost_end_within_a_term_brings_no_entry_back(void **state)
+{
+	struct life *l = *state;
+	uint64_t end;
+
+	vote(l, l->f.id.node);
+	write_some(l, 2);
+	write_from(l, 3, 1);
+	drop_fork(l, 2, 5, SEQUEL_NEXT_BATCH);
+	write_history(l);
+	end = l->f.log->at;
+	store_crash(&l->f);
+	clear(l->cut_path, l->cut_at, end - RECORD_BATCH_END_BYTES);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_LOST);
+	assert_int_equal(log_salvage_use_history(l->salvage), 4);
+	expect_repaired(l, 1);
+}
+
+/* The entry 2 was not committed when the entries 3 and 4 were written. Damage
+ * the batch of 3, and return the last whole entry. */
+static rk_index
+whole_before_a_gap(struct life *l, rk_id leader, bool has_later_term,
+		   bool is_only_batch_end)
+{
+	uint64_t from, to;
+
+	store_renew(&l->f);
+	store_reopen(&l->f);
+	l->now = (struct model){.last = 0};
+	vote(l, leader);
+	write_some(l, 2);
+	from = l->f.log->at;
+	write_from(l, 3, 1);
+	to = l->f.log->at;
+	write_from(l, 4, 1);
+	if (has_later_term)
+		vote(l, 0);
+	write_from(l, 5, 1);
+	store_close_log(&l->f);
+	clear_newest(l, is_only_batch_end ? to - RECORD_BATCH_END_BYTES : from,
+		     to);
+	return salvage(l).whole.index;
+}
+
+static void
+equal_term_confirms_entries_unless_a_revert_may_be_hidden(void **state)
+{
+	struct life *l = *state;
+	const rk_id self = l->f.id.node;
+
+	assert_int_equal(whole_before_a_gap(l, self, true, false), 1);
+	assert_int_equal(whole_before_a_gap(l, self + 1, true, false), 2);
+	assert_int_equal(whole_before_a_gap(l, self, false, false), 2);
+	assert_int_equal(whole_before_a_gap(l, self, true, true), 5);
 }
 
 /* After a truncation without entries, the note lacks the last entry's term. */
@@ -775,6 +939,31 @@ live_a_step(struct life *l, struct prng *prng)
 	write_from(l, first, 1 + draw(prng, 6));
 }
 
+/* Revert the member if it leads, and has uncommitted entries of its term. No
+ * other member has the entries that it drops, so `states` lose them. */
+static void
+revert_leader(struct life *l, struct prng *prng, struct model *states,
+	      size_t count)
+{
+	const struct model *m = &l->now;
+	const rk_term term = m->hard_state.term;
+	rk_index fork = m->last, last;
+	size_t i;
+
+	if (m->hard_state.vote != l->f.id.node || m->commit == m->last ||
+	    m->terms[m->last] != term)
+		return;
+	while (fork > m->commit + 1 && m->terms[fork - 1] == term &&
+	       draw(prng, 4))
+		fork--;
+	for (i = 0; i < count; i++) {
+		if (states[i].hard_state.term == term && states[i].last >= fork)
+			states[i].last = fork - 1;
+	}
+	last = fork + draw(prng, 8);
+	drop_fork(l, fork, last, (enum sequel)draw(prng, SEQUEL_COUNT));
+}
+
 static void
 damage_a_segment(struct life *l, struct prng *prng)
 {
@@ -839,11 +1028,17 @@ random_damage_is_repaired_with_the_right_entries(void **state)
 		store_renew(&l->f);
 		store_reopen(&l->f);
 		l->now = (struct model){.last = 0};
+		l->cut_at = 0;
 		for (i = 0; i < STEPS; i++) {
 			live_a_step(l, &prng);
+			if (!draw(&prng, 4))
+				revert_leader(l, &prng, states, i);
 			states[i] = l->now;
 		}
 		store_close_log(&l->f);
+		if (l->cut_at != 0 && draw(&prng, 2))
+			clear(l->cut_path, l->cut_at,
+			      l->cut_at + SECTOR * (1 + draw(&prng, 8)));
 		for (i = draw(&prng, 3); i < 3; i++)
 			damage_a_segment(l, &prng);
 		s = salvage(l);
@@ -872,6 +1067,9 @@ main(void)
 		TEST(entries_behind_damage_are_seen_in_log_and_history),
 		TEST(newer_log_replaces_all_but_committed_entries),
 		TEST(lost_truncation_brings_no_entry_back),
+		TEST(lost_truncation_within_a_term_brings_no_entry_back),
+		TEST(lost_end_within_a_term_brings_no_entry_back),
+		TEST(equal_term_confirms_entries_unless_a_revert_may_be_hidden),
 		TEST(log_that_was_closed_after_a_truncation_is_whole),
 		TEST(unsure_entries_are_given_only_as_such),
 		TEST(hole_before_the_snapshot_is_left_out),
