@@ -87,6 +87,7 @@ static const struct kind kinds[FAULT_COUNT] = {
 	[FAULT_PAUSE_LEADER] = {"pause-leader", strike_pause_leader, 0,
 				GROUP_ANY},
 	[FAULT_SUSPEND] = {"suspend", strike_suspend, 0, GROUP_ANY},
+	[FAULT_REVERT] = {"revert", NULL, 0, GROUP_PLANNED},
 	[FAULT_WALL_CLOCK] = {"wall-clock", strike_wall_clock, 0, GROUP_ANY},
 	[FAULT_CLOCK_JUMP] = {"clock-jump", strike_clock_jump, 0, GROUP_ANY},
 	[FAULT_CLOCK_DRIFT] = {"clock-drift", strike_clock_drift, 0, GROUP_ANY},

@@ -13,10 +13,18 @@
 
 /* Before each piece of memory. A host's pieces are a list. */
 struct block {
-	struct block *prev;
+	_Alignas(16) struct block *prev;
 	struct block *next;
 	struct host *host; /* NULL: the simulator's own. */
 	size_t size;
+	bool is_saved; /* An image needs its address, so it is not freed. */
+};
+
+/* The content of one block, in a list of all. */
+struct memory_image {
+	struct memory_image *next;
+	struct block *block;
+	uint8_t data[];
 };
 
 _Static_assert(sizeof(struct block) % 16 == 0, "what follows is aligned");
@@ -56,6 +64,28 @@ block_of(void *p)
 	return (struct block *)p - 1;
 }
 
+static void
+release(struct block *b)
+{
+	if (!b->is_saved)
+		free(b);
+}
+
+/* As realloc(), but a block that is saved stays where it is. */
+static struct block *
+resize(struct block *b, size_t size)
+{
+	const bool stays = b && b->is_saved;
+	struct block *to = realloc(stays ? NULL : b, sizeof *b + size);
+
+	assert(to);
+	if (stays)
+		memcpy(to + 1, b + 1, b->size < size ? b->size : size);
+	to->size = size;
+	to->is_saved = false;
+	return to;
+}
+
 void *
 mem_alloc(size_t count, size_t size)
 {
@@ -71,14 +101,11 @@ mem_resize(void *p, size_t count, size_t size)
 	struct block *b = p ? block_of(p) : NULL;
 	struct world *w = world_now();
 	struct host *h = b ? b->host : w ? w->running : NULL;
-	size_t total = count * size;
 
 	if (b)
 		unchain(b);
-	b = realloc(b, sizeof *b + total);
-	assert(b);
+	b = resize(b, count * size);
 	b->host = h;
-	b->size = total;
 	chain(b);
 	return b + 1;
 }
@@ -131,7 +158,7 @@ mem_free(void *p)
 		return;
 	b = block_of(p);
 	unchain(b);
-	free(b);
+	release(b);
 }
 
 size_t
@@ -142,9 +169,58 @@ memory_drop(struct host *h)
 
 	while ((b = h->memory)) {
 		h->memory = b->next;
-		free(b);
+		release(b);
 		count++;
 	}
 	h->memory_bytes = 0;
 	return count;
+}
+
+struct memory_image *
+memory_save(struct host *h)
+{
+	struct memory_image *all = NULL, *one;
+	struct block *b;
+
+	for (b = h->memory; b; b = b->next) {
+		one = malloc(sizeof *one + b->size);
+		assert(one);
+		one->next = all;
+		one->block = b;
+		memcpy(one->data, b + 1, b->size);
+		b->is_saved = true;
+		all = one;
+	}
+	return all;
+}
+
+void
+memory_restore(struct host *h, struct memory_image *image)
+{
+	struct memory_image *one;
+
+	memory_drop(h);
+	while ((one = image)) {
+		image = one->next;
+		memcpy(one->block + 1, one->data, one->block->size);
+		one->block->is_saved = false;
+		chain(one->block);
+		free(one);
+	}
+}
+
+void
+memory_image_free(struct host *h, struct memory_image *image)
+{
+	struct memory_image *one;
+	struct block *b;
+
+	for (b = h->memory; b; b = b->next)
+		b->is_saved = false;
+	while ((one = image)) {
+		image = one->next;
+		if (one->block->is_saved) /* Its host has freed it. */
+			free(one->block);
+		free(one);
+	}
 }

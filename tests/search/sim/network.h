@@ -90,6 +90,8 @@ void in_run(struct host *h);
 void in_open(struct host *h);
 /* Who still waits for an answer when `h` is killed hears of it. */
 void in_cut_all(struct host *h);
+/* Whether a member that runs has a request that is not answered yet. */
+bool in_has_parcels(const struct host *h);
 
 /* A client reads its answer, which is a stream, no further. */
 void in_hang_up(struct host *h, uint64_t client, uint64_t call);
@@ -107,6 +109,8 @@ bool out_moved(const struct parcel *p);
 bool out_hold(struct parcel *p);
 /* The reply `p` leaves, so its host reads the connection's next request. */
 void out_answered(const struct parcel *p);
+/* Whether a call of `h` holds its request or its reply. */
+bool out_has_parcels(const struct host *h);
 /* `h` is killed. */
 void out_drop_all(struct host *h);
 

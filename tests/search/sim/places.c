@@ -83,6 +83,30 @@ places_in_history(const struct host *h, rk_index index, struct place_on_disk *p)
 	       find_in(h, DATA "history", ".ndjson", index, p);
 }
 
+bool
+places_of_truncation(const struct host *h, rk_index index,
+		     struct place_on_disk *p)
+{
+	/* The head from its byte 4 on: no payload, the kind, index and term. */
+	uint8_t head[28] = {[4] = RECORD_TRUNCATE};
+	const uint8_t *data, *found;
+	const char *name;
+	size_t size, i;
+
+	bytes_put_u64(head + 12, index);
+	for (i = 0; (name = platter_entry(h->disk, DATA "log", i)); i++) {
+		snprintf(p->path, sizeof p->path, DATA "log/%s", name);
+		data = platter_peek(h->disk, p->path, &size);
+		found = data ? memmem(data, size, head, sizeof head) : NULL;
+		if (!found)
+			continue;
+		p->from = (size_t)(found - data) - 4;
+		p->to = p->from + RECORD_HEAD_BYTES;
+		return true;
+	}
+	return false;
+}
+
 rk_index
 places_last_intact(const struct host *h)
 {

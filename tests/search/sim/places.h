@@ -23,6 +23,11 @@ bool places_in_log(const struct host *h, rk_index index,
 bool places_in_history(const struct host *h, rk_index index,
 		       struct place_on_disk *p);
 
+/* The record in the log that drops the entries from `index` on: `path`, `from`
+ * and `to`. False: there is none. */
+bool places_of_truncation(const struct host *h, rk_index index,
+			  struct place_on_disk *p);
+
 /* The last committed entry of a finished write whose record is undamaged; 0:
  * none. */
 rk_index places_last_intact(const struct host *h);

@@ -143,6 +143,29 @@ platter_copy(const struct platter *d)
 	return to;
 }
 
+struct platter *
+platter_copy_open(const struct platter *d)
+{
+	struct platter *to = platter_copy(d);
+	const struct name *names = d->seen.items;
+	size_t fd, i;
+
+	for (fd = 0; fd < FDS_MOST; fd++) {
+		const struct file *f = d->fds[fd].file;
+
+		if (!f)
+			continue;
+		for (i = 0; i < d->seen.count && names[i].file != f;)
+			i++;
+		to->fds[fd] = d->fds[fd];
+		to->fds[fd].file =
+			i < d->seen.count
+				? names_find(&to->seen, names[i].path)->file
+				: file_copy(to, f);
+	}
+	return to;
+}
+
 struct platter_faults *
 platter_faults(struct platter *d)
 {

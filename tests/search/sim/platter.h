@@ -40,6 +40,8 @@ struct platter *platter_new(void);
 void platter_free(struct platter *d);
 /* One with the same files, as a reader sees them, all on the platter. */
 struct platter *platter_copy(const struct platter *d);
+/* The same, with the descriptors that are open. */
+struct platter *platter_copy_open(const struct platter *d);
 struct platter_faults *platter_faults(struct platter *d);
 /* Whether it does any of that. */
 bool platter_is_ill(const struct platter *d);
@@ -59,6 +61,8 @@ bool platter_flip(struct platter *d, const char *dir,
 bool platter_rot(struct platter *d, int fd, uint64_t at);
 /* The same to this byte of the file `path`, which is written back first. */
 bool platter_spoil(struct platter *d, const char *path, size_t at);
+/* The bytes [from, to) of that file become zeros. */
+void platter_clear(struct platter *d, const char *path, size_t from, size_t to);
 /* Whether [from, to) of that file is on the platter as it was written. */
 bool platter_is_sound(const struct platter *d, const char *path, size_t from,
 		      size_t to);

@@ -81,6 +81,21 @@ platter_spoil(struct platter *d, const char *path, size_t at)
 	return true;
 }
 
+void
+platter_clear(struct platter *d, const char *path, size_t from, size_t to)
+{
+	struct file *f = names_find(&d->seen, path)->file;
+	size_t i;
+
+	world_say(NULL, "bytes %zu to %zu of %s are lost", from, to, path);
+	file_write_out(f);
+	memset(f->kept + from, 0, to - from);
+	memset(f->seen + from, 0, to - from);
+	for (i = from / SECTOR_BYTES; i < sectors_of(to); i++)
+		f->sectors[i] |= SECTOR_DAMAGED;
+	d->is_damaged = true;
+}
+
 bool
 platter_is_sound(const struct platter *d, const char *path, size_t from,
 		 size_t to)

@@ -393,6 +393,12 @@ janitor_submit(struct janitor *j, struct job *job)
 }
 
 bool
+janitor_is_idle(const struct janitor *j)
+{
+	return !j->is_busy;
+}
+
+bool
 janitor_poll(struct janitor *j)
 {
 	bool any = j->ran != NULL;

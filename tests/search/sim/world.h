@@ -33,12 +33,14 @@ struct clients;
 struct listeners;
 struct keepers;
 struct lasting;
+struct memory_image;
 struct parcel;
 struct platter;
 struct sim_machine;
 struct network;
 struct outbound;
 struct task;
+struct vm_snapshot;
 
 /* What a log that is on disk for certain says. */
 struct kept {
@@ -339,6 +341,16 @@ void terms_end(struct world *w);
 /* See that they do, before long. */
 void terms_are_told(struct world *w);
 
+/* ---- revert.c ---- */
+
+/* Whether `h` runs, and all of its state is in its memory and on its disk: it
+ * holds no parcel, and its threads have no work. */
+bool revert_may_save(const struct host *h);
+struct vm_snapshot *revert_save(struct host *h);
+/* Its host goes on from that moment, unaware of it. Frees `s`. */
+void revert_host(struct vm_snapshot *s);
+void revert_free(struct vm_snapshot *s);
+
 /* ---- story.c ---- */
 
 void story_plan(struct world *w);
@@ -349,10 +361,16 @@ void story_run(void);
 
 /* Nothing waits to be written, or for its sync. */
 bool writer_is_idle(const struct writer *w);
+bool janitor_is_idle(const struct janitor *j);
 
 /* ---- memory.c ---- */
 
 /* Free all that `h` has; returns how many blocks that were. */
 size_t memory_drop(struct host *h);
+/* Copy all that `h` has. Those blocks keep their addresses until the image is
+ * freed, which memory_restore() also does. */
+struct memory_image *memory_save(struct host *h);
+void memory_restore(struct host *h, struct memory_image *image);
+void memory_image_free(struct host *h, struct memory_image *image);
 
 #endif /* SIM_WORLD_H */
