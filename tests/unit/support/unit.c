@@ -2,9 +2,7 @@
 
 #include "unit.h"
 
-#include <inttypes.h>
 #include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/prng.h"
@@ -27,17 +25,6 @@ unit_run(const char *group, const struct CMUnitTest *tests, size_t count)
 	cmocka_set_skip_filter(getenv("EXCEPT"));
 	/* The macro counts an array, and here is a pointer. */
 	return _cmocka_run_group_tests(group, tests, count, NULL, NULL);
-}
-
-uint64_t
-unit_seed(void)
-{
-	const char *text = getenv("SEED");
-	uint64_t seed = text != NULL ? strtoull(text, NULL, 0) : prng_entropy();
-
-	printf("# SEED=%" PRIu64 "\n", seed);
-	fflush(stdout);
-	return seed;
 }
 
 size_t
