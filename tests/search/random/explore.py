@@ -29,17 +29,18 @@ class Test:
     failure: str = ""
 
 
-def run(program: Path, only: str, seed: int) -> subprocess.CompletedProcess[str]:
+def run(program: Path, only: str, seed: int,
+        sample: str = "") -> subprocess.CompletedProcess[str]:
     with tempfile.TemporaryDirectory(prefix="rk") as tmpdir:
         return subprocess.run(
             ["sh", RUN_TEST, program], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, errors="replace", check=False,
             env={**os.environ, "TMPDIR": tmpdir, "ONLY": only, "SEED": str(seed),
-                 "SAMPLE": ""})
+                 "SAMPLE": sample})
 
 
-def describe(program: Path, only: str, seed: int, output: str) -> str:
-    return f"{output.rstrip()}\nagain: SEED={seed} ONLY='{only}' {program}"
+def describe(output: str, command: str) -> str:
+    return f"{output.rstrip()}\nagain: {command}"
 
 
 def names_with_a_seed(output: str) -> list[str]:
@@ -55,14 +56,15 @@ def names_with_a_seed(output: str) -> list[str]:
 
 
 def find_tests(program: Path, seed: int) -> list[Test]:
-    """One whole run shows which tests take a seed. A file keeps their names."""
+    """One sampled run shows which tests take a seed. A file keeps their names."""
     if SEED_LINE.encode() not in program.read_bytes():
         return []
     known = program.with_suffix(".random")
     if not known.exists() or known.stat().st_mtime < program.stat().st_mtime:
-        done = run(program, "*", seed)
+        done = run(program, "*", seed, sample=str(seed))
         if done.returncode != 0:
-            return [Test(program, "*", failure=describe(program, "*", seed, done.stdout))]
+            again = f"SEED={seed} SAMPLE={seed} {program}"
+            return [Test(program, "*", failure=describe(done.stdout, again))]
         # Other lanes of a soak may read the file meanwhile.
         new = program.with_suffix(f".{os.getpid()}")
         new.write_text("\n".join(names_with_a_seed(done.stdout)))
@@ -76,7 +78,7 @@ def try_seed(test: Test, seed: int) -> None:
     test.seconds += time.monotonic() - began
     test.seeds += 1
     if done.returncode != 0 or test.name not in names_with_a_seed(done.stdout):
-        test.failure = describe(test.program, test.name, seed, done.stdout)
+        test.failure = describe(done.stdout, f"SEED={seed} ONLY={test.name} {test.program}")
 
 
 def explore(tests: list[Test], seconds: int, seeds: random.Random) -> None:
