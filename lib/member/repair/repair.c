@@ -775,6 +775,7 @@ repair_tick(struct node *n)
 		census_free(r->census);
 		r->census = NULL;
 		r->turn = r->copy.turn = r->compared = r->foreign.count = 0;
+		r->wants_unsure = false;
 		r->diverged = 0;
 		r->need.index = 0;
 	}

@@ -190,19 +190,39 @@ on_lines(void *user, struct outbound_call *call,
 	}
 	r->taken += taken;
 	r->turn += taken == 0;
+	if (taken != 0 && r->wants_unsure) {
+		r->wants_unsure = false;
+		r->turn = 0;
+	}
 	r->call = NULL;
 }
 
-bool
-repair_fetch_lines(struct node *n, rk_index from)
+static bool
+ask_for_lines(struct node *n, rk_index from)
 {
 	char path[64];
 
-	snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64 "&unsure=1",
-		 from);
+	snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64 "%s", from,
+		 n->repair->wants_unsure ? "&unsure=1" : "");
 	return ask_next(
 		n, &n->repair->turn, from,
 		(struct outbound_request){.path = path, .done = on_lines});
+}
+
+/* Unsure entries are the last resort. Their terms are checked, but those that a
+ * reverted leader has dropped have the right term. */
+bool
+repair_fetch_lines(struct node *n, rk_index from)
+{
+	struct repair *r = n->repair;
+
+	if (ask_for_lines(n, from))
+		return true;
+	if (r->wants_unsure)
+		return false;
+	r->wants_unsure = true;
+	r->turn = 0;
+	return ask_for_lines(n, from);
 }
 
 /* ---- a copy of a newer log ---- */

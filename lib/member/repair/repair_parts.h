@@ -41,8 +41,10 @@ struct repair {
 	struct census *census; /* In progress; or NULL. */
 	/* The result of the census, until the round ends. */
 	struct rk_cluster_status *found;
-	size_t turn;     /* The member of `found` that is asked for lines. */
-	size_t compared; /* How many of `found` were compared. */
+	size_t turn; /* The member of `found` that is asked for lines. */
+	/* All were asked for the entries that they are sure of. */
+	bool wants_unsure;
+	size_t compared;       /* How many of `found` were compared. */
 	struct id_set foreign; /* Members of `found` that have another log. */
 	rk_id diverged;     /* A member that has committed another log; or 0. */
 	struct id_set same; /* Members that need no more comparing. */
