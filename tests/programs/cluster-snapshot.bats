@@ -122,6 +122,27 @@ damage_snapshot() { # ID OFFSET
 	down_with "$BATS_TEST_TMPDIR/numbers"
 }
 
+@test "a start removes an older snapshot whose header is damaged" {
+	local dir older newest
+	cluster_start 1
+	dir=$RAFT_CLUSTER_DIR/1
+	append_numbers 1 500
+	older=$(raft-snapshot take)
+	append_numbers 501 1000
+	newest=$(raft-snapshot take)
+	raft-cluster kill 1
+	printf '\377' | dd of="$dir/snapshot/$older.json" bs=1 seek=30 \
+		conv=notrunc status=none
+	run -9 raft-dump --check "$dir"
+	raft-cluster restart 1
+	raft-dump --check "$dir"
+	grep -q 'an older snapshot had a damaged header' "$dir.trace"
+	[ ! -e "$dir/snapshot/$older.data" ]
+	[ -e "$dir/snapshot/$newest.json" ]
+	seq 1000 >"$BATS_TEST_TMPDIR/numbers"
+	down_with "$BATS_TEST_TMPDIR/numbers"
+}
+
 is_gone() { # FILE
 	[ ! -e "$1" ]
 }

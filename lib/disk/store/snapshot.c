@@ -526,6 +526,32 @@ remove_files(const char *dir, const struct log_end *ends, size_t count,
 	return count > 0 ? sync_names(dir, err) : RK_OK;
 }
 
+size_t
+snapshot_remove_damaged(const char *dir, struct log_end newest)
+{
+	struct rk_error ignored;
+	struct log_end *ends;
+	size_t count, damaged = 0;
+	size_t i;
+
+	if (list_ends(dir, ".json", &ends, &count, &ignored))
+		return 0;
+	for (i = 0; i < count; i++) {
+		const struct path path = snapshot_path(dir, ends[i], ".json");
+		struct snapshot_header h = {0};
+
+		if (ends[i].index < newest.index &&
+		    snapshot_header_load(path.text, &h, &ignored) == RK_CORRUPT)
+			ends[damaged++] = ends[i];
+		snapshot_header_close(&h);
+	}
+	if (remove_files(dir, ends, damaged, ".json", &ignored) ||
+	    remove_files(dir, ends, damaged, ".data", &ignored))
+		damaged = 0;
+	mem_free(ends);
+	return damaged;
+}
+
 /* The file of the snapshot `last` is about to replace DIR/history: remove all
  * snapshots whose lines are there. */
 static enum rk_code

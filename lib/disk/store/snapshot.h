@@ -143,6 +143,11 @@ void snapshot_copy_header(const char *dir, const struct snapshot_header *h);
  * copy of snapshot_copy_header(). Returns whether it was restored. */
 bool snapshot_restore_header(const char *dir);
 
+/* At startup: remove the snapshots before `newest` whose header is damaged, as
+ * such a header has no copy. Returns their number. After a failure, the next
+ * startup tries again. */
+size_t snapshot_remove_damaged(const char *dir, struct log_end newest);
+
 /* Compute the checksum of the lines before p->begin. False unless all of them
  * are still in these files. Slow; any thread. */
 bool snapshot_sum_forgotten(const struct history_files *p, uint32_t *crc);

@@ -325,7 +325,15 @@ open_snapshot(struct node *n, struct recovery *r, struct rk_error *err)
 	if (skipped != 0)
 		trace_line(n->trace, TRACE_WARNING,
 			   "%zu damaged snapshots passed over", skipped);
-	return check_snapshot_owner(n, &r->snapshot, err);
+	if (check_snapshot_owner(n, &r->snapshot, err))
+		return err->code;
+	if (snapshot_remove_damaged(n->dir, r->snapshot.meta.last) != 0)
+		trace_line(
+			n->trace, TRACE_WARNING,
+			"%s/snapshot: an older snapshot had a damaged header, "
+			"and is removed",
+			n->dir);
+	return RK_OK;
 }
 
 /* Take the members' addresses from the snapshot. */
