@@ -290,6 +290,22 @@ next_line(struct slice *rest, struct line *line)
 	return true;
 }
 
+/* The term of the entry `index`, if only its data are unsure; else 0. */
+static rk_term
+sure_term(const struct log_salvage *s, rk_index index)
+{
+	size_t i;
+
+	for (i = 0; i < s->unsure_count; i++) {
+		const struct span *span = &s->unsure[i];
+
+		if (span->has_sure_term && span->first <= index &&
+		    index <= span_last(span))
+			return span->term;
+	}
+	return 0;
+}
+
 /* Directories that were put back may use a term again, so times are compared,
  * too. Such logs differ from the first entry of that term on. */
 bool
@@ -297,7 +313,10 @@ log_salvage_is_foreign(const struct log_salvage *s, const struct line *line)
 {
 	const struct snapshot_header *h = s->snapshot;
 	const struct span *span = find_span(s, line->index);
+	const rk_term term = sure_term(s, line->index);
 
+	if (term != 0 && line->term != term && line->index <= s->commit)
+		return true;
 	if (line->index == h->meta.last.index &&
 	    (line->term != h->meta.last.term ||
 	     (h->time_ms != 0 && line->time_ms != h->time_ms)))

@@ -8,8 +8,8 @@
  *
  * There is one exception. A leader that was reverted with its memory drops
  * entries, and later gets others with the same indexes and term. So an equal
- * term confirms nothing that this member wrote as the leader of an earlier
- * term. Such entries must come from the history or from another member.
+ * term does not confirm the data that this member wrote as the leader of an
+ * earlier term. Such entries must come from the history or from another member.
  *
  * Entries in the snapshot do not count as missing. Nothing is changed before
  * log_salvage_write(). */

@@ -16,6 +16,7 @@ struct span {
 	uint64_t count;
 	rk_term term;
 	uint64_t time_ms;      /* Of the first one; 0: not known. */
+	rk_term term_before;   /* Of the entry before it; 0: not known. */
 	bool is_configuration; /* Then it is one entry. */
 	struct bytes lines;    /* Empty: they are in the segment `file`. */
 	size_t file;
@@ -25,6 +26,8 @@ struct span {
 	/* That gap also has room for an entry in its place. */
 	bool may_be_replaced;
 	bool may_be_own; /* This member may have written it as the leader. */
+	/* It is unsure, but the right entries have the same term. */
+	bool has_sure_term;
 };
 
 struct log_salvage {

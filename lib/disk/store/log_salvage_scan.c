@@ -223,6 +223,7 @@ close_gap(struct scan *c)
 		rest.count = span_last(&rest) - s->commit;
 		rest.first = s->commit + 1;
 		rest.time_ms = 0;
+		rest.term_before = rest.term;
 		mark_unsure(c, &rest);
 		s->spans[i - 1].count -= rest.count;
 		add_span(s, rest);
@@ -271,9 +272,11 @@ apply_entries(struct scan *c, const struct segment_record *r, uint64_t offset)
 	struct slice rest = r->payload;
 	struct span *span = NULL;
 	struct line line = {0};
+	rk_term before;
 
 	if (r->index != s->last.index + 1)
 		note_gap(c, ANY_BYTES, r->batch);
+	before = c->gap_bytes == 0 ? s->last.term : 0;
 	end_at(c, (struct log_end){r->index - 1, 0});
 	while (rest.len > 0 && line_step(rest.data, rest.len, &line) &&
 	       line.index == s->last.index + 1) {
@@ -281,6 +284,8 @@ apply_entries(struct scan *c, const struct segment_record *r, uint64_t offset)
 		span->file = s->reading;
 		span->offset = offset;
 		span->run = c->run;
+		if (span->first == r->index)
+			span->term_before = before;
 		span->may_be_own = may_lead(s, line.term);
 		s->last = (struct log_end){line.index, line.term};
 		rest.data += line.len;
@@ -328,6 +333,7 @@ apply_record(struct scan *c, const struct segment_record *r, struct pending p)
 	case RECORD_RESET:
 		c->s->count = 0;
 		end_at(c, (struct log_end){r->index, r->term});
+		note_commit(c, r->index); /* As all entries of a snapshot. */
 		break;
 	case RECORD_BATCH_END:
 		note_commit(c, r->commit);
@@ -558,33 +564,32 @@ may_have_rivals(const struct log_salvage *s, const struct span *span)
 	       (!s->has_vote || s->hard_state.term > span->term);
 }
 
-/* Whether a later entry of the term `above`, in the run `run`, shows that an
- * unsure span is still part of the log. */
-static bool
-is_confirmed(const struct log_salvage *s, const struct span *span,
-	     rk_term above, uint64_t run)
-{
-	if (span->run == run)
-		return true;
-	if (span->may_be_replaced && may_have_rivals(s, span))
-		return false;
-	return span->term == above;
-}
-
 /* The entries before a gap at the end of the log usually stay, as a leader
  * replaces them if their terms differ from its own. Those with rivals do not.
  */
 static void
 close_last_gap(struct scan *c)
 {
-	const struct log_salvage *s = c->s;
+	struct log_salvage *s = c->s;
 
-	if (c->gap_bytes >= REPLACEMENT_BYTES && s->count > 0 &&
-	    may_have_rivals(s, &s->spans[s->count - 1]))
-		close_gap(c);
+	if (c->gap_bytes < REPLACEMENT_BYTES || s->count == 0 ||
+	    !may_have_rivals(s, &s->spans[s->count - 1]))
+		return;
+	close_gap(c);
+	s->last.term = 0;
 }
 
-/* Keep the entries before a gap that later ones confirm. */
+static struct span *
+add_unsure(struct log_salvage *s, const struct span *span)
+{
+	s->unsure = mem_grow(s->unsure, &s->unsure_cap, s->unsure_count + 1,
+			     sizeof *span);
+	s->unsure[s->unsure_count] = *span;
+	return &s->unsure[s->unsure_count++];
+}
+
+/* Keep the entries before a gap that later ones confirm. Of an entry that may
+ * have a rival, they confirm only the term. */
 static void
 drop_unsure(struct log_salvage *s)
 {
@@ -596,20 +601,50 @@ drop_unsure(struct log_salvage *s)
 	for (i = s->count; i-- > 0;) {
 		const struct span *span = &s->spans[i];
 
-		if ((span->is_unsure && !is_confirmed(s, span, above, run)) ||
+		if ((span->is_unsure && span->term != above &&
+		     span->run != run) ||
 		    (above != 0 && span->term > above)) {
-			s->unsure = mem_grow(s->unsure, &s->unsure_cap,
-					     s->unsure_count + 1, sizeof *span);
-			s->unsure[s->unsure_count++] = *span;
+			add_unsure(s, span);
 			continue;
 		}
 		above = span->term;
 		run = span->run;
-		s->spans[--kept] = *span;
+		if (span->may_be_replaced && may_have_rivals(s, span))
+			add_unsure(s, span)->has_sure_term = true;
+		else
+			s->spans[--kept] = *span;
 	}
 	s->count -= kept;
 	if (s->count > 0)
 		memmove(s->spans, s->spans + kept, s->count * sizeof *s->spans);
+}
+
+/* Whether the oldest segment begins right after the entry `last`. Its header
+ * may lack the term, or be lost. As log_open() does, assume that the segments
+ * before it were removed because the snapshot has their entries. */
+static bool
+begins_after(const struct log_salvage *s, struct log_end last)
+{
+	const struct log_file *oldest = s->files.files;
+
+	return s->files.count > 0 && oldest->head.first_batch != 0 &&
+	       strtoull(oldest->name, NULL, 10) == last.index + 1 &&
+	       (oldest->head.last.term == 0 ||
+		oldest->head.last.term == last.term);
+}
+
+/* Whether the spans belong to a log that has the entry `last`. */
+static bool
+continues(const struct log_salvage *s, struct log_end last)
+{
+	const struct span *next = find_span(s, last.index);
+
+	if (term_above(s, last.index) == last.term)
+		return true;
+	if (next == NULL || next->first <= last.index)
+		return false;
+	return begins_after(s, last) || (next->first == last.index + 1 &&
+					 next->term_before == last.term);
 }
 
 /* A crash may have come before the log was emptied for a snapshot that it does
@@ -621,7 +656,7 @@ fit_to_snapshot(struct log_salvage *s)
 
 	if (s->commit >= last.index)
 		return;
-	if (term_above(s, last.index) != last.term) {
+	if (!continues(s, last)) {
 		s->count = 0;
 		s->last.term = 0;
 	}

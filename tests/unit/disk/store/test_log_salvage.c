@@ -553,6 +553,35 @@ equal_term_confirms_entries_unless_a_revert_may_be_hidden(void **state)
 	assert_int_equal(whole_before_a_gap(l, self, true, true), 5);
 }
 
+/* The entries 2 to 4 are committed, and only 4 is damaged. Entry 3 may have a
+ * rival, but none of another term; entry 2 is of an earlier term. */
+static void
+entry_with_rivals_still_tells_its_term(void **state)
+{
+	struct life *l = *state;
+	struct model other;
+	uint64_t from, to;
+
+	vote(l, l->f.id.node + 1);
+	write_some(l, 2);
+	vote(l, l->f.id.node);
+	write_from(l, 3, 1);
+	from = l->f.log->at;
+	write_from(l, 4, 1);
+	to = l->f.log->at;
+	write_some(l, 1);
+	vote(l, 0);
+	write_from(l, 6, 0);
+	store_close_log(&l->f);
+	clear_newest(l, from, to);
+	assert_int_equal(salvage(l).whole.index, 2);
+	other = l->now;
+	other.terms[3] = other.terms[4] = other.terms[5] = 3;
+	assert_int_equal(offer(l, &other, 3), 0);
+	assert_int_equal(offer(l, &l->now, 3), 2);
+	expect_repaired(l, 1);
+}
+
 /* After a truncation without entries, the note lacks the last entry's term. */
 static void
 log_that_was_closed_after_a_truncation_is_whole(void **state)
@@ -622,6 +651,101 @@ hole_before_the_snapshot_is_left_out(void **state)
 	assert_int_equal(salvage(l).whole.index, 10);
 	/* The term before the first entry is not known, so that one goes. */
 	expect_repaired(l, 4);
+}
+
+/* The snapshot has the entries 1 and 2, of which the log says only that 1 is
+ * committed. A new segment has the entries 3 to 5, of a later term. `older` is
+ * the path of the first segment. */
+static void
+write_behind_a_snapshot(struct life *l, char older[256])
+{
+	struct log_placement placement = {0};
+
+	vote(l, 2);
+	write_some(l, 2);
+	store_newest(&l->f, older, 256);
+	assert_int_equal(log_write(l->f.log,
+				   &(struct log_op){.new_segment = true}, 1,
+				   &placement, &l->f.err),
+			 RK_OK);
+	log_placement_close(&placement);
+	vote(l, 3);
+	write_from(l, 3, 3);
+	store_close_log(&l->f);
+	l->f.snapshot = l->snapshot.meta.last = (struct log_end){2, 1};
+}
+
+static void
+log_that_begins_after_the_snapshot_keeps_a_later_term(void **state)
+{
+	struct life *l = *state;
+	char older[256];
+
+	write_behind_a_snapshot(l, older);
+	assert_int_equal(unlink(older), 0);
+	assert_int_equal(salvage(l).whole.index, 5);
+	clear_newest(l, 0, 8); /* Now only its name says where it begins. */
+	assert_int_equal(salvage(l).whole.index, 5);
+	expect_repaired(l, 3);
+}
+
+static void
+segment_header_shows_that_a_later_term_follows_the_snapshot(void **state)
+{
+	struct life *l = *state;
+	char older[256];
+
+	write_behind_a_snapshot(l, older);
+	clear(older, SEGMENT_HEAD_BYTES, UINT64_MAX);
+	assert_int_equal(salvage(l).whole.index, 5);
+	expect_repaired(l, 3);
+}
+
+/* The end of the batch with the reset is lost, and with it the commit index. */
+static void
+reset_shows_that_a_later_term_follows_the_snapshot(void **state)
+{
+	struct life *l = *state;
+	const struct log_op op = {.reset = true, .reset_to = {7, 1}};
+	struct log_placement placement = {0};
+	uint64_t end;
+
+	vote(l, 2);
+	write_some(l, 2);
+	assert_int_equal(log_write(l->f.log, &op, 1, &placement, &l->f.err),
+			 RK_OK);
+	log_placement_close(&placement);
+	end = l->f.log->at;
+	vote(l, 3);
+	write_from(l, 8, 3);
+	store_close_log(&l->f);
+	clear_newest(l, end - RECORD_BATCH_END_BYTES, end);
+	l->f.snapshot = l->snapshot.meta.last = op.reset_to;
+	assert_int_equal(salvage(l).whole.index, 10);
+	expect_repaired(l, 8);
+}
+
+/* A crash came before the log was emptied for the snapshot. */
+static void
+log_that_may_not_fit_the_snapshot_is_discarded(void **state)
+{
+	struct life *l = *state;
+	char older[256], newest[256];
+
+	write_behind_a_snapshot(l, older);
+	store_newest(&l->f, newest, sizeof newest);
+	l->snapshot.meta.last.term = 3;
+	assert_int_equal(salvage(l).whole.index, 2);
+	clear(older, SEGMENT_HEAD_BYTES, UINT64_MAX);
+	assert_int_equal(salvage(l).whole.index, 2);
+	/* Nothing says which term entry 2 had. */
+	l->snapshot.meta.last.term = 1;
+	store_flip(newest, 0, 1);
+	assert_int_equal(salvage(l).whole.index, 2);
+	store_flip(newest, 0, 1);
+	l->snapshot.meta.last.term = 3;
+	assert_int_equal(unlink(older), 0);
+	assert_int_equal(salvage(l).whole.index, 2);
 }
 
 /* A released version rewrites only the number of the batch. */
@@ -1070,9 +1194,14 @@ main(void)
 		TEST(lost_truncation_within_a_term_brings_no_entry_back),
 		TEST(lost_end_within_a_term_brings_no_entry_back),
 		TEST(equal_term_confirms_entries_unless_a_revert_may_be_hidden),
+		TEST(entry_with_rivals_still_tells_its_term),
 		TEST(log_that_was_closed_after_a_truncation_is_whole),
 		TEST(unsure_entries_are_given_only_as_such),
 		TEST(hole_before_the_snapshot_is_left_out),
+		TEST(log_that_begins_after_the_snapshot_keeps_a_later_term),
+		TEST(segment_header_shows_that_a_later_term_follows_the_snapshot),
+		TEST(reset_shows_that_a_later_term_follows_the_snapshot),
+		TEST(log_that_may_not_fit_the_snapshot_is_discarded),
 		TEST(vote_is_lost_with_both_of_its_copies),
 		TEST(short_log_without_a_note_gives_no_second_vote),
 		TEST(change_of_the_members_is_noted_at_once),
