@@ -494,7 +494,7 @@ lost_truncation_within_a_term_brings_no_entry_back(void **state)
 	}
 }
 
-/* Of all that follows the truncation, only the last batch end is left. The
+/* Of all that follows the truncation, only two batch ends are left. The
  * history must not vouch for the dropped entries. */
 static void
 lost_end_within_a_term_brings_no_entry_back(void **state)
@@ -506,12 +506,14 @@ lost_end_within_a_term_brings_no_entry_back(void **state)
 	write_some(l, 2);
 	write_from(l, 3, 1);
 	drop_fork(l, 2, 5, SEQUEL_NEXT_BATCH);
-	write_history(l);
 	end = l->f.log->at;
+	write_from(l, 6, 1);
+	write_history(l);
 	store_crash(&l->f);
 	clear(l->cut_path, l->cut_at, end - RECORD_BATCH_END_BYTES);
+	clear(l->cut_path, end, end + RECORD_HEAD_BYTES);
 	assert_int_equal(salvage(l).ending, LOG_ENDING_LOST);
-	assert_int_equal(log_salvage_use_history(l->salvage), 4);
+	assert_int_equal(log_salvage_use_history(l->salvage), 5);
 	expect_repaired(l, 1);
 }
 
