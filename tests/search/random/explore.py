@@ -15,6 +15,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 RUN_TEST = Path(__file__).parents[2] / "tools" / "run-test.sh"
+# On a disk, the tests of the store would spend nearly all their time in syncs.
+TMPFS = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 # unit_seed() prints this, and only a program that may call it contains it.
 SEED_LINE = "# SEED="
 RESULT = re.compile(r"(?:not )?ok \d+ - (\S+)")
@@ -31,7 +33,7 @@ class Test:
 
 def run(program: Path, only: str, seed: int,
         sample: str = "") -> subprocess.CompletedProcess[str]:
-    with tempfile.TemporaryDirectory(prefix="rk") as tmpdir:
+    with tempfile.TemporaryDirectory(prefix="rk", dir=TMPFS) as tmpdir:
         return subprocess.run(
             ["sh", RUN_TEST, program], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, errors="replace", check=False,
