@@ -137,7 +137,8 @@ damage_snapshot() { # ID OFFSET
 	raft-cluster restart 1
 	raft-dump --check "$dir"
 	grep -q 'an older snapshot had a damaged header' "$dir.trace"
-	[ ! -e "$dir/snapshot/$older.data" ]
+	[ ! -e "$dir/snapshot/$older.json" ]
+	[ -e "$dir/snapshot/$older.data" ]
 	[ -e "$dir/snapshot/$newest.json" ]
 	seq 1000 >"$BATS_TEST_TMPDIR/numbers"
 	down_with "$BATS_TEST_TMPDIR/numbers"

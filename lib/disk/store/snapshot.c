@@ -545,8 +545,7 @@ snapshot_remove_damaged(const char *dir, struct log_end newest)
 			ends[damaged++] = ends[i];
 		snapshot_header_close(&h);
 	}
-	if (remove_files(dir, ends, damaged, ".json", &ignored) ||
-	    remove_files(dir, ends, damaged, ".data", &ignored))
+	if (remove_files(dir, ends, damaged, ".json", &ignored))
 		damaged = 0;
 	mem_free(ends);
 	return damaged;

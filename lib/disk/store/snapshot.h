@@ -143,9 +143,9 @@ void snapshot_copy_header(const char *dir, const struct snapshot_header *h);
  * copy of snapshot_copy_header(). Returns whether it was restored. */
 bool snapshot_restore_header(const char *dir);
 
-/* At startup: remove the snapshots before `newest` whose header is damaged, as
- * such a header has no copy. Returns their number. After a failure, the next
- * startup tries again. */
+/* At startup: remove the damaged headers of snapshots before `newest`, as they
+ * have no copy. snapshot_prune() later removes the payloads. Returns their
+ * number. After a failure, the next startup tries again. */
 size_t snapshot_remove_damaged(const char *dir, struct log_end newest);
 
 /* Compute the checksum of the lines before p->begin. False unless all of them
