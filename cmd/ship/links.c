@@ -60,8 +60,22 @@ by_path(const void *a, const void *b)
 		      ((const struct linked *)b)->path);
 }
 
-static struct linked *
-find(struct linked *paths, size_t count, const char *path)
+size_t
+links_sort(struct linked *paths, size_t count)
+{
+	size_t kept = 0, i;
+
+	if (count > 1)
+		qsort(paths, count, sizeof *paths, by_path);
+	for (i = 0; i < count; i++) {
+		if (kept == 0 || by_path(&paths[kept - 1], &paths[i]) != 0)
+			paths[kept++] = paths[i];
+	}
+	return kept;
+}
+
+struct linked *
+links_find(struct linked *paths, size_t count, const char *path)
 {
 	const struct linked key = {.path = path};
 
@@ -86,7 +100,7 @@ collect(struct ways *w, struct linked *paths, size_t count, const char *base)
 		resolved =
 			path_printf("%.*s%s", (int)names_dir_len(resolved.text),
 				    resolved.text, path + names_dir_len(path));
-		direct = find(paths, count, resolved.text);
+		direct = links_find(paths, count, resolved.text);
 		if (direct != NULL && direct != &paths[i]) {
 			paths[i].alias_of = direct->path;
 			paths[i].shares_state = true;
@@ -148,7 +162,7 @@ links_choose(struct linked *paths, size_t count, const char *base)
 
 		if (best == NULL || strcmp(best->target, way->target) != 0) {
 			best = way;
-			target = find(paths, count, way->target);
+			target = links_find(paths, count, way->target);
 			chosen = way->from->path;
 			if (target != NULL && prefers_target(way, base))
 				chosen = target->path;

@@ -15,6 +15,12 @@ struct linked {
 	bool shares_state;
 };
 
+/* Sort `paths`, and keep each once. Returns their new number. */
+size_t links_sort(struct linked *paths, size_t count);
+
+/* `paths` are sorted. NULL: `path` is not among them. */
+struct linked *links_find(struct linked *paths, size_t count, const char *path);
+
 /* `paths` are sorted, and `base` has the states. A link counts even while it
  * dangles, as during a rotation. */
 void links_choose(struct linked *paths, size_t count, const char *base);

@@ -100,3 +100,27 @@ is_refused() { # LINK
 	log_has logs/latest public
 	log_has logs/container secret-0
 }
+
+@test "raft-ship --many: a link does not become a log while its target is rotated" {
+	# The new file appears after a search has listed the directory, as it examines the link.
+	cat >late.c <<-'end'
+		#include <fcntl.h>
+		#include <string.h>
+		#include <unistd.h>
+		ssize_t readlink(const char *path, char *to, size_t size) {
+			int fd = strstr(path, "/link.log") ? open("logs/pods/web.log",
+				O_WRONLY | O_CREAT | O_EXCL, 0644) : -1;
+			if (fd >= 0 && write(fd, "2\n", 2) == 2)
+				close(fd);
+			return readlinkat(AT_FDCWD, path, to, size);
+		}
+	end
+	cc -shared -fPIC -o late.so late.c
+	mkdir -p logs/{links,pods}
+	echo 1 >logs/pods/web.log.1
+	ln -s ../pods/web.log logs/links/link.log
+	ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=$PWD/late.so many 'logs/*/*.log'
+	many 'logs/*/*.log'
+	log_has logs/pods/web.log '1 2'
+	log_has logs/links/link.log ''
+}
