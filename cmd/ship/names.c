@@ -29,14 +29,16 @@ size_t
 names_plain_len(const char *name)
 {
 	static const char *const suffixes[] = {
-		".gz",  ".gzip",  ".zst", ".zstd", ".xz",  ".bz2",
-		".bz",  ".bzip2", ".lz4", ".lz",   ".lzo", ".lzma",
-		".zip", ".7z",    ".br",  ".rar",  ".tar", ".tgz",
-		".tbz", ".tbz2",  ".txz", ".tzst"};
+		".gz",  ".gzip", ".zst", ".zstd", ".xz",   ".bz2", ".bzip2",
+		".lz4", ".lz",   ".lzo", ".lzma", ".zip",  ".7z",  ".br",
+		".rar", ".tar",  ".tgz", ".tbz",  ".tbz2", ".txz", ".tzst"};
 	const char *const dot = strrchr(name, '.');
 	bool is_suffix = dot != NULL && strcmp(dot, ".Z") == 0;
 	size_t i;
 
+	/* job.log.bz is an archive, but example.bz is the log of a site. */
+	if (dot != NULL && strcmp(dot, ".bz") == 0)
+		is_suffix = strstr(name, ".log.") != NULL;
 	for (i = 0; dot != NULL && !is_suffix && i < LEN(suffixes); i++)
 		is_suffix = strcasecmp(dot, suffixes[i]) == 0;
 	return is_suffix ? len_without(name, (size_t)(dot - name), ".tar")

@@ -419,6 +419,28 @@ first_run() { # [PATTERN]
 	log_has log/kept.log 1
 }
 
+@test "roles: --exclude leaves a shipped log its archives while the log's file is gone" {
+	local -r command=(raft-ship --many -k host --state=state --exclude='*.gz' "$PATTERN")
+	echo 1 >log/app.log
+	first_run
+	mv log/app.log log/app.log.2
+	gzip log/app.log.2
+	prints_nothing "${command[@]}"
+	next_moment
+	echo 2 | gzip >log/app.log.1.gz
+	prints_nothing "${command[@]}"
+	log_has log/app.log '1 2'
+}
+
+@test "roles: a log that is named after a domain in .bz is no archive" {
+	echo 1 >log/example.bz
+	first_run 'log/*'
+	mv log/example.bz log/example.bz.1
+	echo 2 >log/example.bz
+	quietly 'log/*'
+	log_has log/example.bz '1 2'
+}
+
 @test "roles: growth does not bring in a file that --exclude names" {
 	echo a >log/app.log
 	echo secret >log/app-2027-01-04.log
