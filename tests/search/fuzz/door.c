@@ -10,6 +10,7 @@
 #include "fuzz.h"
 #include "member/api/api.h"
 #include "member/node/node.h"
+#include "member/server/server.h"
 
 #define PAIRS_MOST 16
 
@@ -579,4 +580,17 @@ void
 inbound_stream_fail(struct inbound_stream *stream)
 {
 	(void)stream;
+}
+
+/* This door has no port that another host could reach. */
+enum rk_code
+listen_is_public(const struct node *n, const struct rk_member *member,
+		 const char *listed, bool *is_reachable, struct rk_error *err)
+{
+	(void)n;
+	(void)member;
+	(void)listed;
+	(void)err;
+	*is_reachable = false;
+	return RK_OK;
 }
