@@ -45,5 +45,5 @@ call() { # FUNCTION
 
 @test "python: with certificates, locks, tables and workers reuse their threads" {
 	SAFE=1 cluster_start 1
-	call reused_threads
+	TSAN_OPTIONS="${TSAN_OPTIONS-} die_after_fork=0" call reused_threads
 }
