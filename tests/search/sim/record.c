@@ -63,7 +63,7 @@ record_start(struct event_log *r, const struct core_settings *settings,
 	const struct host *h = world_now()->running;
 	struct bytes line = {0};
 
-	if (!r || h->is_astray)
+	if (!r || !world_now()->record || h->is_astray)
 		return;
 	if (host_is_hurt(h) || h->had_damage || h->is_blank || h->confirmed)
 		fprintf(world_now()->record, "# lost %" PRIu64 "\n", h->id);
@@ -76,7 +76,7 @@ record_event(struct event_log *r, rk_id id, const struct event *ev)
 {
 	struct bytes line = {0};
 
-	if (!r || world_now()->running->is_astray)
+	if (!r || !world_now()->record || world_now()->running->is_astray)
 		return;
 	event_text_step(&line, id, ev);
 	write_steal(&line);

@@ -8,6 +8,7 @@
 #include "faults.h"
 #include "network.h"
 #include "platter.h"
+#include "record.h"
 
 struct vm_snapshot {
 	struct host *host;
@@ -51,6 +52,8 @@ revert_host(struct vm_snapshot *s)
 
 	world_say(h, "is reverted to entry %" PRIu64, s->then.kept.last);
 	fault_count(FAULT_REVERT);
+	/* The recording ends here, as the rules of Raft undo no step. */
+	recording_end(w);
 	in_cut_all(h);
 	out_drop_all(h);
 	memory_restore(h, s->memory);
