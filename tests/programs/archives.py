@@ -21,7 +21,7 @@ SOUND = {"joined", "empty stream"}
 CHANGES = [*sorted(SOUND), "cut", "cut end", "padded", "hole", "text", "noise", "flipped",
            "joined with another kind", "packed twice"]
 CAUSES = ("it cannot be decompressed|other bytes follow|it contains another archive"
-          "|use gzip, zstd, xz or bzip2|it is no text")
+          "|use gzip, zstd, xz or bzip2|is no text")
 
 
 class Archive:

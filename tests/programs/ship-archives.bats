@@ -74,6 +74,16 @@ ends_with() { # KEY LINE
 	has_shipped '1 2 3 4'
 }
 
+@test "archives: one that unpacks to no text is named, if its log is skipped for that" {
+	mkdir log
+	many -q 'log/*.log'
+	next_moment
+	printf '\1\2\3\4' | gzip >log/new.log.1.gz
+	touch log/new.log
+	run -0 many 'log/*.log'
+	[[ $output == *'/new.log is skipped, as '*'/new.log.1.gz is no text'* ]]
+}
+
 @test "archives: an archive or a tar file inside one is named, and not shipped" {
 	begin
 	seq 1000 >lines
