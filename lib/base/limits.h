@@ -58,6 +58,10 @@
  * aside. So workers can drain the queues that have filled it. */
 #define LIMIT_SPARE_KEYS 65536U
 
+/* The keys of the jobs of all groups. A failed job has two, and a million such
+ * jobs need about 300 MB. */
+#define LIMIT_JOB_KEYS (1U << 21)
+
 /* The number of leases, and the share of one client. The last LIMIT_LOCK_LEASES
  * of both are only for reserved keys, such as locks, which also have that much
  * room in a full table of keys, beyond LIMIT_SPARE_KEYS. */

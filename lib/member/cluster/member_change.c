@@ -292,6 +292,9 @@ member_change(const struct membership *now, const struct change_spec *w,
 	case CHANGE_LATER:
 		addresses_raise(&then->addresses, VERSION_LATER);
 		break;
+	case CHANGE_QUEUES:
+		addresses_raise(&then->addresses, VERSION_QUEUES);
+		break;
 	case CHANGE_AUTHORS:
 		addresses_raise(&then->addresses, VERSION_AUTHORS);
 		break;

@@ -34,6 +34,7 @@ enum change_type {
 	CHANGE_ERASE,   /* Erase data: no member changes. */
 	CHANGE_KEYS,    /* Allow entries with keys. */
 	CHANGE_LATER,   /* Allow delayed entries. */
+	CHANGE_QUEUES,  /* Allow groups that the leader owns. */
 	CHANGE_AUTHORS, /* Allow entries with authors. */
 	CHANGE_FENCE,   /* Write a configuration that has `fence`. */
 };

@@ -2,8 +2,11 @@
 
 #include "member/leader/service.h"
 
+#include "base/error.h"
 #include "base/mem.h"
+#include "member/leader/key_room.h"
 #include "member/leader/proposals_parts.h"
+#include "member/node/key_table.h"
 
 bool
 leader_is_up_to_date(const struct node *n)
@@ -66,6 +69,29 @@ leader_append(struct node *n, const struct own_entry *e)
 	w->source = e->source;
 	w->uses_reserve = e->uses_reserve;
 	proposal_admit(n, w);
+}
+
+enum rk_code
+leader_check_room(const struct node *n, const struct own_entry *e,
+		  struct rk_error *err)
+{
+	const struct claims *const claims = &n->proposals->claims;
+	struct keys *const keys = key_table(n);
+	struct slice key = e->key;
+	const struct append_body b = {
+		.count = 1,
+		.keys = {.is_used = true, .each = &key, .ttl_ms = e->ttl_ms}};
+	const enum key_room room =
+		key_room_for_keys(keys, &b, claims->entries)
+			? key_room_for_leases(keys, &b, keys_owner(e->by),
+					      claims->leases)
+			: KEY_ROOM_NO_KEYS;
+	char why[KEY_ROOM_TEXT_BYTES];
+
+	if (room == KEY_ROOM_ENOUGH)
+		return RK_OK;
+	key_room_explain(room, keys, &b, why);
+	return error_set(err, RK_REJECTED, "%s", why);
 }
 
 void

@@ -34,7 +34,7 @@ member/snapshots $cluster
 member/repair member/snapshots $cluster
 member/leader $leader
 member/queue client/worker/job_record member/leader/service $node
-member/services member/queue/group_list $service
+member/services member/queue $service
 member/retention member/services/(derived|signing) member/queue/group_list $service
 member/report $services
 member/api raftkit_machine member/(report|page|repair) $services

@@ -1,0 +1,14 @@
+/* take.h - POST /v1/take/GROUP: a worker reports on its jobs, and takes more.
+ */
+
+#ifndef MEMBER_API_TAKE_H
+#define MEMBER_API_TAKE_H
+
+#include "member/node/node.h"
+
+/* Enough for a failure of each job of a claim, with its message. */
+#define TAKE_BODY_BYTES (4U << 20)
+
+void take_handle(struct node *n, struct inbound_request *r);
+
+#endif /* MEMBER_API_TAKE_H */

@@ -1,0 +1,305 @@
+/* group_setup.c - create a group, change its keys, and remove it. */
+
+#include "member/queue/group_setup.h"
+
+#include "base/error.h"
+#include "member/node/cursor.h"
+#include "member/node/key_table.h"
+#include "member/queue/job_key.h"
+#include "records/selection_text.h"
+
+/* The most deletions in a batch. */
+#define BATCH_KEYS 4096
+
+/* ---- refusals ---- */
+
+/* Give the error a hint: `before`, and then how to remove the group. */
+static enum rk_code
+advise_removal(const struct job_group *g, const char *before,
+	       struct rk_error *err)
+{
+	char word[LIMIT_KEY_BYTES + 3];
+
+	return error_hint(err,
+			  "%sto start over at the first kept entry, drop the "
+			  "jobs of --waiting and repeat finished jobs, delete "
+			  "its position: raft-each --remove -g %s",
+			  before, rk_shell_word(g->name, word, sizeof word));
+}
+
+static enum rk_code
+check_head(const struct job_group *g, struct rk_error *err)
+{
+	if (g->head.next != 0)
+		return RK_OK;
+	error_set(err, RK_FAILED,
+		  "the position of the group %s was erased, or is not valid "
+		  "(key " KEY_POSITIONS "%s, entry %" PRIu64 ")",
+		  g->name, g->name, g->head_index);
+	return advise_removal(g, "", err);
+}
+
+enum rk_code
+group_setup_check(const struct job_group *g, struct rk_error *err)
+{
+	if (!job_table_exists(g)) {
+		error_set(err, RK_ABSENT, "there is no group %s", g->name);
+		return error_hint(err, "see raft-status --groups");
+	}
+	if (check_head(g, err))
+		return err->code;
+	if (g->selection != NULL)
+		return RK_OK;
+	error_set(err, RK_FAILED,
+		  "the choice of keys of the group %s was erased, or is not "
+		  "valid (key " KEY_SELECTIONS "%s, entry %" PRIu64 ")",
+		  g->name, g->name, g->selection_index);
+	return advise_removal(
+		g, "to go on, give its usual -k and --new-key; or, ", err);
+}
+
+/* ---- deleting keys ---- */
+
+static void
+delete_if_there(const struct node *n, struct queue_batch *b, struct slice key)
+{
+	struct key_entry ignored;
+
+	if (keys_find(key_table(n), key, &ignored))
+		queue_batch_delete(b, key);
+}
+
+/* Delete what a group that does not exist has left, except its failed keys. A
+ * copy goes before its record, or it would make the job a waiting one. */
+static void
+delete_leftovers(const struct node *n, const struct job_group *g,
+		 struct queue_batch *b)
+{
+	static const char *const suffixes[] = {KEY_PAUSED, KEY_WARN_AFTER,
+					       KEY_SUCCEEDED};
+	char key[JOB_KEY_BYTES];
+
+	for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++)
+		delete_if_there(
+			n, b,
+			job_key_join(key, KEY_ATTEMPTS, g->name, suffixes[i]));
+	for (const struct job_row *row = job_rows_next(&g->rows, 0, ROW_ANY);
+	     row != NULL && b->body.count < BATCH_KEYS;
+	     row = job_rows_next(&g->rows, row->job + 1, ROW_ANY)) {
+		if (row->copy != 0)
+			queue_batch_delete(b, job_key_of(key, g->name,
+							 GROUP_KEY_RETRY,
+							 row->job));
+		if (row->record != 0)
+			queue_batch_delete(b, job_key_of(key, g->name,
+							 GROUP_KEY_RECORD,
+							 row->job));
+	}
+}
+
+/* The selection goes first. If the leader falls after that, the head still has
+ * the group's position. */
+enum rk_code
+group_setup_remove(struct node *n, const struct job_group *g, rk_index seen,
+		   struct queue_batch *b, struct rk_error *err)
+{
+	char key[JOB_KEY_BYTES];
+
+	if (g->selection_index > seen)
+		return RK_OK;
+	if (g->lease_count > 0) {
+		error_set(err, RK_REJECTED, "group %s has %zu workers", g->name,
+			  g->lease_count);
+		return error_hint(err, "stop them first");
+	}
+	delete_if_there(n, b, job_key_join(key, KEY_SELECTIONS, g->name, ""));
+	delete_if_there(n, b, job_key_join(key, KEY_POSITIONS, g->name, ""));
+	delete_leftovers(n, g, b);
+	return RK_OK;
+}
+
+static bool
+is_listed(const struct queue_change *c, rk_index job, size_t *passed)
+{
+	while (*passed < c->job_count && c->jobs[*passed] < job)
+		++*passed;
+	return c->jobs == NULL ||
+	       (*passed < c->job_count && c->jobs[*passed] == job);
+}
+
+void
+group_setup_drop(const struct job_group *g, struct queue_change *c,
+		 struct queue_batch *b)
+{
+	struct change_result *const done = &c->result;
+	char key[JOB_KEY_BYTES];
+	size_t passed = 0;
+
+	*done = (struct change_result){.after = c->after};
+	while (done->count < QUEUE_CHANGE_JOBS) {
+		const struct job_row *const row =
+			job_rows_next(&g->rows, done->after + 1, ROW_ANY);
+
+		done->is_complete = row == NULL || row->job >= c->before ||
+				    (c->kinds & 1U << ROW_FAILED) == 0;
+		if (done->is_complete)
+			return;
+		done->after = row->job;
+		if (row->failed == 0 || row->failed > c->seen ||
+		    !is_listed(c, row->job, &passed))
+			continue;
+		queue_batch_delete(b, job_key_of(key, g->name, GROUP_KEY_FAILED,
+						 row->job));
+		done->count++;
+	}
+}
+
+/* ---- joining ---- */
+
+static void
+put_selection(const struct job_group *g, const struct group_wish *wish,
+	      struct queue_batch *b)
+{
+	char key[JOB_KEY_BYTES];
+
+	bytes_append_text(queue_batch_put(b, job_key_join(key, KEY_SELECTIONS,
+							  g->name, "")),
+			  wish->selection);
+}
+
+static enum rk_code
+find_start(const struct node *n, rk_index from, rk_index *start,
+	   struct rk_error *err)
+{
+	const rk_index first = history_first(machine_history(n->machine));
+	const rk_index end = machine_applied(n->machine) + 1;
+
+	*start = from == 0 ? first : from == GROUP_FROM_NOW ? end : from;
+	if (*start < first)
+		return error_set(
+			err, RK_ABSENT,
+			"from=%" PRIu64 ": that entry was forgotten; the "
+			"first entry that is kept for workers is %" PRIu64,
+			from, first);
+	if (*start > end)
+		return error_set(err, RK_ABSENT,
+				 "from=%" PRIu64 ": the last entry is %" PRIu64,
+				 from, end - 1);
+	return RK_OK;
+}
+
+/* The head goes first: a group that has only a selection begins at the oldest
+ * entry. */
+static enum rk_code
+create(struct node *n, const struct job_group *g, struct group_wish *wish,
+       struct queue_batch *b, struct rk_error *err)
+{
+	struct queue_head head = {.next = 0};
+
+	if (find_start(n, wish->from, &head.next, err))
+		return err->code;
+	delete_leftovers(n, g, b);
+	if (b->body.count > 0)
+		return RK_OK;
+	head.known = head.next;
+	queue_batch_put_head(b, g->name, &head);
+	put_selection(g, wish, b);
+	wish->has_created = true;
+	return RK_OK;
+}
+
+/* The limit of --warn-after counts only if it is newer than the selection. So
+ * write it again, if it counts now. */
+static enum rk_code
+keep_limit(struct node *n, const struct job_group *g, struct queue_batch *b,
+	   struct rk_error *err)
+{
+	char text[JOB_KEY_BYTES];
+	const struct slice key =
+		job_key_join(text, KEY_ATTEMPTS, g->name, KEY_WARN_AFTER);
+	struct key_entry entry;
+
+	if (!keys_find(key_table(n), key, &entry) ||
+	    entry.index < g->selection_index)
+		return RK_OK;
+	return line_read_data(n, entry.at, queue_batch_put(b, key), err);
+}
+
+static bool
+is_busy(const struct job_group *g)
+{
+	for (size_t i = 0; i < g->head.range_count; i++) {
+		for (size_t j = 0; j < g->lease_count; j++) {
+			if (g->leases[j].index == g->head.ranges[i].worker)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* The ranges of the old keys are dropped, and nothing is known of the new keys'
+ * entries before `next`. A selection that was unreadable is taken to have been
+ * the same. The head goes first: its ranges must begin with jobs. */
+static enum rk_code
+change_keys(struct node *n, const struct job_group *g, struct group_wish *wish,
+	    struct queue_batch *b, struct rk_error *err)
+{
+	struct queue_head head = g->head;
+
+	if (is_busy(g)) {
+		error_set(
+			err, RK_USAGE,
+			"the group %s cannot change its keys while it has busy "
+			"workers",
+			g->name);
+		return error_hint(err, "pause the group, or stop them");
+	}
+	head.known = head.next;
+	if (g->selection != NULL)
+		head.range_count = 0;
+	queue_batch_put_head(b, g->name, &head);
+	put_selection(g, wish, b);
+	wish->has_changed_keys = true;
+	return keep_limit(n, g, b, err);
+}
+
+enum rk_code
+group_setup_join(struct node *n, const struct job_group *g,
+		 struct group_wish *wish, struct queue_batch *b,
+		 struct rk_error *err)
+{
+	const struct selection *const s = g->selection;
+	char pattern[JOB_KEY_BYTES], present[sizeof wish->selection] = "";
+
+	if (!job_table_exists(g))
+		return create(n, g, wish, b, err);
+	if (check_head(g, err))
+		return err->code;
+	if (g->selection_index == 0) {
+		put_selection(g, wish, b);
+		return RK_OK;
+	}
+	if (s != NULL) {
+		job_key_join(pattern, "", s->keys.text,
+			     s->keys.is_prefix ? "*" : "");
+		selection_text_format(present, sizeof present,
+				      s->has_unkeyed ? NULL : pattern);
+	}
+	if (strcmp(present, wish->selection) == 0) {
+		/* Otherwise two workers could take turns for ever. */
+		wish->new_key = false;
+		return RK_OK;
+	}
+	if (wish->new_key)
+		return change_keys(n, g, wish, b, err);
+	if (group_setup_check(g, err))
+		return err->code;
+	error_set(err, RK_USAGE, "the group %s works on %s, not on %s", g->name,
+		  present, wish->selection);
+	return advise_removal(
+		g,
+		"use another group, or --new-key. A new group also "
+		"runs finished jobs; --new-key abandons both keys' "
+		"waiting jobs. Or, ",
+		err);
+}
