@@ -51,6 +51,7 @@ struct event {
 	/* Of EVENT_TOLD: the times in the record; 0: it has none. */
 	struct told {
 		uint64_t every_ms, ok_ms, due_ms, late_ms, forced_ms;
+		uint64_t written_ms; /* Of its entry. */
 	} told;
 };
 /* EVENT_TOLD has in `fence` the index of the record, in `status` one of these,

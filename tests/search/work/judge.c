@@ -748,6 +748,18 @@ check_tries(struct judge *j, const struct event *aside)
 		       aside->job, tries);
 }
 
+/* Whether the record of a success has a possible time for it. A wrong clock may
+ * have been corrected during the run, which then ends before its period. */
+static bool
+has_time_of_success(const struct event *e, uint64_t last_ok_ms)
+{
+	const struct told *t = &e->told;
+
+	if (e->ms <= t->written_ms + PERIOD_MS / 2)
+		return t->ok_ms >= e->ms;
+	return t->ok_ms != 0 && t->ok_ms != last_ok_ms;
+}
+
 /* What a record says about the schedule, and what it keeps of the last one. */
 static void
 check_record(struct judge *j, const struct event *e)
@@ -764,7 +776,8 @@ check_record(struct judge *j, const struct event *e)
 		  (t->due_ms - e->ms) % every_ms != 0 ||
 		  t->late_ms <= t->due_ms))
 		report(j, VIOLATION_RECORD, e, "its next run is off schedule");
-	if (e->status == TOLD_DONE ? t->ok_ms < e->ms : t->ok_ms != ok_ms)
+	if (e->status == TOLD_DONE ? !has_time_of_success(e, ok_ms)
+				   : t->ok_ms != ok_ms)
 		report(j, VIOLATION_RECORD, e, "its last success is wrong");
 	if (t->forced_ms != 0 && last != NULL &&
 	    last->told.forced_ms != last->ms && e->ms != last->ms &&

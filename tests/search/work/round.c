@@ -532,12 +532,13 @@ parse_record(const char *text, struct event *e)
 		    : strncmp(text, "failed ", 7) == 0 ? TOLD_FAILED
 						       : TOLD_OTHER;
 	e->run = record_number(text, " try=");
-	e->ms = record_time(text, " since=");
-	e->told = (struct told){.every_ms = record_number(text, " every="),
+	e->told = (struct told){.written_ms = e->ms,
+				.every_ms = record_number(text, " every="),
 				.ok_ms = record_time(text, " ok="),
 				.due_ms = record_time(text, " due="),
 				.late_ms = record_time(text, " late="),
 				.forced_ms = record_time(text, " forced=")};
+	e->ms = record_time(text, " since=");
 }
 
 /* False: the entry tells the judge nothing. */

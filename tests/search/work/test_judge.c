@@ -100,7 +100,8 @@ static void
 record(struct fixture *f, uint64_t index, uint64_t ms, uint64_t status,
        uint64_t try)
 {
-	struct told told = {.ok_ms = status == TOLD_DONE ? ms : 0};
+	struct told told = {.ok_ms = status == TOLD_DONE ? ms : 0,
+			    .written_ms = ms};
 
 	if (!f->works[1].is_for_ever) {
 		told.every_ms = PERIOD_MS;
@@ -333,6 +334,31 @@ forced_run_that_moves_the_period_is_found(void **state)
 	record(f, 21, 1100, TOLD_DONE, 1);
 	f->events.rows[f->events.count - 1].told.forced_ms = 1100;
 	expect(f, VIOLATION_RECORD);
+}
+
+/* The run began at `since_ms`; its record says that it succeeded at 1000. */
+static void
+succeed_at_1000(struct fixture *f, uint64_t since_ms, uint64_t written_ms)
+{
+	run(f, ONCE, 10, 0, 0);
+	lock_at(f, 10, 1000);
+	record(f, 11, since_ms, TOLD_DONE, 1);
+	f->events.rows[f->events.count - 1].told.ok_ms = 1000;
+	f->events.rows[f->events.count - 1].told.written_ms = written_ms;
+}
+
+static void
+success_before_its_run_is_found(void **state)
+{
+	succeed_at_1000(*state, 1100, 1200);
+	expect(*state, VIOLATION_RECORD);
+}
+
+static void
+clock_may_be_corrected_during_a_run(void **state)
+{
+	succeed_at_1000(*state, 1000 + 100 * PERIOD_MS, 1010);
+	expect(*state, NOTHING);
 }
 
 static void
@@ -868,6 +894,8 @@ main(void)
 		TEST(record_from_the_future_ends_no_period),
 		TEST(forced_run_may_be_the_second_in_a_period),
 		TEST(forced_run_that_moves_the_period_is_found),
+		TEST(success_before_its_run_is_found),
+		TEST(clock_may_be_corrected_during_a_run),
 		TEST(success_that_the_record_forgets_is_found),
 		TEST(run_that_a_long_one_swallows_is_found),
 		TEST(try_beyond_the_last_one_is_found),
