@@ -58,16 +58,22 @@ selection_has(const struct selection *s, const struct line *line,
 	      bool is_repeat)
 {
 	char key[LIMIT_KEY_BYTES + 1];
-	size_t len;
 
-	if (line->type != RK_ENTRY_DATA || is_repeat)
-		return false;
-	if (line->key.len == 0)
+	return line->type == RK_ENTRY_DATA && !is_repeat &&
+	       selection_has_key(s, (struct slice){(const uint8_t *)key,
+						   line->key.len != 0
+							   ? line_key(line, key)
+							   : 0});
+}
+
+bool
+selection_has_key(const struct selection *s, struct slice key)
+{
+	if (key.len == 0)
 		return s->has_unkeyed;
-	len = line_key(line, key);
-	return key_pattern_has(&s->keys, key, len) &&
-	       !key_pattern_has(&s->own, key, len) &&
-	       (s->has_set_aside || !group_key_is_set_aside(key, len));
+	return key_pattern_has(&s->keys, key.data, key.len) &&
+	       !key_pattern_has(&s->own, key.data, key.len) &&
+	       (s->has_set_aside || !group_key_is_set_aside(key.data, key.len));
 }
 
 /* ---- chunks ---- */

@@ -45,6 +45,9 @@ bool selection_read(struct selection *s, const char *group, const char *text);
 bool selection_has(const struct selection *s, const struct line *line,
 		   bool is_repeat);
 
+/* The same for a new entry with data; an empty key stands for none. */
+bool selection_has_key(const struct selection *s, struct slice key);
+
 /* ---- chunks ---- */
 
 /* The lines of a chunk. Reading them takes about two milliseconds. */

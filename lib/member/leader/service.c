@@ -66,6 +66,7 @@ leader_append(struct node *n, const struct own_entry *e)
 	b->keys.ttl_ms = e->ttl_ms;
 	w->is_copy = e->is_copy;
 	w->is_sequel = e->is_sequel;
+	w->only_at = e->only_at;
 	w->source = e->source;
 	w->uses_reserve = e->uses_reserve;
 	proposal_admit(n, w);

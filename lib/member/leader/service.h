@@ -37,7 +37,9 @@ struct own_entry {
 	bool is_copy;    /* It is appended so that entries can be forgotten. */
 	rk_index source; /* For leader_take_lost(). */
 	bool uses_reserve; /* Even on full disks: see retention/keep_keys.c. */
-	bool is_sequel;    /* As in struct proposal. */
+	/* As in struct proposal. */
+	bool is_sequel;
+	rk_index only_at;
 };
 
 /* Queue an entry for the log. Its bytes are copied. The configuration must be

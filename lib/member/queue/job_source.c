@@ -92,7 +92,7 @@ static enum job_search
 find(void *user, rk_index from, rk_index to, struct job_entry *e)
 {
 	struct job_source *const s = user;
-	const rk_index last = s->view.log.last;
+	const rk_index last = machine_applied(s->node->machine);
 	struct job_gap *const gap = s->gap;
 	const bool is_in_gap = from >= gap->from && from <= gap->to;
 	rk_index at = is_in_gap ? gap->to : from;
@@ -108,7 +108,11 @@ find(void *user, rk_index from, rk_index to, struct job_entry *e)
 	if (found == SEARCH_FOUND)
 		*e = (struct job_entry){at, s->entries.line.len,
 					s->entries.line.type == RK_ENTRY_GONE};
-	return found;
+	if (found != SEARCH_NONE || s->expected.index < from ||
+	    (to != 0 && to < s->expected.index))
+		return found;
+	*e = s->expected;
+	return SEARCH_FOUND;
 }
 
 /* ---- a job ---- */
@@ -259,7 +263,8 @@ job_source_put_line(struct job_source *s, rk_index job, struct bytes *out)
 	}
 	if (!has_entry(s, job) ||
 	    entry_reader_step(&s->entries, job, &s->error) ||
-	    s->entries.line.type != RK_ENTRY_DATA)
+	    s->entries.line.type != RK_ENTRY_DATA ||
+	    line_is_marked(s->entries.text, &s->entries.line))
 		return false;
 	bytes_append(out, s->entries.text, s->entries.line.len);
 	return true;
@@ -291,6 +296,13 @@ job_source_open(struct job_source *s, struct node *n, const struct job_group *g,
 				 .gap = gap != NULL ? gap : &s->own_gap,
 				 .portion = budget_portion(&n->budget)};
 	s->entries.node = s->keys.node = s->records.node = n;
+}
+
+void
+job_source_expect(struct job_source *s, struct job_entry job)
+{
+	s->expected = job;
+	s->view.log.last = job.index;
 }
 
 void

@@ -27,6 +27,7 @@ struct job_source {
 	struct job_gap *gap, own_gap;
 	struct portion portion;
 	bool has_searched;
+	struct job_entry expected;
 	struct entry_reader entries, keys, records;
 	rk_index judged; /* The last entry that was tested, and the result. */
 	bool has_its_key;
@@ -38,6 +39,10 @@ struct job_source {
 void job_source_open(struct job_source *s, struct node *n,
 		     const struct job_group *g, struct job_gap *gap);
 void job_source_close(struct job_source *s);
+
+/* Let searches end with a job that is not applied yet. The entries between the
+ * applied ones and `job` are no jobs. */
+void job_source_expect(struct job_source *s, struct job_entry job);
 
 /* The following return false if there is no such thing, or `s->error` is set.
  * Their results are valid until the next call of the same function. */

@@ -195,12 +195,16 @@ is_idle(const struct queue *q, rk_index from)
 static size_t
 offer(struct node *n, const struct line *line, rk_index from)
 {
+	char text[LIMIT_KEY_BYTES + 1];
+	struct slice key = {(const uint8_t *)text, 0};
 	size_t count = 0;
 
+	if (n->queues->all != NULL && line->key.len != 0)
+		key.len = line_key(line, text);
 	for (struct queue *q = n->queues->all; q != NULL;
 	     q = q->next, count++) {
 		if (is_idle(q, from) &&
-		    selection_has(q->group->selection, line, false))
+		    selection_has_key(q->group->selection, key))
 			q->has_news = true;
 	}
 	return count;
@@ -340,6 +344,42 @@ queues_tick(struct node *n)
 		s->ready = q->next_ready;
 		give_turn(n, q, may_decide);
 	} while (s->ready != NULL && !portion_is_over(portion));
+}
+
+/* ---- a job that is about to be proposed ---- */
+
+static bool
+selects(const void *selection, struct slice key)
+{
+	return selection_has_key(selection, key);
+}
+
+/* Whether the group has takes that wait, and has searched the whole log. */
+static bool
+awaits_job(const struct node *n, const struct queue *q)
+{
+	return q->requests != NULL && !q->is_ready && !q->is_blocked &&
+	       q->group->selection != NULL &&
+	       q->gap.to == machine_applied(n->machine) + 1;
+}
+
+void
+queues_ride_tick(struct node *n)
+{
+	struct queues *const s = n->queues;
+	struct newcomer job;
+
+	if (s->all == NULL || !newcomer_find(n, &job))
+		return;
+	for (struct queue *q = s->all; q != NULL; q = q->next) {
+		if (!awaits_job(n, q) || !selects(q->group->selection, job.key))
+			continue;
+		if (leads(n) && can_decide(n) && !must_visit_all(n) &&
+		    newcomer_is_alone(n, selects, q->group->selection))
+			queue_ride(n, q, &job);
+		s->wake_ms = deadline_min(s->wake_ms, q->wake_ms);
+		return;
+	}
 }
 
 uint64_t

@@ -86,6 +86,10 @@ void queues_applied(struct node *n, struct slice lines, rk_index from,
 void queues_open(struct node *n);
 void queues_close(struct node *n);
 void queues_tick(struct node *n);
+/* Call this just before entries are proposed. If a single job is among them,
+ * and a take waits for it, the head with its claim follows it in the same
+ * batch. So an idle worker gets the job after one flush. */
+void queues_ride_tick(struct node *n);
 uint64_t queues_deadline_ms(const struct node *n);
 
 #endif /* MEMBER_SERVICES_QUEUES_H */

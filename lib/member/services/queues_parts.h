@@ -4,6 +4,7 @@
 #define MEMBER_SERVICES_QUEUES_PARTS_H
 
 #include "base/prng.h"
+#include "member/leader/newcomer.h"
 #include "member/services/queues.h"
 
 /* A group that has requests, workers, or something to be written. */
@@ -32,5 +33,9 @@ void queue_request_end(struct queue_request *q, enum queue_verdict verdict);
 /* Decide what can be decided now, and set when the next turn is due. This
  * member leads, and may use its table of jobs. */
 void queue_turn(struct node *n, struct queue *q, struct prng *prng);
+
+/* Claim `job` for a take that waits, if nothing else is to be written. The
+ * conditions are those of queue_turn(), and the group has had its turn. */
+void queue_ride(struct node *n, struct queue *q, const struct newcomer *job);
 
 #endif /* MEMBER_SERVICES_QUEUES_PARTS_H */

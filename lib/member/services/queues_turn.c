@@ -341,24 +341,39 @@ drop_dead_takes(const struct turn_state *t)
 	return has_dead;
 }
 
+/* Make a step in which no dead worker gets a job. */
+static struct queue_plan
+step_living(struct turn_state *t, const struct queue_input *in)
+{
+	struct queue_plan plan = queue_step(&t->source.view, in);
+
+	while (drop_dead_takes(t)) {
+		queue_plan_close(&plan);
+		plan = queue_step(&t->source.view, in);
+	}
+	return plan;
+}
+
+static void
+close_requests(struct step_requests *s)
+{
+	mem_free(s->takes);
+	mem_free(s->changes);
+	mem_free(s->erased);
+}
+
 /* Make a step, and fill the batch. */
 static void
 plan_step(struct turn_state *t)
 {
 	struct step_requests s = collect(t);
-	struct queue_plan plan = queue_step(&t->source.view, &s.in);
+	struct queue_plan plan = step_living(t, &s.in);
 
-	while (drop_dead_takes(t)) {
-		queue_plan_close(&plan);
-		plan = queue_step(&t->source.view, &s.in);
-	}
 	queue_batch_add_plan(&t->batch, &t->source, &plan);
 	if (plan.wake_ms != UINT64_MAX)
 		wake_in(t, plan.wake_ms - s.in.now_ms);
 	queue_plan_close(&plan);
-	mem_free(s.takes);
-	mem_free(s.changes);
-	mem_free(s.erased);
+	close_requests(&s);
 }
 
 /* What has become of a step's batch. */
@@ -577,5 +592,54 @@ queue_turn(struct node *n, struct queue *q, struct prng *prng)
 	q->gap_selection = t.group->selection_index;
 	job_source_open(&t.source, n, t.group, &q->gap);
 	decide(&t);
+	job_source_close(&t.source);
+}
+
+/* ---- a job that is about to be proposed ---- */
+
+static void
+append_as_sequel(struct turn_state *t, const struct queue_head *head,
+		 rk_index index)
+{
+	struct own_entry e = {.is_sequel = true, .only_at = index};
+	struct bytes text = {.data = NULL};
+	char key[JOB_KEY_BYTES];
+
+	queue_head_format(head, &text);
+	e.key = job_key_join(key, KEY_POSITIONS, t->group->name, "");
+	e.data = (struct slice){text.data, text.len};
+	leader_append(t->node, &e);
+	bytes_close(&text);
+	t->queue->is_blocked = true;
+}
+
+/* The next turn follows the next applied entry, whether or not the head is
+ * dropped. It settles the take like any other. */
+void
+queue_ride(struct node *n, struct queue *q, const struct newcomer *job)
+{
+	struct prng prng;
+	struct turn_state t = {
+		.node = n, .queue = q, .group = q->group, .prng = &prng};
+	struct rk_error ignored;
+	struct step_requests s;
+	struct queue_plan plan;
+
+	if (t.group->head.is_old || t.group->head.next == 0 ||
+	    !q->has_seen_erasures || !is_settled(&t) ||
+	    check_space(&t, &ignored))
+		return;
+	prng_init(&prng, job->index);
+	job_source_open(&t.source, n, t.group, &q->gap);
+	job_source_expect(&t.source, (struct job_entry){.index = job->index,
+							.bytes = job->bytes});
+	s = collect(&t);
+	s.in.change_count = 0;
+	plan = step_living(&t, &s.in);
+	if (plan.write_count == 1 && plan.writes[0].kind == WRITE_HEAD &&
+	    !t.source.error.code)
+		append_as_sequel(&t, &plan.head, job->index + 1);
+	queue_plan_close(&plan);
+	close_requests(&s);
 	job_source_close(&t.source);
 }

@@ -7,7 +7,7 @@ set -eu
 ground='entry base records'
 node="member/node disk/(history|store|machine) net/(tls|wire|status|http) core $ground"
 cluster="member/cluster disk/offline $node"
-service="member/leader/(service|changes) member/(feed|snapshots) $cluster"
+service="member/leader/(service|changes|newcomer) member/(feed|snapshots) $cluster"
 leader="member/(leader|feed|snapshots) $cluster"
 services="member/(queue|services|retention|certs) $leader"
 rules="
