@@ -1,22 +1,15 @@
-/* from.c - create a group that begins where --from says.
- *
- * A worker creates a group at the oldest entry. So the group's two keys are
- * written before the worker starts, on the condition that neither exists. Of
- * several first workers one succeeds, and all of them then join that group. */
+/* from.c - find the entry at which --from lets a new group begin. */
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "each/each.h"
 #include "records/group_key.h"
-#include "records/position.h"
-#include "records/selection_text.h"
 
 #define ALL_TYPES ((1U << (RK_ENTRY_DELETE + 1)) - 1)
 
-/* Enough for a key of the group, or for the text of its selection. */
+/* Enough for a key of the group. */
 #define TEXT_BYTES (2 * RK_KEY_BYTES)
 
 struct new_group {
@@ -140,8 +133,8 @@ find_start(struct new_group *g, rk_index *index, struct rk_error *err)
 
 /* ---- the group's keys ---- */
 
-/* A group of an older worker has only a position, and one whose first worker is
- * just starting has only a selection. A key whose data were erased counts. */
+/* An older worker may have written only the position, or only the selection.
+ * A key whose data were erased counts. */
 static enum rk_code
 look_for_group(const struct new_group *g, bool *exists, struct rk_error *err)
 {
@@ -160,71 +153,9 @@ look_for_group(const struct new_group *g, bool *exists, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Read with the -k of the group, so that an invalid one is never recorded. */
-static enum rk_code
-check_selection(const struct new_group *g, struct rk_error *err)
-{
-	const struct rk_key_read keys = {.key = g->each->options.key};
-	const struct rk_read what = {.from = -1};
-	struct found ignored;
-
-	return rk_client_read_keys(g->client, &what, &keys, on_found, &ignored,
-				   err);
-}
-
-/* Write both keys with one request. The position comes first: a worker that
- * found only the selection would begin at the oldest entry. */
-static enum rk_code
-create(const struct new_group *g, rk_index start, bool *exists,
-       struct rk_error *err)
-{
-	const struct position p = {.next = start};
-	char position[POSITION_BYTES], selection[TEXT_BYTES], session[17];
-	char lines[2][2 * TEXT_BYTES], only_if[3 * TEXT_BYTES];
-	struct rk_data entries[2];
-	const struct rk_batch batch = {.entries = entries,
-				       .count = 2,
-				       .session = session,
-				       .first_seq = 1};
-	const struct rk_keyed keyed = {
-		.separator = "\t", .only_if = only_if, .reserved = true};
-	rk_index there;
-	enum rk_code rc;
-
-	position_format(&p, position);
-	selection_text_format(selection, sizeof selection,
-			      g->each->options.key);
-	snprintf(lines[0], sizeof lines[0], "%s\t%.64s", g->position_key,
-		 position);
-	snprintf(lines[1], sizeof lines[1], "%s\t%s", g->selection_key,
-		 selection);
-	entries[0] = (struct rk_data){lines[0], strlen(lines[0])};
-	entries[1] = (struct rk_data){lines[1], strlen(lines[1])};
-	snprintf(only_if, sizeof only_if, "%s=0\n%s=0", g->position_key,
-		 g->selection_key);
-	rk_session_new(session);
-	rc = rk_client_append_whole(g->client, &batch, &keyed, NULL, &there,
-				    err);
-	*exists = rc == RK_REJECTED && there != RK_KEY_NO_INDEX;
-	return *exists ? RK_OK : rc;
-}
-
-static enum rk_code
-create_if_new(struct new_group *g, bool *exists, struct rk_error *err)
-{
-	rk_index start = 0;
-
-	if (look_for_group(g, exists, err))
-		return err->code;
-	if (*exists)
-		return RK_OK;
-	if (check_selection(g, err) || find_start(g, &start, err))
-		return err->code;
-	return create(g, start, exists, err);
-}
-
 enum rk_code
-each_create_group(const struct each *e, const char *group, struct rk_error *err)
+each_find_start(const struct each *e, const char *group, rk_index *index,
+		struct rk_error *err)
 {
 	struct new_group g = {.each = e};
 	char word[RK_KEY_BYTES + 3];
@@ -239,7 +170,9 @@ each_create_group(const struct each *e, const char *group, struct rk_error *err)
 	snprintf(g.selection_key, sizeof g.selection_key, KEY_SELECTIONS "%s",
 		 group);
 	g.client = cmd_client(e->cmd);
-	rc = create_if_new(&g, &exists, err);
+	rc = look_for_group(&g, &exists, err);
+	if (!rc && !exists)
+		rc = find_start(&g, index, err);
 	rk_client_close(g.client);
 	if (exists && isatty(STDERR_FILENO))
 		cmd_note(e->cmd,

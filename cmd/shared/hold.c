@@ -474,6 +474,9 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 			 strerror(h->result.error));
 	if (!h->result.is_lost)
 		return cmd_result_status(&h->result);
+	/* The worker reports a job that was cancelled. */
+	if (l->state.cancelled != 0 && h->guard.fd >= 0)
+		return CMD_STATUS_LOST;
 	if (h->guard.fd < 0 && !is_killed)
 		reason = "the guard was killed";
 	else if (l->state.problem[0] != '\0')

@@ -116,7 +116,8 @@ RK_CHECKED enum rk_code cmd_hold_acquire(struct cmd_hold *h, bool no_wait,
 					 struct rk_error *err);
 
 /* Run the command, and end it if the lock is lost. Returns its exit status, as
- * a shell does; or CMD_STATUS_LOST, after a message. `task` may be NULL; if it
+ * a shell does; or CMD_STATUS_LOST, after a message unless the lock is that of
+ * a cancelled job. `task` may be NULL; if it
  * is not, the caller reports `h->result.error`. */
 int cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task);
 

@@ -80,7 +80,10 @@ struct rk_lock_state {
 	uint64_t until_ms;   /* As from rk_lock_until_ms(). */
 	bool is_deleted;     /* The cluster has said that its entry is gone. */
 	char problem[512];   /* Why the last renewal failed; or empty. */
-	uint64_t spare[8];
+	/* Only for the lock of a job: the check has failed because this entry
+	 * of the job was cancelled. 0: none was. */
+	rk_index cancelled;
+	uint64_t spare[7];
 };
 
 /* RK_OK: the lock is surely held. RK_REJECTED: it is lost, and `err` says why.

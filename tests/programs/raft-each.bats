@@ -9,7 +9,7 @@ load each
 
 @test "raft-each: --help names what it does, and wrong usage exits 125" {
 	run -0 --separate-stderr raft-each --help
-	[[ $output == Usage:* ]]
+	[[ $output == Usage:*--tries*'broken'* ]]
 	run -125 raft-each -- true
 	[[ $output == *"give either -g GROUP or --latest"* ]]
 	run -125 raft-each -g a --latest -- true
@@ -151,4 +151,13 @@ load each
 			raft-each --drain -g a -- sh -c 'wc -c >>"$OUT"'
 		[ "$(grep -cx 1000000 "$OUT")" -eq "$n" ]
 	done
+}
+
+@test "raft-each: a new group that drains says if its -k matches no entry" {
+	cluster_start 1
+	raft-append -k jobs 1
+	run -0 raft-each -g a -k jbos -j3 --drain -- true
+	[ "$output" = 'raft-each: the new group a has no jobs: no entry of the log matches -k jbos' ]
+	prints_nothing eval 'raft-each -g a -k jbos --drain -- true 2>&1'
+	prints_nothing eval 'raft-each -g b -k jobs --from=now --drain -- true 2>&1'
 }

@@ -121,7 +121,7 @@ note_worker(void *user, const struct rk_entry *entry)
 {
 	struct listing *l = user;
 	const struct position *p = &l->group->position;
-	const struct position_range *range = position_find(p, entry->index);
+	const struct position_range *range = NULL;
 	const size_t skip = strlen(KEY_WORKERS) + strlen(l->group->name) + 1;
 	struct group_workers *w = l->workers;
 	char key[RK_KEY_BYTES + 1];
@@ -129,8 +129,12 @@ note_worker(void *user, const struct rk_entry *entry)
 	struct holder h;
 	size_t i;
 
-	for (i = 0; i < p->count; i++)
-		l->is_live[i] |= p->ranges[i].worker == entry->index;
+	for (i = 0; i < p->count; i++) {
+		if (p->ranges[i].worker != entry->index)
+			continue;
+		l->is_live[i] = true;
+		range = &p->ranges[i];
+	}
 	/* Other keys belong to a group whose name begins with this one's. */
 	if (!rk_entry_key(entry, key) || strlen(key) <= skip ||
 	    strchr(key + skip, '/') != NULL)

@@ -5,25 +5,25 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "entry/key.h"
-#include "entry/line.h"
 
-void
-job_queue_add(struct job_queue *q, const char *key, const char *author,
-	      const struct rk_key_value *value)
+struct queued_entry *
+job_queue_add(struct job_queue *q, const struct line *line)
 {
 	struct queued_entry *e;
 
 	q->entries = mem_grow(q->entries, &q->cap, q->count + 1, sizeof *e);
 	e = &q->entries[q->count++];
-	*e = (struct queued_entry){.index = value->index,
-				   .time_ms = value->time_ms,
-				   .at = q->data.len,
-				   .len = value->len};
-	memcpy(e->key, key, strlen(key) + 1);
-	memcpy(e->author, author, strlen(author) + 1);
-	bytes_append(&q->data, value->data, value->len);
+	*e = (struct queued_entry){.index = line->index,
+				   .time_ms = line->time_ms,
+				   .at = q->data.len};
+	if (line->key.len != 0)
+		line_key(line, e->key);
+	if (line->by.len != 0)
+		memcpy(e->author, line->by.data, line->by.len);
+	line_decode_data(line, &q->data);
+	e->len = q->data.len - e->at;
 	bytes_append_char(&q->data, '\n');
+	return e;
 }
 
 void
@@ -52,7 +52,7 @@ struct rk_entry
 job_queue_entry(struct job_queue *q, size_t i)
 {
 	const struct queued_entry *e = &q->entries[i];
-	struct line_keyed keyed = {
+	const struct line_keyed keyed = {
 		.key = {(const uint8_t *)e->key, strlen(e->key)},
 		.by = {(const uint8_t *)e->author, strlen(e->author)}};
 	struct rk_entry entry = {.index = e->index,
@@ -62,9 +62,6 @@ job_queue_entry(struct job_queue *q, size_t i)
 				 .len = e->len,
 				 .committed = true};
 
-	/* The key may be from the job's record, which clients can write. */
-	if (!key_is_valid(keyed.key.data, keyed.key.len))
-		keyed.key.len = 0;
 	q->line.len = 0;
 	line_encode_keyed(&q->line, &entry, &keyed);
 	entry.line = (const char *)q->line.data;

@@ -4,8 +4,14 @@
 #define CLIENT_WORKER_JOB_QUEUE_H
 
 #include "base/bytes.h"
+#include "entry/line.h"
 #include "raftkit_authors.h"
 #include "raftkit_worker.h"
+
+/* How the earlier runs of a job have ended. */
+struct run_counts {
+	uint64_t failed, lost, stopped;
+};
 
 struct queued_entry {
 	rk_index index;
@@ -13,6 +19,9 @@ struct queued_entry {
 	char key[RK_KEY_BYTES + 1];       /* "": none. */
 	char author[RK_AUTHOR_BYTES + 1]; /* "": none. */
 	size_t at, len;                   /* Of its data in the queue. */
+	struct run_counts counts;
+	bool begins_range; /* No run has it and the entry before it. */
+	bool is_cancelled;
 };
 
 /* A zeroed structure is valid. */
@@ -25,9 +34,9 @@ struct job_queue {
 	struct bytes line; /* For job_queue_entry(). */
 };
 
-/* Add a copy of an entry; `key` and `author` are "" if it has none. */
-void job_queue_add(struct job_queue *q, const char *key, const char *author,
-		   const struct rk_key_value *value);
+/* Add a copy of an entry, and return that. */
+struct queued_entry *job_queue_add(struct job_queue *q,
+				   const struct line *line);
 void job_queue_clear(struct job_queue *q);
 void job_queue_close(struct job_queue *q);
 

@@ -1,4 +1,9 @@
-/* worker.c - the public functions of a worker: join, hand out jobs, leave. */
+/* worker.c - the public functions of a worker: join, hand out jobs, leave.
+ *
+ * The leader decides which jobs a worker gets, and what becomes of those that
+ * fail. A worker decides only how many to ask for, and when to report. After a
+ * run that was interrupted, it leaves and joins again with a new lease. So no
+ * process of that run can still write under the job's condition. */
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -8,17 +13,71 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/hash.h"
 #include "base/mem.h"
-#include "client/client.h"
-#include "client/worker/worker.h"
+#include "client/worker/claim.h"
+#include "client/worker/job_record.h"
 #include "entry/key.h"
 
-#define TTL_DEFAULT_MS          10000
-#define BACKOFF_MOST_DEFAULT_MS 3600000
+#define TTL_DEFAULT_MS 10000
 
-/* The pause before the worker joins again. */
-#define REJOIN_MS 1000
+/* The longest wait of a take; and its longest part of the lease, which the take
+ * renews as of the time when it was sent. */
+#define WAIT_MS      1000
+#define WAIT_PERCENT 10
+
+/* No job starts with more of the lease gone. */
+#define SPENT_PERCENT 30
+
+/* The pause after a request has failed, and before the worker joins again. */
+#define REST_MS 1000
+
+/* How often to ask the gate whether a job may start. */
+#define GATE_MS 50
+
+/* How long a claim should take: this work is repeated if a worker fails. Where
+ * takes are slow, as across a network, it is a multiple of their time. */
+#define CLAIM_MS      100
+#define CLAIM_MOST_MS 800
+#define CLAIM_TAKES   50
+
+/* A claim is cut when it has taken half as long again, and this much. */
+#define CUT_SLACK_MS 100
+
+/* A failure is reported at once, unless another one was within this time. */
+#define GATHER_MS 100
+
+/* The estimate of how many entries to claim. */
+struct pace {
+	uint64_t span;
+	uint64_t claim_ms; /* How long a claim should take. */
+	uint64_t cost_ms;  /* How long it took to get this one. */
+	uint64_t began_ms; /* When its first job may start. */
+	bool is_single;    /* One job at a time. */
+};
+
+/* Times are those of clock_boot_ms(). */
+struct worker {
+	pid_t process;
+	char group[RK_KEY_BYTES + 1];
+	struct rk_worker_options options;
+	struct rk_client *client; /* Of the current call. */
+	uint64_t until_ms;        /* When that must stop waiting. */
+	bool has_waited;          /* Its last step has found nothing to do. */
+	uint64_t rest_ms;         /* No step begins before. */
+	bool is_broken;           /* It must leave, and join again. */
+	rk_index opened;          /* The entry of its first lease. */
+	bool doubts_key; /* It has created the group, and got no job. */
+	bool is_paused, is_drained, has_new_failures;
+	char obstacle[sizeof(struct rk_error)]; /* Why it waits; or "". */
+
+	struct claim claim;
+	struct pace pace;
+	struct rk_job job;        /* `count` is 0 if the caller has none. */
+	struct run_counts counts; /* Of `job`. */
+	bool is_at_gate;          /* RK_GATE_LEAVE is due. */
+	unsigned failures;        /* In a row. */
+	uint64_t gather_ms;       /* Until then, failures are not reported. */
+};
 
 /* The public struct rk_worker is a handle for this, and has no definition. */
 static struct worker *
@@ -27,12 +86,46 @@ worker_of(const struct rk_worker *handle)
 	return (struct worker *)handle;
 }
 
-void
-worker_notice(const struct worker *w, bool is_warning, const char *format, ...)
+static bool
+is_transient(enum rk_code rc)
+{
+	return rc == RK_UNREACHABLE || rc == RK_NO_LEADER || rc == RK_UNKNOWN ||
+	       rc == RK_REJECTED;
+}
+
+/* How long to wait, if `most_ms` at most. */
+static uint64_t
+wait_ms(const struct worker *w, uint64_t most_ms)
+{
+	const uint64_t now_ms = clock_boot_ms();
+	const uint64_t left_ms =
+		w->until_ms > now_ms ? w->until_ms - now_ms : 0;
+
+	if (most_ms > WAIT_MS)
+		most_ms = WAIT_MS;
+	return left_ms < most_ms ? left_ms : most_ms;
+}
+
+/* A step that only waits. It may end early. */
+static enum rk_code
+sleep_until(struct worker *w, uint64_t until_ms)
+{
+	const uint64_t now_ms = clock_boot_ms();
+
+	if (now_ms < until_ms)
+		client_sleep(w->client, wait_ms(w, until_ms - now_ms));
+	return RK_OK;
+}
+
+/* ---- notices ---- */
+
+__attribute__((format(printf, 3, 4))) static void
+notice(struct worker *w, bool is_warning, const char *format, ...)
 {
 	char text[2 * sizeof(struct rk_error)];
 	va_list args;
 
+	claim_tell(&w->claim);
 	if (w->options.notice == NULL)
 		return;
 	va_start(args, format);
@@ -41,124 +134,300 @@ worker_notice(const struct worker *w, bool is_warning, const char *format, ...)
 	w->options.notice(w->options.user, is_warning, text);
 }
 
-uint64_t
-worker_wait_ms(const struct worker *w, uint64_t most_ms)
+/* Say why the worker waits, unless that is known. */
+static void
+note_obstacle(struct worker *w, const struct rk_error *why)
 {
-	const uint64_t now_ms = clock_boot_ms();
-	const uint64_t left_ms =
-		w->until_ms > now_ms ? w->until_ms - now_ms : 0;
-
-	if (most_ms > WORKER_WAIT_MS)
-		most_ms = WORKER_WAIT_MS;
-	return left_ms < most_ms ? left_ms : most_ms;
+	if (strcmp(w->obstacle, why->text) != 0)
+		notice(w, true, "%s; waiting%s%s", why->text,
+		       why->hint[0] != '\0' ? "\n  " : "", why->hint);
+	snprintf(w->obstacle, sizeof w->obstacle, "%s", why->text);
 }
 
-uint64_t
-worker_tries(const struct worker *w)
+static void
+note_joined(struct worker *w, const struct joined *j)
 {
-	return w->options.tries != 0 ? w->options.tries : 1;
+	const char *const key = w->options.key;
+
+	if (j->has_new_key)
+		notice(w, false,
+		       "the group %s now works on %s%s, from entry %" PRIu64
+		       " on",
+		       w->group, key != NULL ? "-k " : "all entries",
+		       key != NULL ? key : "", j->position);
+	if (j->is_created && j->first > 1 && j->position >= j->first &&
+	    w->options.from == 0)
+		notice(w, false,
+		       "the new group %s begins with the first entry that is "
+		       "kept\n  forgotten entries are left out, even those "
+		       "that raft-dump --latest shows",
+		       w->group);
 }
 
-enum rk_code
-worker_list(struct worker *w, uint64_t age_ms, struct rk_error *err)
+static bool
+on_entry(void *user, const struct rk_entry *entry)
 {
-	const uint64_t began_ms = clock_boot_ms();
+	(void)entry;
+	*(bool *)user = true;
+	return false;
+}
 
-	if (w->listed_ms != 0 && began_ms < w->listed_ms + age_ms)
-		return RK_OK;
-	if (group_state_workers(w->client, &w->group, &w->workers, err))
-		return err->code;
-	w->listed_ms = clock_boot_ms();
-	if (w->brake.failures != 0)
-		worker_note_retriers(w);
-	brake_note_workers(&w->brake, &w->workers, w->team, w->listed_ms);
-	w->listing_ms = w->listed_ms - began_ms;
-	return RK_OK;
+/* A new group has drained without a job. Say so if its key may be mistyped. */
+static void
+note_unknown_key(struct worker *w)
+{
+	const struct rk_key_read keys = {.key = w->options.key};
+	const struct rk_read all = {.types = 1U << RK_ENTRY_DATA |
+					     1U << RK_ENTRY_GONE};
+	struct rk_error ignored;
+	bool exists = false;
+	rk_index next;
+
+	if (rk_client_fetch(w->client, &all, &keys, 1, 0, on_entry, &exists,
+			    &next, &ignored) == RK_OK &&
+	    !exists)
+		notice(w, false,
+		       "the new group %s has no jobs: no entry of the log "
+		       "matches -k %s",
+		       w->group, w->options.key);
+}
+
+static void
+note_reply(struct worker *w, const struct take_reply *r)
+{
+	struct rk_error why;
+
+	w->is_drained = w->options.drain && r->is_drained;
+	w->has_new_failures = r->failed_after >= w->opened;
+	if (r->has_skipped)
+		notice(w, false,
+		       "the group %s skips forgotten entries, which it has not "
+		       "done",
+		       w->group);
+	if (r->is_paused && !w->is_paused && !w->is_drained)
+		notice(w, false, "the group %s is paused", w->group);
+	w->is_paused = r->is_paused;
+	if (r->waits_for[0] != '\0') {
+		error_set(
+			&why, RK_REJECTED,
+			"the group %s still has a worker of an older version: "
+			"%s",
+			w->group, r->waits_for);
+		error_hint(&why, "that worker ends after its current jobs");
+		note_obstacle(w, &why);
+	} else {
+		w->obstacle[0] = '\0';
+	}
+	if (w->doubts_key && w->is_drained)
+		note_unknown_key(w);
+	w->doubts_key &= r->claim == 0 && !w->is_drained;
 }
 
 /* ---- joining and leaving ---- */
 
-static bool
-is_transient(enum rk_code rc)
-{
-	return rc == RK_UNREACHABLE || rc == RK_NO_LEADER || rc == RK_UNKNOWN ||
-	       rc == RK_REJECTED;
-}
-
-/* Call this with a new lease. */
 static enum rk_code
 join(struct worker *w, struct rk_error *err)
 {
-	struct rk_error ignored;
+	struct joined j;
+	const enum rk_code rc =
+		take_join(w->client, w->group, &w->options, &j, err);
 
+	if (rc == RK_REJECTED) {
+		note_obstacle(w, err);
+		w->rest_ms = clock_boot_ms() + REST_MS;
+		return RK_OK;
+	}
+	if (rc)
+		return rc;
+	note_joined(w, &j);
+	if (w->opened == 0)
+		w->opened = j.lease.index;
+	w->doubts_key = j.is_created && w->options.key != NULL;
+	/* Otherwise two workers could change the keys in turn for ever. */
+	w->options.new_key = false;
+	w->options.from = 0;
 	client_settle(w->client);
-	if (worker_select(w, err) || worker_find_inherited(w, err) ||
-	    worker_begin_retries(w, err))
-		return err->code;
-	/* What the last lease has left, if it could not be returned then. */
-	(void)!worker_return(w, &ignored);
-	w->claim.state = CLAIM_NONE;
-	/* The group may be a new one, or the log an older one. */
-	w->claim.seen = 0;
-	w->claim.is_in_doubt = w->claim.is_prefetched = false;
-	w->job = (struct worker_job){.count = 0};
-	job_queue_clear(&w->queue);
-	cutter_begin(&w->cutter);
-	w->is_joined = true;
-	return RK_OK;
+	w->is_broken =
+		claim_adopt(&w->claim, w->client, &j.lease, err) != RK_OK;
+	return w->is_broken ? err->code : RK_OK;
+}
+
+static void
+leave_gate(struct worker *w)
+{
+	if (w->is_at_gate)
+		w->options.gate(w->options.user, RK_GATE_LEAVE);
+	w->is_at_gate = false;
 }
 
 static enum rk_code
 leave(struct worker *w, struct rk_error *err)
 {
-	const enum rk_code rc = worker_return(w, err);
-	struct rk_error why;
+	const enum rk_code rc = claim_leave(&w->claim, w->client, err);
 
-	worker_leave_gate(w);
-	if (!rc && w->is_joined)
-		worker_note_success(w);
-	w->is_joined = w->is_broken = false;
-	/* The release would only wait as long, and could not be cancelled. */
-	if (rk_client_cancelled(w->client) ||
-	    (is_transient(rc) && rc != RK_REJECTED)) {
-		rk_lock_close(w->lease.lock);
-		w->lease.lock = NULL;
-		return rc;
+	leave_gate(w);
+	w->is_broken = w->claim.lease[0] != '\0';
+	w->rest_ms = clock_boot_ms() + REST_MS;
+	return rc;
+}
+
+/* ---- getting a job ---- */
+
+/* Size the next claim by the last, of which `done` entries have ended. After a
+ * rest, begin with one job again: the next jobs may be slower than the last,
+ * and other workers idle. */
+static void
+adapt_span(struct pace *p, uint64_t done, uint64_t batch)
+{
+	const uint64_t now_ms = clock_boot_ms();
+	const uint64_t took_ms =
+		now_ms > p->began_ms ? now_ms - p->began_ms : 1;
+	uint64_t span;
+
+	p->claim_ms = (3 * p->claim_ms + p->cost_ms * CLAIM_TAKES) / 4;
+	if (p->claim_ms < CLAIM_MS)
+		p->claim_ms = CLAIM_MS;
+	if (p->claim_ms > CLAIM_MOST_MS)
+		p->claim_ms = CLAIM_MOST_MS;
+	span = p->is_single ? batch : done * p->claim_ms / took_ms;
+	if (span > 2 * p->span)
+		span = 2 * p->span;
+	if (span > TAKE_JOBS_MOST)
+		span = TAKE_JOBS_MOST;
+	p->span = span > batch ? span - span % batch : batch;
+}
+
+static uint64_t
+cut_ms(const struct pace *p)
+{
+	const uint64_t ms = p->claim_ms * 3 / 2 + CUT_SLACK_MS;
+
+	return ms < CLAIM_HEARTBEAT_MS ? ms : CLAIM_HEARTBEAT_MS;
+}
+
+static enum rk_code
+take_jobs(struct worker *w, struct rk_error *err)
+{
+	const uint64_t asked_ms = clock_boot_ms(), done = w->claim.at;
+	struct take take = {
+		.wait_ms = wait_ms(w, w->options.ttl_ms * WAIT_PERCENT / 100),
+		.drains = w->options.drain};
+	struct pace *p = &w->pace;
+	struct take_reply reply;
+	size_t count;
+
+	leave_gate(w);
+	adapt_span(p, done, w->options.batch);
+	take.most = p->span;
+	if (claim_take(&w->claim, w->client, take, cut_ms(p), &reply, err))
+		return err->code;
+	count = w->claim.queue.count;
+	w->has_waited = count == 0;
+	/* A take that is short of jobs may have waited for them. */
+	p->cost_ms = done != 0 && count >= take.most
+			     ? clock_boot_ms() - asked_ms
+			     : 0;
+	p->began_ms = clock_boot_ms() + reply.pause_ms;
+	note_reply(w, &reply);
+	/* The leader may have changed. */
+	if (count != 0)
+		client_settle(w->client);
+	return RK_OK;
+}
+
+static bool
+enter_gate(struct worker *w)
+{
+	const bool is_suspect = w->counts.lost >= JOB_LOST_MOST - 1 ||
+				w->counts.stopped >= JOB_STOPPED_MOST - 1;
+
+	if (w->options.gate == NULL)
+		return true;
+	w->is_at_gate = true;
+	return w->options.gate(w->options.user, is_suspect ? RK_GATE_ENTER_ALONE
+							   : RK_GATE_ENTER);
+}
+
+/* Check the lease, and renew it if its thread is late: a job should have most
+ * of it. RK_REJECTED: it is lost. */
+static enum rk_code
+check_lease(struct worker *w, struct rk_error *err)
+{
+	const uint64_t spent_ms = w->options.ttl_ms * SPENT_PERCENT / 100;
+	struct rk_lock_state state;
+
+	while (rk_lock_check(w->claim.lock, &state, err) == RK_OK) {
+		if (clock_boot_ms() < state.renewed_ms + spent_ms)
+			return RK_OK;
+		if (rk_lock_renew(w->client, w->claim.lock, err))
+			break;
 	}
-	why.code = rk_lock_release(w->client, w->lease.lock, &why);
-	w->lease.lock = NULL;
-	if (rc || !why.code || why.code == RK_REJECTED)
-		return rc;
-	*err = why;
-	return why.code;
+	return err->code;
+}
+
+/* Give the caller up to `most` entries of the current run. */
+static void
+hand_out(struct worker *w, size_t most)
+{
+	struct claim *c = &w->claim;
+	const size_t count = claim_begin(c, most);
+
+	if (count == 0)
+		return;
+	w->job = job_queue_describe(&c->queue, c->at, count,
+				    w->options.batch > 1);
+	w->job.failures = w->counts.failed;
+	w->job.lock = c->lock;
 }
 
 /* Do the next thing on the way to a job. */
 static enum rk_code
 proceed(struct worker *w, struct rk_error *err)
 {
+	const struct queued_entry *first = claim_choose(&w->claim);
 	const uint64_t now_ms = clock_boot_ms();
-	struct rk_error ignored;
 
-	if (w->is_broken) {
-		(void)!leave(w, &ignored);
-		w->rejoin_ms = clock_boot_ms() + REJOIN_MS;
-		return RK_OK;
+	w->has_waited = true;
+	if (now_ms < w->rest_ms)
+		return sleep_until(w, w->rest_ms);
+	if (w->is_broken)
+		return leave(w, err);
+	if (w->claim.lock == NULL) {
+		w->has_waited = false;
+		return join(w, err);
 	}
-	if (!w->is_joined && now_ms < w->rejoin_ms) {
-		client_sleep(w->client,
-			     worker_wait_ms(w, w->rejoin_ms - now_ms));
-		return RK_OK;
-	}
-	if (!w->is_joined)
-		return worker_take_lease(w, err) ? err->code : join(w, err);
-	worker_note_success(w);
-	if (w->job.count == 0 && cutter_next(&w->cutter) == 0)
-		return worker_claim(w, err);
-	/* If the cause lasts, it ends the worker when that joins again. */
-	if (worker_prepare(w, err) == RK_OK)
-		return RK_OK;
-	return is_transient(err->code) ? err->code : RK_REJECTED;
+	if (check_lease(w, err))
+		return err->code;
+	if (first == NULL)
+		return take_jobs(w, err);
+	if (now_ms < w->pace.began_ms)
+		return sleep_until(w, w->pace.began_ms);
+	w->counts = first->counts;
+	if (!enter_gate(w))
+		return sleep_until(w, now_ms + GATE_MS);
+	if (claim_must_report(&w->claim) &&
+	    (claim_report(&w->claim, w->client, err) || check_lease(w, err)))
+		return err->code;
+	w->has_waited = false;
+	hand_out(w, SIZE_MAX);
+	return RK_OK;
+}
+
+/* A request has failed. The worker keeps its lease if it can. */
+static void
+recover(struct worker *w, enum rk_code rc)
+{
+	struct rk_lock *lock = w->claim.lock;
+
+	w->has_waited = true;
+	claim_return_rest(&w->claim);
+	leave_gate(w);
+	if (rk_client_cancelled(w->client))
+		return;
+	if (lock != NULL && (!is_transient(rc) || rk_lock_until_ms(lock) == 0))
+		w->is_broken = true;
+	else
+		w->rest_ms = clock_boot_ms() + REST_MS;
 }
 
 /* ---- opening and closing ---- */
@@ -166,7 +435,11 @@ proceed(struct worker *w, struct rk_error *err)
 static enum rk_code
 check_options(const struct rk_worker_options *o, struct rk_error *err)
 {
-	if (error_check_spare(o->spare, "rk_worker_options", err))
+	struct key_pattern pattern;
+	uint64_t spare[8] = {0};
+
+	memcpy(spare, o->spare, sizeof o->spare);
+	if (error_check_spare(spare, "rk_worker_options", err))
 		return err->code;
 	if (o->batch > RK_WORKER_BATCH_MOST || o->tries > RK_WORKER_TRIES_MOST)
 		return error_set(err, RK_USAGE,
@@ -181,73 +454,39 @@ check_options(const struct rk_worker_options *o, struct rk_error *err)
 	if (o->backoff_ms != 0 && o->tries < 2)
 		return error_set(err, RK_USAGE,
 				 "a backoff needs more than one try");
-	return RK_OK;
-}
-
-static void
-set_options(struct worker *w, const struct rk_worker_options *given)
-{
-	struct rk_worker_options *o = &w->options;
-
-	*o = *given;
-	o->key = o->key != NULL ? mem_strdup(o->key) : NULL;
-	o->batch = o->batch != 0 ? o->batch : 1;
-	o->ttl_ms = o->ttl_ms != 0 ? o->ttl_ms : TTL_DEFAULT_MS;
-	if (o->backoff_most_ms == 0)
-		o->backoff_most_ms = o->backoff_ms > BACKOFF_MOST_DEFAULT_MS
-					     ? o->backoff_ms
-					     : BACKOFF_MOST_DEFAULT_MS;
+	return o->key != NULL ? key_pattern_read(&pattern, o->key, err) : RK_OK;
 }
 
 static enum rk_code
-set_names(struct worker *w, const char *group, struct rk_error *err)
+check_group(const char *group, struct rk_error *err)
 {
-	struct worker_lease *l = &w->lease;
-	char random[17], *name, *slash;
-
-	if (group != NULL && group[0] == KEY_RESERVED)
+	if (group == NULL)
+		return error_set(err, RK_USAGE, "the group's name is missing");
+	if (group[0] == KEY_RESERVED)
 		return error_set(err, RK_USAGE,
 				 "'%.60s' begins with @, which is reserved for "
 				 "raftkit's own keys",
 				 group);
-	if (group_state_init(&w->group, group, err))
-		return err->code;
-	snprintf(w->failed_tree, sizeof w->failed_tree, JOB_FAILED_TREE, group);
-	gethostname(w->host, sizeof w->host - 1);
-	snprintf(w->team, sizeof w->team, "%016" PRIx64,
-		 w->options.team != 0 ? w->options.team
-				      : hash_bytes(w->host, strlen(w->host)));
-	/* In containers, others may have the same host name and process id. */
-	rk_session_new(random);
-	snprintf(l->key, sizeof l->key, KEY_WORKERS "%s/%s-%d-%.6s", group,
-		 w->host, (int)w->process, random);
-	name = l->key + strlen(KEY_WORKERS) + strlen(group) + 1;
-	l->name = name;
-	/* With a slash, the key would be that of another group's worker. */
-	while ((slash = strchr(name, '/')) != NULL)
-		*slash = '_';
-	return rk_key_check(l->key, err);
+	return rk_key_check(group, err);
 }
 
-static enum rk_code
-begin(struct worker *w, const char *group, struct rk_error *err)
+static struct worker *
+new_worker(struct rk_client *c, const char *group,
+	   const struct rk_worker_options *options)
 {
-	struct key_pattern pattern;
+	struct worker *w = mem_alloc(1, sizeof *w);
+	struct rk_worker_options *o = &w->options;
 
-	if (set_names(w, group, err) ||
-	    (w->options.key != NULL &&
-	     key_pattern_read(&pattern, w->options.key, err)) ||
-	    worker_take_lease(w, err))
-		return err->code;
-	w->cutter.name = w->lease.name;
-	w->opened = w->lease.entry;
-	if (join(w, err) == RK_OK)
-		return RK_OK;
-	if (!is_transient(err->code) || rk_client_cancelled(w->client))
-		return err->code;
-	worker_notice(w, true, "%s; trying again", err->text);
-	w->is_broken = true;
-	return RK_OK;
+	client_open_workers++;
+	w->process = getpid();
+	w->client = c;
+	memcpy(w->group, group, strlen(group) + 1);
+	*o = *options;
+	o->key = o->key != NULL ? mem_strdup(o->key) : NULL;
+	o->batch = o->batch != 0 ? o->batch : 1;
+	o->ttl_ms = o->ttl_ms != 0 ? o->ttl_ms : TTL_DEFAULT_MS;
+	claim_init(&w->claim, w->group, o);
+	return w;
 }
 
 enum rk_code
@@ -261,17 +500,10 @@ rk_worker_open(struct rk_client *c, const char *group,
 
 	*worker = NULL;
 	options = options != NULL ? options : &defaults;
-	if (check_options(options, err))
+	if (check_options(options, err) || check_group(group, err))
 		return err->code;
-	w = mem_alloc(1, sizeof *w);
-	client_open_workers++;
-	w->process = getpid();
-	w->client = c;
-	set_options(w, options);
-	w->claim.span = w->options.batch;
-	cutter_init(&w->cutter, &w->queue, NULL, (size_t)w->options.batch);
-	long_run_init(&w->long_run);
-	if (begin(w, group, &why) == RK_OK) {
+	w = new_worker(c, group, options);
+	if (join(w, &why) == RK_OK) {
 		*worker = (struct rk_worker *)w;
 		return RK_OK;
 	}
@@ -285,7 +517,6 @@ static enum rk_code
 leave_for_good(struct worker *w, struct rk_error *err)
 {
 	struct rk_client *copy = NULL;
-	struct rk_error ignored;
 	enum rk_code rc;
 
 	if (rk_client_cancelled(w->client)) {
@@ -295,9 +526,11 @@ leave_for_good(struct worker *w, struct rk_error *err)
 		if (client_of(copy)->timeout_ms == 0)
 			rk_client_set_timeout(copy, w->options.ttl_ms);
 	}
-	if (w->job.is_running)
-		(void)!worker_fail(w, RK_JOB_STOPPED, 0, NULL, &ignored);
+	if (w->job.count != 0)
+		claim_end(&w->claim, (struct outcome){.kind = OUTCOME_FAILED,
+						      .end = RK_JOB_STOPPED});
 	rc = leave(w, err);
+	claim_tell(&w->claim);
 	rk_client_close(copy);
 	return rc;
 }
@@ -317,14 +550,7 @@ rk_worker_close(struct rk_client *c, struct rk_worker *worker,
 		rc = leave_for_good(w, &why);
 	if (rc)
 		*err = why;
-	cutter_close(&w->cutter, w->process == getpid());
-	rk_lock_close(w->lease.lock);
-	if (w->process == getpid())
-		long_run_close(&w->long_run);
-	job_queue_close(&w->queue);
-	mem_free(w->retries.keys.rows);
-	mem_free(w->retries.records.rows);
-	mem_free(w->workers.rows);
+	claim_close(&w->claim, w->process == getpid());
 	mem_free((char *)(uintptr_t)w->options.key);
 	mem_free(w);
 	client_open_workers--;
@@ -341,20 +567,12 @@ enter(struct rk_client *c, struct worker *w, bool has_job, struct rk_error *err)
 		return error_set(err, RK_USAGE,
 				 "the worker belongs to process %d",
 				 (int)w->process);
-	if (w->job.is_running != has_job)
+	if ((w->job.count != 0) != has_job)
 		return error_set(err, RK_USAGE, "%s",
 				 has_job ? "the worker has no job"
 					 : "the last job has not ended");
 	w->client = c;
 	return RK_OK;
-}
-
-/* Whether a call whose time is up must go on, as there is no need to wait. */
-static bool
-is_near_job(const struct worker *w)
-{
-	return w->is_joined && !w->is_broken && !w->claim.has_waited &&
-	       w->job.start_ms <= clock_boot_ms();
 }
 
 enum rk_code
@@ -372,23 +590,26 @@ rk_worker_next(struct rk_client *c, struct rk_worker *worker, uint64_t wait_ms,
 		      (wait_ms < LIMIT_NUMBER ? wait_ms : LIMIT_NUMBER);
 	w->is_drained = false;
 	do {
-		w->claim.has_waited = false;
+		const bool rests = clock_boot_ms() < w->rest_ms;
+
 		why.code = proceed(w, &why);
-		w->is_broken |= why.code != RK_OK;
-		if (w->job.is_running) {
-			*job = &w->job.public;
+		claim_tell(&w->claim);
+		if (w->job.count != 0) {
+			*job = &w->job;
 			return RK_OK;
 		}
+		if (why.code)
+			recover(w, why.code);
 		if (rk_client_cancelled(c))
 			return error_set(err, RK_FAILED, "interrupted");
-		if (why.code || w->is_joined)
+		if (why.code || !rests)
 			last = why;
 		if (why.code && !is_transient(why.code))
 			break;
 		if (why.code)
-			worker_notice(w, true, "%s; trying again", why.text);
+			notice(w, true, "%s; trying again", why.text);
 	} while (!w->is_drained &&
-		 (clock_boot_ms() < w->until_ms || is_near_job(w)));
+		 (clock_boot_ms() < w->until_ms || !w->has_waited));
 	if (last.code)
 		*err = last;
 	return last.code;
@@ -399,9 +620,9 @@ rk_worker_entry(struct rk_worker *worker, size_t i, struct rk_entry *entry)
 {
 	struct worker *w = worker_of(worker);
 
-	if (!w->job.is_running || i >= w->job.count)
+	if (i >= w->job.count)
 		return false;
-	*entry = job_queue_entry(&w->queue, w->cutter.done + i);
+	*entry = job_queue_entry(&w->claim.queue, w->claim.at + i);
 	return true;
 }
 
@@ -410,8 +631,8 @@ rk_worker_shorten(struct rk_worker *worker, size_t count)
 {
 	struct worker *w = worker_of(worker);
 
-	if (w->job.is_running && count > 0 && count < w->job.count)
-		worker_describe_job(w, count);
+	if (count > 0 && count < w->job.count)
+		hand_out(w, count);
 }
 
 bool
@@ -423,27 +644,38 @@ rk_worker_is_drained(const struct rk_worker *worker)
 bool
 rk_worker_has_new_failures(const struct rk_worker *worker)
 {
-	return worker_of(worker)->has_new_failures;
+	const struct worker *w = worker_of(worker);
+
+	return w->is_drained && w->has_new_failures;
 }
 
 void
 rk_worker_claim_singly(struct rk_worker *worker)
 {
-	worker_of(worker)->claim.is_single = true;
+	worker_of(worker)->pace.is_single = true;
 }
 
-/* End a call that has recorded a run. */
+/* End a call that has ended a run. A job that has been interrupted before is
+ * reported before the gate is left: the next job may kill this program, and a
+ * run that is not reported counts as lost. */
 static enum rk_code
-finish(struct worker *w, enum rk_code rc, const struct rk_error *why,
-       struct rk_error *err)
+finish(struct worker *w, bool must_report, struct rk_error *err)
 {
-	/* Not earlier: the next job may kill this program, and a run whose end
-	 * is not recorded counts as lost. */
-	worker_leave_gate(w);
-	w->is_broken |= rc != RK_OK;
+	const bool is_suspect = w->counts.lost != 0 || w->counts.stopped != 0;
+	struct rk_error why;
+	enum rk_code rc = rk_lock_check(w->claim.lock, NULL, &why);
+
+	w->job.count = 0;
+	if (w->is_broken)
+		rc = RK_OK;
+	else if (!rc && (must_report || is_suspect))
+		rc = claim_report(&w->claim, w->client, &why);
+	leave_gate(w);
+	claim_tell(&w->claim);
 	if (!rc)
 		return RK_OK;
-	*err = *why;
+	recover(w, rc);
+	*err = why;
 	return rc;
 }
 
@@ -452,11 +684,51 @@ rk_worker_done(struct rk_client *c, struct rk_worker *worker,
 	       struct rk_error *err)
 {
 	struct worker *w = worker_of(worker);
-	struct rk_error why;
+	bool was_cancelled;
 
 	if (enter(c, w, true, err))
 		return err->code;
-	return finish(w, worker_succeed(w, &why), &why, err);
+	was_cancelled = rk_lock_until_ms(w->claim.lock) == 0;
+	claim_end(&w->claim, (struct outcome){.kind = OUTCOME_DONE});
+	w->failures = 0;
+	return finish(w, was_cancelled, err);
+}
+
+/* Count a failed try, and return whether to report it at once. The rest of the
+ * claim is returned if the leader may now want other jobs to come first. */
+static bool
+note_failure(struct worker *w, enum rk_job_end end)
+{
+	const struct rk_worker_options *o = &w->options;
+	const uint64_t now_ms = clock_boot_ms();
+	const bool is_try = end != RK_JOB_NO_RETRY;
+	const bool runs_next =
+		is_try && o->backoff_ms == 0 && w->counts.failed + 1 < o->tries;
+	bool is_failing;
+
+	w->failures += is_try;
+	is_failing = is_try && w->failures >= 2 && w->claim.has_sound_team;
+	if (runs_next || is_failing)
+		claim_return_rest(&w->claim);
+	else if (now_ms < w->gather_ms)
+		return false;
+	w->gather_ms = now_ms + GATHER_MS;
+	return true;
+}
+
+/* Keep the first line of `message`, with `?` for each byte that is not UTF-8.
+ */
+static void
+set_message(struct outcome *o, const char *message)
+{
+	json_t *text;
+
+	snprintf(o->message, sizeof o->message, "%.*s",
+		 (int)strcspn(message, "\n"), message);
+	bytes_utf8_trim(o->message);
+	text = json_text(o->message);
+	snprintf(o->message, sizeof o->message, "%s", json_string_value(text));
+	json_decref(text);
 }
 
 enum rk_code
@@ -464,13 +736,23 @@ rk_worker_failed(struct rk_client *c, struct rk_worker *worker,
 		 enum rk_job_end end, int number, const char *message,
 		 struct rk_error *err)
 {
+	struct outcome how = {
+		.kind = OUTCOME_FAILED, .end = end, .number = number};
 	struct worker *w = worker_of(worker);
-	struct rk_error why;
 
 	if (enter(c, w, true, err))
 		return err->code;
 	if ((unsigned)end > RK_JOB_NO_RETRY)
 		return error_set(err, RK_USAGE, "%d is no end of a job",
 				 (int)end);
-	return finish(w, worker_fail(w, end, number, message, &why), &why, err);
+	if (message != NULL)
+		set_message(&how, message);
+	if (claim_end(&w->claim, how))
+		return finish(w, true, err);
+	if (end == RK_JOB_STATUS || end == RK_JOB_SIGNAL ||
+	    end == RK_JOB_NO_RETRY)
+		return finish(w, note_failure(w, end), err);
+	w->is_broken = true;
+	claim_return_rest(&w->claim);
+	return finish(w, false, err);
 }

@@ -41,7 +41,7 @@ struct log_reader {
 	bool repeats;         /* Also show repeats. */
 	bool authors;         /* Lines may have authors. */
 	struct sums_times times;
-	bool digests; /* For workers: line_digest() in place of the data. */
+	bool digests; /* line_digest() in place of the data. */
 	bool raw;     /* Only the data, with a newline after each entry. */
 	bool keys;    /* Lines may have keys, and entries may delete them. */
 	bool has_pattern;

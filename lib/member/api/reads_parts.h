@@ -4,7 +4,6 @@
 #define MEMBER_API_READS_PARTS_H
 
 #include "member/api/append_request.h"
-#include "member/api/idle_workers.h"
 #include "member/api/level.h"
 #include "member/api/wait_order.h"
 #include "member/api/waiter.h"
@@ -36,10 +35,9 @@ struct read {
 	rk_index index;       /* Answer when entries up to here are applied. */
 	uint64_t repair_ms;   /* The entries are damaged: try again then. */
 	struct ticket_holder
-		holder;           /* With a ticket, it waits for a deletion. */
-	struct idle_group *group; /* Of a worker that is not called yet. */
-	struct key_tags wanted;   /* If-Match; without it, any entry. */
-	struct key_tags known;    /* If-None-Match; without it, no entry. */
+		holder;         /* With a ticket, it waits for a deletion. */
+	struct key_tags wanted; /* If-Match; without it, any entry. */
+	struct key_tags known;  /* If-None-Match; without it, no entry. */
 };
 
 struct reads {

@@ -467,36 +467,9 @@ select_keys(struct node *n, struct read *read)
 	return true;
 }
 
-/* Whether the poll of an idle worker goes on waiting for a call. */
-static bool
-awaits_call(struct node *n, struct read *read)
-{
-	struct waiter *held = &read->held;
-	const rk_index from = read->reader.next;
-	enum idle_turn turn;
-
-	begin_poll(n, read);
-	turn = idle_group_ask(n, read->group, held->request, &read->reader.next,
-			      &held->check_ms);
-	if (turn == IDLE_WAITS && !waiter_is_expired(n, held) &&
-	    !inbound_is_gone(held->request)) {
-		/* So this step counts, and others come first. */
-		held->is_working = read->reader.next != from;
-		return true;
-	}
-	if (turn == IDLE_IS_CALLED)
-		held->until_ms = n->now_ms;
-	idle_group_leave(read->group);
-	read->group = NULL;
-	read->index = machine_applied(n->machine); /* It stays due. */
-	return false;
-}
-
 bool
 read_serve_log(struct node *n, struct read *read)
 {
-	if (read->group != NULL && awaits_call(n, read))
-		return false;
 	return serve_if_complete(n, read, serve_range);
 }
 

@@ -52,7 +52,8 @@ class _Tasks:
                 task = outcome.get(timeout=CHECK_S)
                 break
         else:
-            log.warning("entry %d has lost its lease; cancelling its handler", job.index)
+            log.warning("entry %d has lost its lease, or was cancelled; cancelling its handler",
+                        job.index)
             self._call_on_loop(partial(self._cancel_job, job))
             outcome.get()
             job._give_back()

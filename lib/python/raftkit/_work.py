@@ -148,7 +148,7 @@ class Job:
         return self.lock._handle is None
 
     def _is_lost(self) -> bool:
-        """Whether the job still runs, although another worker may get it."""
+        """Whether the job still runs, although it is cancelled or another worker may get it."""
         with self.lock._mutex():
             try:
                 self.lock.check()
@@ -215,7 +215,7 @@ class Worker:
         self._mutex = mutex()
         self._handle, self._is_closed = c_void_p(), False
         self._lock: Lock | None = None
-        self.has_drained = self.has_new_failures = self.claims_singly = False
+        self.has_drained = self.has_new_failures = False
 
     def _log(self) -> None:
         while self._notices:
@@ -231,8 +231,6 @@ class Worker:
                 self._pool.workers.add(self)
                 self._pool.call_long(lib.rk_worker_open, self._group, byref(self.options),
                                      byref(self._handle), cancel_if=is_stopped)
-                if self.claims_singly:
-                    lib.rk_worker_claim_singly(self._handle)
                 return None
             # The worker has noted these errors, and tries again.
             with suppress(Unreachable, NoLeader, OutcomeUnknown, Rejected):

@@ -18,6 +18,7 @@ stated() {
 	"$LIBRARY_TESTS/footprint" >measured
 	{
 		stated
+		stated | sed -n 's/ worker$/ worker with quick jobs/p'
 		stated | sed -n 's/ worker$/ worker that claims singly/p'
 	} | diff - measured
 }

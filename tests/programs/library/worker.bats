@@ -36,3 +36,24 @@ setup() {
 	"$LIBRARY_TESTS/worker" refuse
 	raft-each -g g --failed -J | holds '.status == 22 and .message == "refused"'
 }
+
+@test "worker: a cancel shows in the job's lock, and only until the job ends" {
+	local index
+	index=$(raft-append -k jobs 1)
+	raft-append -k jobs 2
+	"$LIBRARY_TESTS/worker" cancelled >began 3>&- &
+	wait_for test -s began
+	curl -fsS -d '' "$(url_of 1)/v1/jobs/g?do=cancel&index=$index&wait=30s" |
+		holds '.state == "cancelled"'
+	wait "$!"
+}
+
+@test "worker: it reports a job although its program makes no further call" {
+	local pid
+	raft-append -k jobs 1
+	"$LIBRARY_TESTS/worker" linger >began 3>&- &
+	pid=$!
+	wait_for test -s began
+	wait_for reply_holds "$(url_of 1)/v1/work" '.queues[0] | .left == 0 and (.workers | length == 1)'
+	kill "$pid"
+}

@@ -1,10 +1,13 @@
 /* worker.c - use raftkit_worker.h; see worker.bats.
  *
- *   worker print    print the jobs of the key `jobs` until the group g is done
- *   worker calls    check calls that wait, are cancelled, or are out of order
- *   worker refuse   let one job fail for good
+ *   worker print      print the jobs of the key `jobs` until the group g is
+ * done worker calls      check calls that wait, are cancelled, or are out of
+ * order worker refuse     let one job fail for good worker cancelled  run one
+ * job until it is cancelled, and then the next worker linger     finish one
+ * job, and make no further call
  */
 
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -145,6 +148,46 @@ refuse_job(void)
 	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job == NULL);
 }
 
+static void
+begin_job(void)
+{
+	const struct rk_worker_options options = {.key = "jobs"};
+
+	CHECK(rk_worker_open(client, "g", &options, &worker, &err) == RK_OK);
+	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != NULL);
+	CHECK(puts("began") >= 0 && fflush(stdout) == 0);
+}
+
+static void
+await_cancel(void)
+{
+	struct pollfd loss = {.events = POLLIN};
+	struct rk_lock_state state;
+	rk_index lease;
+
+	begin_job();
+	lease = rk_lock_entry(job->lock);
+	loss.fd = rk_lock_fd(job->lock);
+	CHECK(poll(&loss, 1, -1) == 1);
+	CHECK(rk_lock_check(job->lock, &state, &err) == RK_REJECTED);
+	CHECK(state.cancelled == job->index && !state.is_deleted);
+	CHECK(rk_worker_failed(client, worker, RK_JOB_STATUS, 1, NULL, &err) ==
+	      RK_OK);
+	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != NULL);
+	CHECK(rk_lock_entry(job->lock) == lease);
+	CHECK(rk_lock_check(job->lock, NULL, &err) == RK_OK);
+	CHECK(poll(&loss, 1, 0) == 0);
+	CHECK(rk_worker_done(client, worker, &err) == RK_OK);
+}
+
+static void
+linger(void)
+{
+	begin_job();
+	CHECK(rk_worker_done(client, worker, &err) == RK_OK);
+	pause();
+}
+
 int
 main(int argc, char **argv)
 {
@@ -153,6 +196,10 @@ main(int argc, char **argv)
 		print_jobs();
 	else if (strcmp(argv[1], "refuse") == 0)
 		refuse_job();
+	else if (strcmp(argv[1], "cancelled") == 0)
+		await_cancel();
+	else if (strcmp(argv[1], "linger") == 0)
+		linger();
 	else
 		try_calls();
 	CHECK(rk_worker_close(client, worker, &err) == RK_OK);

@@ -21,11 +21,18 @@ fi
 # shellcheck disable=SC2016 # They are awk's.
 structures | awk '
 	function fail(name, why) { print "struct " name ": " why; failed = 1 }
+	# Turn the fields that have each taken a word of `spare` back into that.
+	function with_spare(text,  words) {
+		for (words = 0; words < 8; words++)
+			sub("(uint64_t|rk_index) [a-z_]+; uint64_t spare\\[" words "\\]; }$",
+			    "uint64_t spare[" words + 1 "]; }", text)
+		return text
+	}
 	FILENAME != "-" { released[$1] = $0; next }
 	!($1 in released) && !/ uint64_t spare\[8\]; }$/ {
 		fail($1, "is new, and does not end with uint64_t spare[8]")
 	}
-	$1 in released && released[$1] != $0 { fail($1, "is released, and has changed") }
+	$1 in released && released[$1] != with_spare($0) { fail($1, "is released, and has changed") }
 	{ delete released[$1] }
 	END {
 		for (name in released)

@@ -5,8 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "client/worker/job_mirror.h"
-#include "entry/line.h"
+#include "client/worker/job_record.h"
 
 static struct job_record
 parsed(const char *text)
@@ -92,83 +91,6 @@ backoff_doubles_with_up_to_a_quarter_more_until_its_limit(void **state)
 	assert_int_equal(job_backoff_ms(&none, 1, 7), 1);
 }
 
-static void
-job_waits_no_longer_than_its_record_says_whatever_the_clock(void **state)
-{
-	const struct job_record r = {.written_ms = 5000, .wait_ms = 1000};
-	struct mirror_reader reader = {"a", 70000, 5400};
-
-	(void)state;
-	assert_int_equal(job_mirror_row(&reader, 1, &r).due_ms, 70600);
-	reader.time_ms = 1;
-	assert_int_equal(job_mirror_row(&reader, 1, &r).due_ms, 71000);
-	reader.time_ms = 6000;
-	assert_int_equal(job_mirror_row(&reader, 1, &r).due_ms, 0);
-}
-
-static void
-job_that_was_put_back_has_new_tries(void **state)
-{
-	const struct mirror_row key = {.index = 20};
-	const struct mirror_row first_wait = {.waits = true};
-	const struct mirror_row running = {.retry = 20};
-	const struct mirror_row set_aside = {.retry = 0};
-	const struct mirror_row older = {.retry = 10, .waits = true};
-
-	(void)state;
-	assert_true(job_mirror_continues(&key, &first_wait));
-	assert_true(job_mirror_continues(&key, &running));
-	assert_false(job_mirror_continues(&key, &set_aside));
-	assert_false(job_mirror_continues(&key, &older));
-	assert_false(job_mirror_continues(&key, NULL));
-}
-
-/* Whether a copy of `copied` has the data `own`, if a member has sent the copy
- * whole or as a digest. */
-static bool
-matches(const char *own, const char *copied)
-{
-	struct rk_entry e = {.index = 1,
-			     .term = 1,
-			     .type = RK_ENTRY_DATA,
-			     .data = copied,
-			     .len = strlen(copied)};
-	struct bytes copy = {0}, brief = {0}, origin = {0};
-	struct mirror_row key = {.job = 1};
-	struct line line;
-	bool is_same;
-
-	line_encode(&copy, &e);
-	assert_true(line_scan(copy.data, copy.len, true, &line));
-	line_put_digest(copy.data, &line, &brief);
-	assert_true(line_scan(brief.data, brief.len, true, &line));
-	key.digest = line_digest(&line);
-	e.data = own;
-	e.len = strlen(own);
-	line_encode(&origin, &e);
-	e.line = (const char *)origin.data;
-	e.line_len = origin.len;
-	is_same = job_mirror_has_data(&key, &e);
-	bytes_close(&copy);
-	bytes_close(&brief);
-	bytes_close(&origin);
-	return is_same;
-}
-
-static void
-corrected_data_are_noticed(void **state)
-{
-	/* The last but one is the base64 of the last. */
-	static const char *const data[] = {"", "1.4", "1.5", "/w==", "\xff"};
-
-	(void)state;
-	for (size_t i = 0; i < LEN(data); i++) {
-		for (size_t k = 0; k < LEN(data); k++) {
-			assert_int_equal(matches(data[i], data[k]), i == k);
-		}
-	}
-}
-
 int
 main(void)
 {
@@ -180,10 +102,6 @@ main(void)
 		cmocka_unit_test(job_is_used_up_by_lost_or_stopped_runs),
 		cmocka_unit_test(
 			backoff_doubles_with_up_to_a_quarter_more_until_its_limit),
-		cmocka_unit_test(
-			job_waits_no_longer_than_its_record_says_whatever_the_clock),
-		cmocka_unit_test(job_that_was_put_back_has_new_tries),
-		cmocka_unit_test(corrected_data_are_noticed),
 	};
 
 	return unit_run("job_record", tests, LEN(tests));
