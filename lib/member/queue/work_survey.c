@@ -1,16 +1,21 @@
 /* work_survey.c - survey the jobs, queues and locks of raftkit's programs.
  *
- * A survey first lists the keys (work_survey_list.c). Then it reads the
- * records, and counts the entries of each queue. It keeps all results, and the
- * next survey repeats only what has changed. */
+ * A survey first lists the keys (work_survey_list.c), and copies the groups
+ * from the table of jobs (work_survey_queue.c). Then it reads the records, and
+ * counts the entries of each queue. It keeps its results for the next survey.
+ */
 
 #include "member/queue/work_survey.h"
 
+#include <stdlib.h>
+
+#include "base/error.h"
 #include "base/mem.h"
+#include "member/cluster/versions.h"
 #include "member/node/cursor.h"
 #include "member/node/key_table.h"
-#include "member/queue/group_list.h"
 #include "member/queue/work_survey_parts.h"
+#include "records/group_key.h"
 
 /* Time between attempts to read damaged entries while they are repaired. */
 #define REPAIR_MS 100
@@ -18,15 +23,18 @@
 /* The shortest time between surveys that nobody has asked for. */
 #define PREPARE_MS 1000
 
-/* The bytes that are kept of a record without a message. No program writes
- * more, except in the position of a group, which is read again in full. */
-#define TEXT_BYTES 511
+/* The same while the table of jobs is loaded. */
+#define TABLE_MS 5
 
-/* The ranges of a group's position, while they are counted. */
-struct claims_left {
-	struct position position;
-	bool is_read;
-	struct backlog backlog; /* Of the last range. */
+/* The bytes that are kept of a record without a message; and of a queue's job.
+ */
+#define TEXT_BYTES       511
+#define JOB_RECORD_BYTES 2048
+
+/* How far a queue is read and counted. */
+struct queue_progress {
+	size_t job, range;
+	struct backlog backlog; /* Of that range. */
 };
 
 struct work {
@@ -34,12 +42,13 @@ struct work {
 	/* Numbers of surveys. One is under way while `begun` > `done`. */
 	uint64_t wanted, begun, done;
 	struct listing listing; /* How far the survey has listed the keys. */
+	size_t copied;          /* The queues that it has copied. */
 	size_t folder, record, queue; /* What it reads and counts next. */
-	struct claims_left claims;
+	struct queue_progress progress;
 	uint64_t retry_ms;
 	uint64_t begun_ms;
 	uint64_t version; /* Of the tally, which changes with each erasure. */
-	rk_index first;   /* Of the history. */
+	uint64_t selections; /* The version of that folder. */
 	struct bytes report;
 };
 
@@ -52,7 +61,6 @@ read_data(struct node *n, struct work_record *r, size_t most, bool is_binary,
 	  struct rk_error *err)
 {
 	struct line_cursor cursor = {.at = 0};
-	char key[LIMIT_KEY_BYTES + 1];
 	struct bytes data = {0};
 	const uint8_t *ignored;
 	struct line line;
@@ -63,10 +71,6 @@ read_data(struct node *n, struct work_record *r, size_t most, bool is_binary,
 	r->is_read = !rc;
 	if (!rc)
 		r->time_ms = line.time_ms;
-	if (!rc && r->name == NULL && line.key.len != 0) {
-		line_key(&line, key);
-		r->name = mem_strdup(key);
-	}
 	if (!rc && line.type == RK_ENTRY_DATA && (is_binary || !line.base64)) {
 		line_decode_data(&line, &data);
 		if (data.len > most)
@@ -85,16 +89,6 @@ read_record(struct node *n, struct work_record *r, struct rk_error *err)
 	return read_data(n, r, TEXT_BYTES, false, err);
 }
 
-/* The record of a queue's job, whose message may have any bytes. */
-static enum rk_code
-read_attempt(struct node *n, struct work_record *r, struct rk_error *err)
-{
-	if (read_data(n, r, JOB_RECORD_BYTES, true, err))
-		return err->code;
-	attempt_summarize(r);
-	return RK_OK;
-}
-
 static enum rk_code
 read_job(struct node *n, struct work_record *r, struct rk_error *err)
 {
@@ -111,99 +105,111 @@ read_job(struct node *n, struct work_record *r, struct rk_error *err)
 
 /* ---- counting a queue ---- */
 
-static enum rk_code
-read_position(struct node *n, struct queue *q, struct claims_left *c,
-	      struct rk_error *err)
+static bool
+is_unread(const struct work_record *r)
 {
-	struct position *p = &c->position;
-	struct group g = {.name = ""};
-
-	if (q->position != NULL)
-		g.position = q->position->entry;
-	if (q->selection_record != NULL)
-		g.selection = q->selection_record->entry;
-	if (group_list_position(n, &g, p, err))
-		return err->code;
-	q->first = position_first(p);
-	q->next = p->next;
-	mem_free(q->ranges);
-	q->ranges = mem_dup(p->ranges, p->count * sizeof *p->ranges);
-	q->range_count = p->count;
-	q->claimed = 0;
-	q->loss = position_loss(p, n->work->first, true);
-	q->loss_without_workers = position_loss(p, n->work->first, false);
-	c->is_read = true;
-	return RK_OK;
+	return r->entry.index != 0 && !r->is_read;
 }
 
-static rk_index
-index_of(const struct work_record *r)
+/* A message may have any bytes. */
+static enum rk_code
+read_queue_job(struct node *n, const struct queue *q, struct queue_job *job,
+	       struct rk_error *err)
 {
-	return r != NULL ? r->entry.index : 0;
+	if (read_data(n, &job->record, JOB_RECORD_BYTES, true, err))
+		return err->code;
+	queue_parse_job(q, job);
+	return RK_OK;
 }
 
 static void
 read_selection(struct queue *q)
 {
-	const char *text =
-		q->selection_record != NULL ? q->selection_record->text : NULL;
-
-	q->has_selection = selection_read(&q->selection, q->name, text);
-	q->counted_selection = index_of(q->selection_record);
+	q->has_selection = selection_read(&q->selection, q->name,
+					  q->selection_record.text);
+	q->counted_selection = q->selection_record.entry.index;
 	q->counted_position = UINT64_MAX;
 	q->rest = (struct backlog){.count = 0};
+	q->rest_from = 0;
 }
 
-/* Do a step of counting the ranges of the position, from the last to the first
- * one. */
+/* Do a step of counting the jobs in the ranges of the head. */
 static enum rk_code
 count_claimed(struct node *n, struct queue *q, struct rk_error *err)
 {
-	struct claims_left *c = &n->work->claims;
-	struct position *p = &c->position;
-	bool is_done;
+	struct queue_progress *const p = &n->work->progress;
+	const struct job_range *r;
+	bool is_done = true;
 
-	if (!c->is_read)
-		return read_position(n, q, c, err);
-	if (p->count == 0 || !q->has_selection) {
-		q->counted_position = index_of(q->position);
-		c->is_read = false;
+	if (p->range == 0) {
+		q->counted_position = UINT64_MAX;
+		q->claimed = 0;
+	}
+	if (p->range == q->head.range_count || !q->has_selection) {
+		q->counted_position = q->position.entry.index;
 		return RK_OK;
 	}
-	if (backlog_step(&c->backlog, machine_history(n->machine),
-			 &q->selection, p->ranges[p->count - 1].from,
-			 p->ranges[p->count - 1].to + 1, &is_done, err))
+	r = &q->head.ranges[p->range];
+	if (!r->is_due &&
+	    backlog_step(&p->backlog, machine_history(n->machine),
+			 &q->selection, r->first, r->last + 1, &is_done, err))
 		return err->code;
 	if (!is_done)
 		return RK_OK;
-	q->claimed += c->backlog.count;
-	if (c->backlog.count > 0)
-		q->claimed_ms = c->backlog.oldest_ms;
-	c->backlog = (struct backlog){.count = 0};
-	p->count--;
+	if (q->claimed == 0)
+		q->claimed_ms = p->backlog.oldest_ms;
+	q->claimed += p->backlog.count;
+	p->backlog = (struct backlog){.count = 0};
+	p->range++;
 	return RK_OK;
 }
 
-/* Find the record `r` of the job that `g` shows. False: it must be read. */
-static bool
-has_record(const struct keys *keys, const struct queue *q,
-	   const struct group_keys *g, struct work_record *r)
+static int
+compare_indexes(const void *first, const void *second)
 {
-	const char *const key = g->shown.name;
-	struct key_entry entry = {.index = 0};
-	struct job_keys names;
-	struct group_key k;
+	const rk_index a = *(const rk_index *)first;
+	const rk_index b = *(const rk_index *)second;
 
-	if (key != NULL && keys != NULL &&
-	    group_key_parse(key, strlen(key), &k)) {
-		job_keys_init(&names, q->name, k.job);
-		if (!keys_find(keys, slice_of(names.record), &entry))
-			entry = (struct key_entry){.index = 0};
+	return (a > b) - (a < b);
+}
+
+/* Do a step of counting the new jobs. The count begins after the oldest ones
+ * that are cancelled, as those do not wait. */
+static enum rk_code
+count_rest(struct node *n, struct queue *q, bool *is_done, struct rk_error *err)
+{
+	const struct row_sums *const sums = &q->sums;
+
+	if (q->rest_from < q->head.next || sums->held_back_count == 0)
+		q->rest_from = q->head.next;
+	if (backlog_step(&q->rest, machine_history(n->machine), &q->selection,
+			 q->rest_from, n->work->survey.applied + 1, is_done,
+			 err))
+		return err->code;
+	if (*is_done && q->rest.count > 0 && sums->held_back_count > 0 &&
+	    bsearch(&q->rest.oldest, sums->held_back, sums->held_back_count,
+		    sizeof *sums->held_back, compare_indexes) != NULL) {
+		q->rest_from = q->rest.oldest + 1;
+		*is_done = false;
 	}
-	if (entry.index == 0 || entry.index != r->entry.index)
-		work_record_clear(r);
-	r->entry = entry;
-	return entry.index == 0 || r->is_read;
+	return RK_OK;
+}
+
+/* Keep only the jobs that are held back, and that `rest` has counted. */
+static void
+drop_uncounted(const struct node *n, struct queue *q)
+{
+	struct row_sums *const sums = &q->sums;
+	size_t count = 0;
+
+	for (size_t i = 0; i < sums->held_back_count; i++) {
+		const rk_index job = sums->held_back[i];
+
+		if (job >= q->rest.from && job < q->rest.to &&
+		    erased_find(&n->erasures.done, job) == NULL)
+			sums->held_back[count++] = job;
+	}
+	sums->held_back_count = count;
 }
 
 /* Do the next step for a queue. */
@@ -211,25 +217,33 @@ static enum rk_code
 count_queue(struct node *n, struct queue *q, bool *is_done,
 	    struct rk_error *err)
 {
+	struct queue_progress *const p = &n->work->progress;
+	struct work_record *const records[] = {
+		&q->position,     &q->selection_record, &q->limit,
+		&q->note,         &q->failed_key,       &q->oldest_copy,
+		&q->waiting_lease};
+
 	*is_done = false;
-	if (q->failed.count > 0 && !q->failed.shown.is_read)
-		return read_record(n, &q->failed.shown, err);
-	if (q->retried.count > 0 && !q->retried.shown.is_read)
-		return read_record(n, &q->retried.shown, err);
-	if (!has_record(key_table(n), q, &q->retried, &q->tries))
-		return read_attempt(n, &q->tries, err);
-	if (!has_record(key_table(n), q, &q->failed, &q->failure))
-		return read_attempt(n, &q->failure, err);
-	if (q->counted_selection != index_of(q->selection_record))
+	for (size_t i = 0; i < LEN(records); i++) {
+		if (is_unread(records[i]))
+			return read_record(n, records[i], err);
+	}
+	if (is_unread(&q->failure.record))
+		return read_queue_job(n, q, &q->failure, err);
+	for (; p->job < q->job_count; p->job++) {
+		if (is_unread(&q->jobs[p->job].record))
+			return read_queue_job(n, q, &q->jobs[p->job], err);
+	}
+	if (q->counted_selection != q->selection_record.entry.index)
 		read_selection(q);
-	if (q->counted_position != index_of(q->position))
+	if (q->counted_position != q->position.entry.index)
 		return count_claimed(n, q, err);
-	*is_done = !q->has_selection || q->first == 0;
+	*is_done = !q->has_selection || q->head.next == 0;
+	if (!*is_done && count_rest(n, q, is_done, err))
+		return err->code;
 	if (*is_done)
-		return RK_OK;
-	return backlog_step(&q->rest, machine_history(n->machine),
-			    &q->selection, q->next, n->work->survey.applied + 1,
-			    is_done, err);
+		drop_uncounted(n, q);
+	return RK_OK;
 }
 
 /* ---- the survey ---- */
@@ -245,16 +259,74 @@ begin(struct node *n)
 	/* Any record may have been erased. */
 	if (w->version != history_tally(h)->version)
 		survey_close(s);
-	for (i = 0; w->first != history_first(h) && i < s->queue_count; i++)
+	for (i = 0; s->first != history_first(h) && i < s->queue_count; i++)
 		s->queues[i].counted_position = UINT64_MAX;
 	w->version = history_tally(h)->version;
-	w->first = history_first(h);
-	w->listing = (struct listing){.stage = LISTING_FOLDER};
-	w->folder = w->record = w->queue = 0;
-	w->claims.is_read = false;
-	w->claims.backlog = (struct backlog){.count = 0};
+	w->selections = keys_folder_version(key_table(n), KEY_SELECTIONS);
+	s->first = history_first(h);
+	listing_close(&w->listing);
+	w->listing.stage = LISTING_FOLDER;
+	w->copied = w->folder = w->record = w->queue = 0;
+	w->progress = (struct queue_progress){.job = 0};
 	w->begun++;
 	w->begun_ms = n->now_ms;
+}
+
+/* The member that keeps new workers from joining; or 0. */
+static rk_id
+find_old_member(const struct node *n)
+{
+	rk_id oldest;
+
+	return n->addresses.version < VERSION_QUEUES &&
+			       versions_usable(n, &oldest) < VERSION_QUEUES
+		       ? oldest
+		       : 0;
+}
+
+/* Copy queues until the step is over. RK_REJECTED: the table of jobs is not
+ * ready. */
+static enum rk_code
+copy_queues(struct node *n, size_t cost, struct rk_error *err)
+{
+	static const struct job_group removed;
+	struct work *const w = n->work;
+	struct survey *const s = &w->survey;
+
+	while (w->copied < s->queue_count && cost < SURVEY_STEP_COST) {
+		struct queue *const q = &s->queues[w->copied];
+		struct job_group *g;
+
+		if (job_table_version(n) == 0)
+			return error_set(err, RK_REJECTED, "jobs are unread");
+		g = job_table_find(n, q->name);
+		if (g != NULL &&
+		    job_table_read(n, g, budget_portion(&n->budget), err))
+			return err->code;
+		if (g != NULL && g->rows.counts[ROW_UNREAD] > 0)
+			return error_set(err, RK_REJECTED, "jobs are unread");
+		w->copied +=
+			queue_copy(q, g != NULL ? g : &removed, key_table(n),
+				   clocks_cluster_ms(n), &cost);
+	}
+	return RK_OK;
+}
+
+/* Do a step of taking the state from the tables of keys and of jobs. */
+static enum rk_code
+take_state(struct node *n, struct rk_error *err)
+{
+	struct work *const w = n->work;
+	struct survey *const s = &w->survey;
+
+	s->applied = machine_applied(n->machine);
+	s->delayed = keys_delayed(key_table(n));
+	s->old_member = find_old_member(n);
+	s->is_full = job_table_is_full(n);
+	survey_list(s, &w->listing, key_table(n));
+	return w->listing.stage == LISTING_DONE
+		       ? copy_queues(n, w->listing.cost, err)
+		       : RK_OK;
 }
 
 /* List some keys, read a record, or count a little. After the last step, write
@@ -269,29 +341,27 @@ step(struct node *n, struct rk_error *err)
 	enum rk_code rc;
 	bool is_done;
 
-	if (w->listing.stage != LISTING_DONE) {
-		survey_list(s, &w->listing, key_table(n));
-		s->applied = machine_applied(n->machine);
-		s->delayed = keys_delayed(key_table(n));
-		return RK_OK;
-	}
+	if (w->listing.stage != LISTING_DONE || w->copied < s->queue_count)
+		return take_state(n, err);
 	for (; w->folder < SURVEY_FOLDERS; w->folder++, w->record = 0) {
 		folder = survey_folder(s, w->folder);
 		for (; w->record < folder->count; w->record++) {
 			r = &folder->records[w->record];
 			if (r->is_read)
 				continue;
-			if (folder == &s->attempts)
-				return read_attempt(n, r, err);
 			return folder == &s->jobs ? read_job(n, r, err)
 						  : read_record(n, r, err);
 		}
 	}
 	if (w->queue < s->queue_count) {
 		rc = count_queue(n, &s->queues[w->queue], &is_done, err);
-		w->queue += is_done;
+		if (!rc && is_done) {
+			w->queue++;
+			w->progress = (struct queue_progress){.job = 0};
+		}
 		return rc;
 	}
+	survey_drop_removed(s);
 	w->report.len = 0;
 	survey_write(s, clocks_cluster_ms(n), &w->report);
 	w->done = w->begun;
@@ -307,7 +377,7 @@ should_prepare(const struct node *n, const struct keys *keys)
 	const struct work *w = n->work;
 
 	return selections != 0 &&
-	       (selections != w->survey.selections.version ||
+	       (selections != w->selections ||
 		w->version !=
 			history_tally(machine_history(n->machine))->version);
 }
@@ -344,6 +414,10 @@ surveys_tick(struct node *n)
 		rc = step(n, &err);
 	if (!rc)
 		return;
+	if (rc == RK_REJECTED) {
+		w->retry_ms = n->now_ms + TABLE_MS;
+		return;
+	}
 	/* A record was forgotten meanwhile, or is damaged (node/scrub.c), and
 	 * may be replaced: list the keys again. */
 	w->retry_ms = n->now_ms + REPAIR_MS;

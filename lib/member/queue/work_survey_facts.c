@@ -2,46 +2,27 @@
  */
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/mem.h"
 #include "member/queue/work_survey_parts.h"
+#include "records/age.h"
 #include "records/group_key.h"
-#include "records/holder.h"
+
+/* A shorter run does not explain why other jobs wait. */
+#define LONG_RUN_MS 5000
 
 /* ---- figures ---- */
 
-uint64_t
-queue_left(const struct queue *q)
+static uint64_t
+minus(uint64_t a, uint64_t b)
 {
-	if (!q->has_selection || q->first == 0)
-		return SURVEY_UNKNOWN;
-	return q->claimed + q->rest.count + q->retried.count;
+	return a > b ? a - b : 0;
 }
 
-uint64_t
-queue_oldest_ms(const struct queue *q, uint64_t retried_ms)
+static uint64_t
+earlier(uint64_t a_ms, uint64_t b_ms)
 {
-	uint64_t time_ms = SURVEY_UNKNOWN;
-
-	if (queue_left(q) == SURVEY_UNKNOWN)
-		return SURVEY_UNKNOWN;
-	if (q->claimed > 0)
-		time_ms = q->claimed_ms;
-	else if (q->rest.count > 0)
-		time_ms = q->rest.oldest_ms;
-	if (q->retried.count > 0 && retried_ms < time_ms)
-		time_ms = retried_ms;
-	return time_ms;
-}
-
-enum position_loss
-queue_loss(const struct survey *s, const struct queue *q)
-{
-	return folder_next_of(&s->workers, q->name, NULL) != NULL
-		       ? q->loss
-		       : q->loss_without_workers;
+	return a_ms < b_ms ? a_ms : b_ms;
 }
 
 static uint64_t
@@ -50,236 +31,229 @@ or_zero(uint64_t n)
 	return n != SURVEY_UNKNOWN ? n : 0;
 }
 
-/* ---- the group's own keys ---- */
-
-/* The record of the key KEY_ATTEMPTS, GROUP and `suffix`; or NULL. An older
- * raft-each --remove leaves such a key to the next group of that name, so it
- * counts only if it is newer than the group. */
-static const struct work_record *
-own_record(const struct survey *s, const struct queue *q, const char *suffix)
+static uint64_t
+count_new(const struct queue *q)
 {
-	char name[2 * LIMIT_KEY_BYTES];
-	const struct work_record *r;
-	size_t i;
-
-	snprintf(name, sizeof name, "%s%s", q->name, suffix);
-	i = folder_seek(&s->attempts, name);
-	if (i == s->attempts.count || q->selection_record == NULL)
-		return NULL;
-	r = &s->attempts.records[i];
-	return strcmp(r->name, name) == 0 &&
-			       r->entry.index > q->selection_record->entry.index
-		       ? r
-		       : NULL;
+	return minus(q->rest.count, q->sums.held_back_count);
 }
 
-/* The entry `r` tells of a successful run. A note directly follows that run, so
- * its own index stands for the run. A lease may be written much later. */
+uint64_t
+queue_left(const struct queue *q)
+{
+	if (!q->has_selection || q->head.next == 0)
+		return SURVEY_UNKNOWN;
+	return q->claimed + count_new(q) +
+	       minus(q->waiting, q->sums.also_in_head);
+}
+
+/* The oldest time among the jobs of the head, the new ones, and the waiting
+ * ones: `rows_ms`, and with `has_copy` that of the oldest copy. */
+static uint64_t
+first_ms(const struct queue *q, uint64_t rows_ms, bool has_copy)
+{
+	uint64_t time_ms = SURVEY_UNKNOWN;
+
+	if (queue_left(q) == SURVEY_UNKNOWN)
+		return SURVEY_UNKNOWN;
+	if (q->claimed > 0)
+		time_ms = q->claimed_ms;
+	else if (count_new(q) > 0)
+		time_ms = q->rest.oldest_ms;
+	if (q->waiting == 0)
+		return time_ms;
+	if (has_copy && q->oldest_copy.is_read)
+		time_ms = earlier(time_ms, q->oldest_copy.time_ms);
+	return earlier(time_ms, rows_ms);
+}
+
+uint64_t
+queue_oldest_ms(const struct queue *q)
+{
+	return first_ms(q, q->sums.waiting_ms, true);
+}
+
+uint64_t
+queue_ready_ms(const struct queue *q)
+{
+	return first_ms(q, q->sums.ready_ms, q->sums.is_copy_ready);
+}
+
+enum queue_loss
+queue_loss(const struct survey *s, const struct queue *q, bool has_workers)
+{
+	const struct queue_head *const h = &q->head;
+	bool is_possible = h->next != 0 && h->next < s->first;
+
+	for (size_t i = 0; i < h->range_count && h->ranges[i].first < s->first;
+	     i++) {
+		const struct job_range *const r = &h->ranges[i];
+
+		if (r->is_due || (r->worker != 0 && has_workers))
+			continue;
+		/* Of an old range, only the last entry is surely a job. */
+		if (!h->is_old || r->last < s->first)
+			return LOSS_CERTAIN;
+		is_possible = true;
+	}
+	return is_possible ? LOSS_POSSIBLE : LOSS_NONE;
+}
+
+/* ---- workers and their jobs ---- */
+
+bool
+queue_is_failing(const struct queue *q, const struct queue_lease *worker)
+{
+	return worker->is_old ? worker->is_failing
+			      : queue_view_is_failing(queue_head_team(
+					&q->head, worker->team));
+}
+
+static bool
+are_all_failing(const struct queue *q)
+{
+	for (size_t i = 0; i < q->lease_count; i++) {
+		if (!queue_is_failing(q, &q->leases[i]))
+			return false;
+	}
+	return q->lease_count > 0;
+}
+
+/* A worker pauses before it repeats a job. But this member's clock may be
+ * behind the leader's, so a first run counts at once. */
+bool
+queue_job_is_running(const struct queue_job *job, uint64_t now_ms)
+{
+	return job->worker != NULL && job->since_ms != 0 &&
+	       (job->counts.failed == 0 || job->since_ms <= now_ms ||
+		age_is_future(job->since_ms, now_ms));
+}
+
+bool
+queue_job_is_stuck(const struct queue_job *job)
+{
+	return job->worker != NULL && job->is_kept &&
+	       job->counts.failed >= JUDGE_TRIES;
+}
+
+bool
+queue_job_describe(const struct queue_job *job, char text[FAILURE_TEXT_BYTES])
+{
+	const struct queue_record *const r = &job->last;
+
+	if (r->end == END_STATUS || r->end == END_SIGNAL)
+		failure_describe(r->end == END_SIGNAL, r->number, text);
+	else if (r->end == END_LOST)
+		snprintf(text, FAILURE_TEXT_BYTES, "lost its worker %u times",
+			 r->counts.lost);
+	else if (r->end == END_STOPPED)
+		snprintf(text, FAILURE_TEXT_BYTES, "was interrupted %u times",
+			 r->counts.stopped);
+	else
+		return false;
+	return true;
+}
+
+/* Prefer a job with a message, and then the newer record. */
 static void
-add_success(struct queue_case *c, const struct work_record *r,
-	    struct holder_success s)
+keep_better(const struct queue_job **kept, const struct queue_job *job)
 {
-	const rk_index index = s.after != 0 ? s.after : r->entry.index;
+	const bool has_message = job->last.message.len > 0;
 
-	if (s.ms_ago >= r->time_ms)
-		return;
-	if (r->time_ms - s.ms_ago > c->facts.worked_ms)
-		c->facts.worked_ms = r->time_ms - s.ms_ago;
-	if (index > c->noted)
-		c->noted = index;
+	if (*kept == NULL ||
+	    (has_message != ((*kept)->last.message.len > 0)
+		     ? has_message
+		     : job->record.entry.index > (*kept)->record.entry.index))
+		*kept = job;
 }
+
+static void
+add_job(struct queue_case *c, const struct queue_job *job, uint64_t now_ms)
+{
+	const struct job_counts counts = job->counts;
+	const bool is_long = queue_job_is_running(job, now_ms) &&
+			     age_ms(job->since_ms, now_ms) >= LONG_RUN_MS;
+	struct queue_facts *const f = &c->facts;
+
+	if (queue_job_is_stuck(job) && f->stuck++ == 0)
+		c->stuck = job;
+	if (is_long && (c->longest == NULL || job->since_ms < f->running_ms)) {
+		f->running_ms = job->since_ms;
+		c->longest = job;
+	}
+	if (job->last.end == END_UNSTARTED && !is_long)
+		keep_better(&c->unstarted, job);
+	else if (counts.failed + counts.lost + counts.stopped > 0)
+		keep_better(&c->setback, job);
+}
+
+/* ---- the whole ---- */
 
 static bool
 read_ms(const struct work_record *r, uint64_t *ms)
 {
-	return r != NULL && r->text != NULL &&
+	return r->text != NULL &&
 	       bytes_parse_u64(r->text, strlen(r->text), LIMIT_NUMBER, ms);
 }
 
 static void
-add_own_keys(struct queue_case *c, const struct survey *s,
-	     const struct queue *q)
+add_own_keys(struct queue_facts *f, const struct queue *q)
 {
-	const struct work_record *const limit =
-		own_record(s, q, KEY_WARN_AFTER);
-	const struct work_record *const note = own_record(s, q, KEY_SUCCEEDED);
-	struct queue_facts *const f = &c->facts;
-	uint64_t ms_ago;
+	uint64_t ignored;
 
-	f->has_limit = read_ms(limit, &f->limit_ms);
-	if (read_ms(note, &ms_ago)) {
-		f->noted_ms = note->time_ms;
-		add_success(c, note, (struct holder_success){ms_ago, 0});
-	} else if (note != NULL) {
-		f->resumed_ms = note->time_ms;
-	}
+	f->has_limit = read_ms(&q->limit, &f->limit_ms);
+	if (!read_ms(&q->note, &ignored))
+		f->resumed_ms = q->note.time_ms;
+	else if (f->succeeded_ms == 0)
+		f->succeeded_ms = q->note.time_ms;
 }
 
-/* ---- workers ---- */
-
-struct lease {
-	struct rk_data team;
-	rk_index index;
-	bool is_failing;
-};
-
-static int
-compare_teams(const struct lease *a, const struct lease *b)
+static enum queue_blocker
+find_blocker(const struct survey *s, const struct queue *q)
 {
-	if (a->team.len != b->team.len)
-		return a->team.len < b->team.len ? -1 : 1;
-	return a->team.len > 0 ? memcmp(a->team.data, b->team.data, a->team.len)
-			       : 0;
-}
+	const bool has_new =
+		queue_left(q) != SURVEY_UNKNOWN && count_new(q) > 0;
 
-/* By team, and the newest first. */
-static int
-compare_leases(const void *first, const void *second)
-{
-	const struct lease *const a = first, *const b = second;
-	const int order = compare_teams(a, b);
-
-	return order != 0 ? order
-			  : (a->index < b->index) - (a->index > b->index);
-}
-
-/* A team is failing if its newest lease says so (worker/brake.h): some of its
- * workers may never have had a job. */
-static bool
-are_all_failing(struct lease *leases, size_t count)
-{
-	if (count == 0)
-		return false;
-	qsort(leases, count, sizeof *leases, compare_leases);
-	for (size_t i = 0; i < count; i++) {
-		if (!leases[i].is_failing &&
-		    (i == 0 || compare_teams(&leases[i - 1], &leases[i]) != 0))
-			return false;
-	}
-	return true;
-}
-
-static void
-add_workers(struct queue_case *c, const struct survey *s, const struct queue *q)
-{
-	struct queue_facts *const f = &c->facts;
-	const struct work_record *r = NULL;
-	struct lease *leases = NULL;
-	size_t cap = 0;
-
-	while ((r = folder_next_of(&s->workers, q->name, r)) != NULL) {
-		struct holder h;
-
-		holder_parse(&h, work_record_data(r));
-		leases = mem_grow(leases, &cap, c->workers + 1, sizeof *leases);
-		leases[c->workers++] =
-			(struct lease){h.team, r->entry.index, h.is_failing};
-		f->has_older_worker |= !h.notes_successes;
-		add_success(c, r, h.success);
-	}
-	f->has_workers = c->workers > 0;
-	f->are_all_failing = are_all_failing(leases, c->workers);
-	mem_free(leases);
-}
-
-/* ---- jobs that have records ---- */
-
-/* Prefer a record with a message, and then the newer one. */
-static void
-keep_better(const struct work_record **kept, const struct work_record *r)
-{
-	if (*kept == NULL ||
-	    (r->attempt.has_message != (*kept)->attempt.has_message
-		     ? r->attempt.has_message
-		     : r->entry.index > (*kept)->entry.index))
-		*kept = r;
-}
-
-/* Since when a job with a backoff has been due, or has run. SURVEY_UNKNOWN: it
- * is not due. 0: it does not wait with a backoff. */
-static uint64_t
-due_ms(const struct attempt *a, uint64_t now_ms)
-{
-	const struct work_record *const r = a->record;
-	const uint64_t time_ms = r->time_ms + r->attempt.wait_ms;
-
-	if (r->retry_key == 0 || !a->is_retried)
-		return 0;
-	if (r->attempt.wait_ms != 0)
-		return time_ms <= now_ms ? time_ms : SURVEY_UNKNOWN;
-	return a->worker != NULL ? r->attempt.began_ms : 0;
-}
-
-static void
-add_attempt(struct queue_case *c, const struct attempt *a)
-{
-	const struct attempt_summary *const s = &a->record->attempt;
-	struct queue_facts *const f = &c->facts;
-
-	f->retried += a->is_retried;
-	f->newly_retried += a->is_retried && a->record->retry_key > c->noted;
-	if (s->has_setback && a->record->time_ms > f->setback_ms)
-		f->setback_ms = a->record->time_ms;
-	if (s->failed > f->most_tries)
-		f->most_tries = s->failed;
-	if (a->is_stuck && f->stuck++ == 0)
-		c->stuck = a->record;
-	if (a->is_long && (f->running_ms == 0 || s->began_ms < f->running_ms)) {
-		f->running_ms = s->began_ms;
-		c->longest = a->record;
-	}
-	if (s->is_unstarted)
-		keep_better(&c->unstarted, a->record);
-	else if (a->is_retried || (s->has_setback && s->was_interrupted))
-		keep_better(&c->setback, a->record);
-}
-
-static void
-add_attempts(struct queue_case *c, const struct survey *s,
-	     const struct queue *q, uint64_t now_ms)
-{
-	struct attempt_walk walk = {s, q, now_ms, NULL};
-	uint64_t first_due_ms = SURVEY_UNKNOWN, with_backoff = 0;
-	struct attempt a;
-
-	while (attempt_next(&walk, &a)) {
-		const uint64_t time_ms = due_ms(&a, now_ms);
-
-		add_attempt(c, &a);
-		with_backoff += time_ms != 0;
-		if (time_ms != 0 && time_ms < first_due_ms)
-			first_due_ms = time_ms;
-	}
-	/* Of the other jobs with retry keys, only the oldest time is known. */
-	if (with_backoff < q->retried.count)
-		first_due_ms = q->retried.shown.time_ms;
-	c->facts.ready_ms = or_zero(queue_oldest_ms(q, first_due_ms));
+	if (s->is_full && !q->head.is_old && has_new)
+		return BLOCKED_BY_KEYS;
+	if (s->old_member != 0 && q->lease_count == 0)
+		return BLOCKED_BY_MEMBER;
+	if (q->waiting_lease.is_read && (has_new || q->waiting > 0))
+		return BLOCKED_BY_WORKER;
+	return BLOCKED_BY_NOTHING;
 }
 
 struct queue_case
 queue_examine(const struct survey *s, const struct queue *q, uint64_t now_ms)
 {
-	const struct work_record *const selection = q->selection_record;
+	const bool has_workers = q->lease_count > 0;
+	const bool has_bad_selection =
+		q->selection_record.entry.index != 0 && !q->has_selection;
 	struct queue_case c = {
-		.facts = {.is_lost = q->first != 0 &&
-				     queue_loss(s, q) != POSITION_LOSS_NONE,
+		.old_member = s->old_member,
+		.facts = {.is_lost = queue_loss(s, q, has_workers) != LOSS_NONE,
 			  .is_unreadable =
-				  q->first == 0 ||
-				  (selection != NULL && !q->has_selection),
+				  q->head.next == 0 || has_bad_selection,
 			  .is_paused = q->is_paused,
-			  .has_claims = q->claimed > 0,
-			  .created_ms =
-				  selection != NULL ? selection->time_ms : 0,
+			  .created_ms = q->selection_record.time_ms,
 			  .left = or_zero(queue_left(q)),
-			  .failed = q->failed.count,
-			  .oldest_ms = or_zero(
-				  queue_oldest_ms(q, q->retried.shown.time_ms)),
-			  .moved_ms = q->position != NULL ? q->position->time_ms
-							  : 0}};
+			  .failed = q->failed,
+			  .retried = q->sums.retried,
+			  .newly_retried = q->sums.newly_retried,
+			  .long_retried = q->sums.long_retried,
+			  .most_tries = q->sums.most_tries,
+			  .oldest_ms = or_zero(queue_oldest_ms(q)),
+			  .ready_ms = or_zero(queue_ready_ms(q)),
+			  .has_workers = has_workers,
+			  .are_all_failing = are_all_failing(q),
+			  .blocker = find_blocker(s, q),
+			  .blocked_ms = q->waiting_lease.time_ms,
+			  .succeeded_ms = q->head.ok_ms,
+			  .is_old = q->head.is_old,
+			  .moved_ms = q->position.time_ms}};
 
-	add_own_keys(&c, s, q);
-	add_workers(&c, s, q);
-	add_attempts(&c, s, q, now_ms);
+	add_own_keys(&c.facts, q);
+	for (size_t i = 0; i < q->job_count; i++)
+		add_job(&c, &q->jobs[i], now_ms);
 	c.findings = judge_queue(&c.facts, now_ms);
 	return c;
 }

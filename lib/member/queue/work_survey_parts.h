@@ -3,39 +3,35 @@
 #ifndef MEMBER_QUEUE_WORK_SURVEY_PARTS_H
 #define MEMBER_QUEUE_WORK_SURVEY_PARTS_H
 
-#include "client/worker/job_record.h"
 #include "disk/history/backlog.h"
 #include "disk/machine/keys.h"
+#include "member/queue/job_table.h"
+#include "records/failure.h"
 #include "records/judge.h"
-#include "records/position.h"
 
 /* A number or a time that is not known. */
 #define SURVEY_UNKNOWN UINT64_MAX
 
-/* The newest entry of a key in a folder. */
+/* A step ends after this much work, counted in keys that are walked. */
+#define SURVEY_STEP_COST 32768
+
+/* The work to allocate, sort or look up a name, in the same unit. */
+#define SURVEY_NAME_COST 4
+
+/* The most jobs that a queue lists as being retried, apart from those that a
+ * worker has. */
+#define SURVEY_WAITING_ROWS 10
+
+/* The newest entry of a key. */
 struct work_record {
 	char *name; /* The key without the folder. */
 	struct key_entry entry;
-	uint64_t priority; /* A full folder keeps the highest. */
 	bool is_read;
 	uint64_t time_ms;
 	char *text; /* The beginning of the data; NULL: they are not text. */
 	/* Of a job: what decides its rank. A report has no time to parse all
 	 * records. */
 	struct job_facts run;
-	/* The same for the record of a queue's job. */
-	struct attempt_summary {
-		rk_index job;
-		rk_index lease;    /* Of its last worker; 0: it names none. */
-		rk_index retry;    /* As in struct job_record. */
-		uint64_t began_ms; /* Of its run; 0: it is not running. */
-		uint64_t wait_ms;
-		unsigned failed;
-		bool is_held, has_setback, has_message;
-		bool was_interrupted;
-		bool is_unstarted; /* Its command could not be started. */
-	} attempt;
-	rk_index retry_key; /* Of a queue's job: that key's entry; or 0. */
 };
 
 static inline struct rk_data
@@ -54,43 +50,75 @@ struct folder {
 	bool is_truncated; /* It has only the newest. */
 };
 
-/* The keys below a prefix of a group. */
-struct group_keys {
-	uint64_t version; /* Of the folder. */
-	uint64_t count;
-	/* The one whose time is reported, once it is read. */
-	struct work_record shown;
+/* A job that the report may name. */
+struct queue_job {
+	rk_index index;
+	struct job_counts counts;
+	const struct queue_lease *worker; /* That has the job; or NULL. */
+	uint64_t since_ms; /* When that worker has begun it, or will. */
+	bool is_kept;      /* The worker keeps it from one try to the next. */
+	bool has_copy;
+	struct work_record record;
+	struct queue_record last; /* It points into `record`. */
+};
+
+/* What the rows of a group add up to. Times are SURVEY_UNKNOWN if there is
+ * none. */
+struct row_sums {
+	rk_index from; /* The next job to add. */
+	/* As in struct queue_facts. */
+	uint64_t retried, newly_retried, long_retried, most_tries;
+	uint64_t waiting_ms, ready_ms;
+	/* A job without a first failure waits since its copy was written. */
+	struct job_row oldest_copy;
+	bool is_copy_ready;    /* One of those jobs has no backoff. */
+	uint64_t also_in_head; /* Waiting jobs that a range has, too. */
+	struct job_row newest_failed;
+	size_t named[2]; /* Jobs that have not failed, and that have. */
+	/* The jobs from the head's `next` on that are not new; ascending. */
+	rk_index *held_back;
+	size_t held_back_count, held_back_cap;
 };
 
 struct queue {
 	char *name;
-	const struct work_record *position,
-		*selection_record; /* NULL: there is none. */
-	struct group_keys failed, retried;
-	struct work_record tries;   /* The record of `retried.shown`. */
-	struct work_record failure; /* The record of `failed.shown`. */
+	/* The group's own keys. An entry's index of 0: there is no such key. */
+	struct work_record position, selection_record, limit, note;
+	/* A copy of the group in the table of jobs. */
+	struct queue_head head;
+	struct queue_lease *leases; /* Ascending. */
+	size_t *lease_order;        /* Their numbers, sorted by name. */
+	size_t lease_count;
 	bool is_paused;
+	uint64_t waiting, failed;
+	struct row_sums sums;
+	struct queue_job *jobs; /* Ascending. */
+	size_t job_count, job_cap;
+	struct queue_job failure; /* The newest failed job, and its keys. */
+	struct work_record failed_key;
+	struct work_record oldest_copy; /* See `sums`. */
+	/* The oldest new worker, if it waits for `old_worker`. */
+	struct work_record waiting_lease;
+	const struct queue_lease *old_worker;
 	/* These follow from the entries with the indexes `counted_*`. */
 	rk_index counted_position, counted_selection;
 	bool has_selection;
 	struct selection selection;
-	rk_index first; /* The first entry that is not done; 0: unknown. */
-	rk_index next;
-	struct position_range *ranges; /* Ascending. */
-	size_t range_count;
-	enum position_loss loss, loss_without_workers;
-	uint64_t claimed; /* The jobs in the ranges before `next`. */
+	uint64_t claimed; /* The jobs in the ranges that are not due. */
 	uint64_t claimed_ms;
-	struct backlog rest; /* The jobs from `next` on. */
+	rk_index rest_from;  /* No job before it is new. */
+	struct backlog rest; /* The jobs from `rest_from` on. */
 };
 
 /* The state of the cluster's work when `applied` was the last entry. */
 struct survey {
 	rk_index applied;
 	uint64_t delayed;
-	struct folder jobs, locks, positions, selections, workers;
-	/* The records of the queues' jobs, without those that are set aside. */
-	struct folder attempts;
+	rk_index first;   /* Of the history. */
+	rk_id old_member; /* It keeps new workers from joining; or 0. */
+	bool is_full;     /* Jobs have as many keys as they may. */
+	struct folder jobs, locks;
+	struct folder groups; /* Only their names. */
 	struct queue *queues; /* Sorted by name. */
 	size_t queue_count;
 };
@@ -104,24 +132,17 @@ struct listing {
 		LISTING_NEWEST,
 		LISTING_NAMES,
 		LISTING_SORT,
-		LISTING_RETRY_KEYS,
 		LISTING_RUNNING,
-		LISTING_QUEUE, /* For each queue: these three. */
-		LISTING_RETRIED,
-		LISTING_FAILED,
+		LISTING_SELECTIONS,
+		LISTING_POSITIONS,
 	} stage;
-	size_t folder_number, attempt, job;
+	size_t folder_number, job;
 	size_t cost; /* Of this step. */
 	struct folder_walk walk;
-	/* The new copy of the folder, with priorities from `least` on. */
+	/* The new copy of the folder, with the entries from `least` on. */
 	struct folder folder;
 	struct key_list newest;
-	uint64_t least;
-	/* The new queues, and the next records in their folders. */
-	struct queue *queues;
-	size_t queue_count, position, selection_record;
-	size_t old_queue; /* The next one of the last survey. */
-	bool is_counting; /* The walk through a folder of the last one. */
+	rk_index least;
 };
 
 /* Do the next step. The survey must not be read until the stage is DONE. */
@@ -129,69 +150,70 @@ void survey_list(struct survey *s, struct listing *l, const struct keys *keys);
 void listing_close(struct listing *l);
 void survey_close(struct survey *s);
 
-#define SURVEY_FOLDERS 6
+#define SURVEY_FOLDERS 2
 struct folder *survey_folder(struct survey *s, size_t i);
 
-/* The number of records whose names sort before `name`. */
-size_t folder_seek(const struct folder *s, const char *name);
+/* ---- work_survey_queue.c ---- */
 
-/* The next record GROUP/NAME after `last`, which is NULL at first. GROUP may
- * have slashes, but NAME has none. */
-const struct work_record *folder_next_of(const struct folder *s,
-					 const char *group,
-					 const struct work_record *last);
+/* Make `s->queues` follow `s->groups`. */
+void survey_renew_queues(struct survey *s);
+void survey_close_queues(struct survey *s);
 
-/* ---- work_survey_attempts.c ---- */
+/* Do a step of copying a group that is read, and has no unread rows. This adds
+ * to `*cost`. True: the copy is complete, and its records can be read. */
+bool queue_copy(struct queue *q, const struct job_group *g,
+		const struct keys *keys, uint64_t now_ms, size_t *cost);
 
-/* Parse the record of a queue's job. */
-struct job_record attempt_record(const struct work_record *r);
+/* Drop the queues of groups that were removed before they were copied. */
+void survey_drop_removed(struct survey *s);
 
-/* Set `r->attempt`, once the record is read. */
-void attempt_summarize(struct work_record *r);
+/* Complete a job whose record was read. */
+void queue_parse_job(const struct queue *q, struct queue_job *job);
 
-/* What is going on with a job that has a record. */
-struct attempt {
-	const struct work_record *record;
-	const struct work_record *worker; /* That has the job; or NULL. */
-	bool is_long;    /* Its current run has taken JOB_LONG_MS. */
-	bool is_retried; /* It has failed, and has or gets another try. */
-	/* It keeps failing, and its worker takes no other job meanwhile. */
-	bool is_stuck;
-};
-
-/* Goes through the jobs of a queue that run or are being retried. */
-struct attempt_walk {
-	const struct survey *survey;
-	const struct queue *queue;
-	uint64_t now_ms;
-	const struct work_record *last; /* NULL at first. */
-};
-
-bool attempt_next(struct attempt_walk *w, struct attempt *a);
+/* The worker with this lease; or NULL. */
+const struct queue_lease *queue_worker(const struct queue *q, rk_index lease);
 
 /* ---- work_survey_facts.c ---- */
 
 /* The number of unfinished jobs; or SURVEY_UNKNOWN. */
 uint64_t queue_left(const struct queue *q);
 
-/* The time of the oldest of them; or SURVEY_UNKNOWN. `retried_ms` stands for
- * the jobs with retry keys. */
-uint64_t queue_oldest_ms(const struct queue *q, uint64_t retried_ms);
+/* Since when the oldest of them waits; and since when one could have run. Both
+ * are SURVEY_UNKNOWN if there is no such job. */
+uint64_t queue_oldest_ms(const struct queue *q);
+uint64_t queue_ready_ms(const struct queue *q);
 
-enum position_loss queue_loss(const struct survey *s, const struct queue *q);
+enum queue_loss {
+	LOSS_NONE,
+	LOSS_POSSIBLE, /* Nobody knows whether the entries were jobs. */
+	LOSS_CERTAIN,
+};
+
+/* Whether jobs were forgotten. A worker has its claim in memory, so that counts
+ * only without `has_workers`. */
+enum queue_loss queue_loss(const struct survey *s, const struct queue *q,
+			   bool has_workers);
+
+bool queue_is_failing(const struct queue *q, const struct queue_lease *worker);
+bool queue_job_is_running(const struct queue_job *job, uint64_t now_ms);
+bool queue_job_is_stuck(const struct queue_job *job);
+
+/* Say how the job's last run ended, as in `failed with status 1`. False: that
+ * is not known. */
+bool queue_job_describe(const struct queue_job *job,
+			char text[FAILURE_TEXT_BYTES]);
 
 /* What is known of a queue, and what follows from it. */
 struct queue_case {
 	struct queue_facts facts;
 	struct findings findings;
-	size_t workers;
-	rk_index noted; /* No success is known after this entry. */
-	/* Records of unfinished jobs; NULL: there is no such job. */
-	const struct work_record *stuck, *longest;
+	rk_id old_member; /* With BLOCKED_BY_MEMBER. */
+	/* Unfinished jobs; NULL: there is no such job. */
+	const struct queue_job *stuck, *longest;
 	/* The newest whose command could not be started; and the newest other
 	 * one that has failed or was interrupted, if possible with a message.
 	 */
-	const struct work_record *unstarted, *setback;
+	const struct queue_job *unstarted, *setback;
 };
 
 struct queue_case queue_examine(const struct survey *s, const struct queue *q,
@@ -212,6 +234,7 @@ void problems_put_queue(struct bytes *out, const struct queue *q,
 void survey_put_number(struct bytes *out, const char *name, uint64_t n);
 void survey_put_time(struct bytes *out, const char *name, uint64_t time_ms);
 void survey_put_text(struct bytes *out, const char *name, const char *text);
+void survey_put_slice(struct bytes *out, const char *name, struct slice text);
 
 /* Append the survey as JSON. `now_ms` is Unix time. */
 void survey_write(const struct survey *s, uint64_t now_ms, struct bytes *out);

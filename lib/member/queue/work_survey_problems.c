@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "member/queue/work_survey_parts.h"
 #include "records/age.h"
+#include "records/group_key.h"
 
 #define HOUR_MS UINT64_C(3600000)
 
@@ -228,56 +229,84 @@ problems_put_job(struct bytes *out, const struct work_record *job,
 /* ---- a queue ---- */
 
 static void
-say_host(struct problem_text *t, const struct job_record *r)
+take_message(struct problem_text *t, const struct queue_record *r)
 {
-	bytes_printf(&t->text, " on %s", r->host[0] != '\0' ? r->host : "?");
-}
+	char host[HOLDER_HOST_BYTES + 1] = "";
 
-static void
-take_message(struct problem_text *t, const struct job_record *r)
-{
-	snprintf(t->message, sizeof t->message, "%s", r->message);
-	if (r->message[0] == '\0' &&
-	    (r->end == JOB_STATUS || r->end == JOB_SIGNAL))
-		refer_to_host(t, r->host, "raft-each");
+	if (r->message.len > 0)
+		snprintf(t->message, sizeof t->message, "%.*s",
+			 (int)r->message.len, (const char *)r->message.data);
+	if (r->host.len > 0)
+		snprintf(host, sizeof host, "%.*s", (int)r->host.len,
+			 (const char *)r->host.data);
+	if (r->message.len == 0 &&
+	    (r->end == END_STATUS || r->end == END_SIGNAL))
+		refer_to_host(t, host, "raft-each");
 }
 
 /* Say why a job's last try has not succeeded. */
 static void
-say_setback(struct problem_text *t, const struct work_record *job)
+say_setback(struct problem_text *t, const struct queue_job *job)
 {
-	const struct job_record r = attempt_record(job);
+	const struct queue_record *const r = &job->last;
+	const unsigned failed = job->counts.failed;
 	char end[FAILURE_TEXT_BYTES];
 
-	if (job->attempt.is_unstarted)
+	if (r->end == END_UNSTARTED)
 		bytes_append_text(&t->text, "its command cannot be started");
-	else if (r.failed > 0)
+	else if (failed > 0)
 		bytes_printf(&t->text, "job %" PRIu64 " has failed %u time%s",
-			     job->attempt.job, r.failed, plural(r.failed));
+			     job->index, failed, plural(failed));
 	else
 		bytes_printf(&t->text, "job %" PRIu64 " was interrupted",
-			     job->attempt.job);
-	say_host(t, &r);
-	if (r.message[0] == '\0' && r.failed > 0 &&
-	    job_record_describe(&r, end))
+			     job->index);
+	if (r->host.len > 0)
+		bytes_printf(&t->text, " on %.*s", (int)r->host.len,
+			     (const char *)r->host.data);
+	if (r->message.len == 0 && failed > 0 && queue_job_describe(job, end))
 		bytes_printf(&t->text, "; it %s", end);
-	take_message(t, &r);
+	take_message(t, r);
+}
+
+static const char *
+host_of(const struct queue_lease *worker)
+{
+	return worker->host[0] != '\0' ? worker->host : "?";
 }
 
 static void
-say_long_run(struct problem_text *t, const struct work_record *job)
+say_long_run(struct problem_text *t, const struct queue_job *job)
 {
-	const struct job_record r = attempt_record(job);
-
-	bytes_printf(&t->text, "job %" PRIu64 " has run for ",
-		     job->attempt.job);
-	say_age(t, job->attempt.began_ms);
-	say_host(t, &r);
+	bytes_printf(&t->text, "job %" PRIu64 " has run for ", job->index);
+	say_age(t, job->since_ms);
+	bytes_printf(&t->text, " on %s", host_of(job->worker));
 }
 
-/* The record that explains why jobs wait; or NULL. While other jobs succeed, a
- * failure explains a backlog only if the oldest job is one that has failed. */
-static const struct work_record *
+static void
+say_blocker(struct problem_text *t, const struct queue *q,
+	    const struct queue_case *c)
+{
+	if (c->facts.blocker == BLOCKED_BY_KEYS)
+		bytes_printf(&t->text,
+			     "; no new job starts, as the failed and waiting "
+			     "jobs of all queues have reached the limit of %u "
+			     "keys",
+			     LIMIT_JOB_KEYS);
+	else if (c->facts.blocker == BLOCKED_BY_MEMBER)
+		bytes_printf(&t->text,
+			     "; upgraded workers cannot join until member "
+			     "%" PRIu64 " is upgraded",
+			     c->old_member);
+	else
+		bytes_printf(&t->text,
+			     "; upgraded workers wait for an old one on %s, "
+			     "pid %" PRIu64,
+			     host_of(q->old_worker), q->old_worker->pid);
+}
+
+/* The job that explains why jobs wait; or NULL. While other jobs succeed, a
+ * failure explains a backlog only if the oldest job waits for another try. */
+static const struct queue_job *
 find_cause(const struct problem_text *t, const struct queue *q,
 	   const struct queue_case *c)
 {
@@ -286,12 +315,10 @@ find_cause(const struct problem_text *t, const struct queue *q,
 	if (c->unstarted != NULL)
 		return c->unstarted;
 	if (t->finding->kind != FINDING_BACKLOG || !f->has_workers ||
-	    f->are_all_failing)
+	    f->are_all_failing || f->oldest_ms == q->sums.waiting_ms ||
+	    f->oldest_ms == q->oldest_copy.time_ms)
 		return c->setback;
-	return q->retried.count > 0 && q->tries.attempt.failed > 0 &&
-			       q->retried.shown.time_ms == f->oldest_ms
-		       ? &q->tries
-		       : NULL;
+	return NULL;
 }
 
 static void
@@ -300,7 +327,7 @@ describe_waiting(struct problem_text *t, const struct queue *q,
 {
 	const struct queue_facts *const f = &c->facts;
 	const bool is_backlog = t->finding->kind == FINDING_BACKLOG;
-	const struct work_record *const cause = find_cause(t, q, c);
+	const struct queue_job *const cause = find_cause(t, q, c);
 
 	bytes_printf(&t->text, "%" PRIu64 " %s waited %s", f->left,
 		     f->left == 1 ? "job has" : "jobs have",
@@ -314,17 +341,32 @@ describe_waiting(struct problem_text *t, const struct queue *q,
 		bytes_append_text(&t->text, is_backlog
 						    ? ", and it has no worker"
 						    : " without a worker");
-	else if (!is_backlog)
+	else if (!is_backlog && t->finding->kind != FINDING_BLOCKED)
 		bytes_append_text(&t->text, " without a success");
-	if (cause != NULL) {
+	if (f->blocker != BLOCKED_BY_NOTHING) {
+		say_blocker(t, q, c);
+	} else if (cause != NULL) {
 		bytes_append_text(&t->text, "; ");
 		say_setback(t, cause);
 	} else if (is_backlog && f->has_workers) {
-		bytes_printf(&t->text, "; %zu worker%s too few", c->workers,
-			     c->workers == 1 ? " is" : "s are");
+		bytes_printf(&t->text, "; %zu worker%s too few", q->lease_count,
+			     q->lease_count == 1 ? " is" : "s are");
 	} else if (c->longest != NULL) {
 		bytes_append_text(&t->text, "; ");
 		say_long_run(t, c->longest);
+	}
+}
+
+/* Many jobs keep failing, although others may succeed. */
+static void
+describe_failing(struct problem_text *t, const struct queue_case *c)
+{
+	bytes_printf(&t->text,
+		     "%" PRIu64 " jobs have kept failing for over an hour",
+		     c->facts.long_retried);
+	if (c->setback != NULL) {
+		bytes_append_text(&t->text, "; ");
+		say_setback(t, c->setback);
 	}
 }
 
@@ -339,19 +381,19 @@ describe_queue(struct problem_text *t, const struct queue *q,
 			&t->text,
 			"entries were forgotten before it had done them");
 	} else if (kind == FINDING_UNREADABLE) {
-		say_unreadable(t,
-			       q->first == 0 ? KEY_POSITIONS : KEY_SELECTIONS);
+		say_unreadable(t, q->head.next == 0 ? KEY_POSITIONS
+						    : KEY_SELECTIONS);
 	} else if (kind == FINDING_STUCK) {
 		bytes_append_text(&t->text, "a worker is held up, as ");
 		say_setback(t, c->stuck);
 	} else if (kind == FINDING_FAILED) {
-		const struct job_record last = attempt_record(&q->failure);
-
 		bytes_printf(&t->text, "%" PRIu64 " failed job%s",
 			     c->facts.failed, plural(c->facts.failed));
-		take_message(t, &last);
+		take_message(t, &q->failure.last);
 	} else if (kind == FINDING_HUNG) {
 		say_long_run(t, c->longest);
+	} else if (kind == FINDING_OUTAGE && t->finding->limit_ms != 0) {
+		describe_failing(t, c);
 	} else {
 		describe_waiting(t, q, c);
 	}
@@ -384,18 +426,34 @@ advise_on_limit(struct problem_text *t, const struct queue_facts *f)
 static void
 advise_on_unreadable(struct problem_text *t, const struct queue *q)
 {
-	if (q->retried.count > 0)
+	if (q->waiting > 0)
 		advise(t,
 		       "to save the jobs that wait for another try, which a "
 		       "removal drops",
 		       "raft-each --waiting -J -g", t->name);
 	advise(t,
-	       q->first == 0
+	       q->head.next == 0
 		       ? "to start over, and repeat finished jobs, stop its "
 			 "workers and run"
 		       : "start a worker with its usual -k and --new-key, or "
 			 "to start over, and repeat finished jobs",
 	       "raft-each --remove -g", t->name);
+}
+
+static void
+advise_on_blocker(struct problem_text *t, const struct queue_facts *f)
+{
+	if (f->blocker == BLOCKED_BY_KEYS)
+		advise(t,
+		       "drop failed jobs with raft-each --drop, or run them "
+		       "again; to find them",
+		       "raft-status --work", NULL);
+	else if (f->blocker == BLOCKED_BY_MEMBER)
+		advise(t, "upgrade or remove that member, as described in",
+		       "man raftkit-upgrade", NULL);
+	else
+		advise(t, "stop that worker; to see what it does",
+		       "raft-status --work -v", NULL);
 }
 
 static void
@@ -406,6 +464,10 @@ advise_on_queue(struct problem_text *t, const struct queue_facts *f)
 	if (kind == FINDING_FAILED) {
 		advise(t, "to list them", "raft-each --failed -g", t->name);
 		advise(t, "to run them again", "raft-each --retry -g", t->name);
+		return;
+	}
+	if (kind == FINDING_BLOCKED) {
+		advise_on_blocker(t, f);
 		return;
 	}
 	if (kind == FINDING_LOST)

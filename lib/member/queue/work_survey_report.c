@@ -8,12 +8,8 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "member/queue/work_survey_parts.h"
-#include "records/group_key.h"
+#include "records/holder.h"
 #include "records/selection_text.h"
-
-/* The most jobs that a queue lists as being retried, apart from those that a
- * worker has. */
-#define WAITING_ROWS 10
 
 /* ---- values ---- */
 
@@ -46,10 +42,10 @@ put_name(struct bytes *out, const char *name, const char *text)
 }
 
 void
-survey_put_text(struct bytes *out, const char *name, const char *text)
+survey_put_slice(struct bytes *out, const char *name, struct slice text)
 {
-	const uint8_t *const p = (const uint8_t *)text;
-	const size_t len = strlen(text);
+	const uint8_t *const p = text.data;
+	const size_t len = text.len;
 	struct bytes valid = {0};
 	size_t at, size;
 
@@ -65,6 +61,12 @@ survey_put_text(struct bytes *out, const char *name, const char *text)
 	else
 		json_put_text(out, name, (char *)valid.data, valid.len);
 	bytes_close(&valid);
+}
+
+void
+survey_put_text(struct bytes *out, const char *name, const char *text)
+{
+	survey_put_slice(out, name, slice_of(text));
 }
 
 /* A time of a record, where 0 means that it is not known. */
@@ -87,7 +89,13 @@ put_host(struct bytes *out, struct rk_data host)
 							   : HOLDER_HOST_BYTES);
 }
 
-/* The holder of a lock, or a worker. */
+static void
+put_worker(struct bytes *out, const struct queue_lease *l)
+{
+	put_host(out, (struct rk_data){l->host, strlen(l->host)});
+	survey_put_number(out, "pid", l->pid != 0 ? l->pid : SURVEY_UNKNOWN);
+}
+
 static void
 put_holder(struct bytes *out, const struct work_record *r)
 {
@@ -174,35 +182,30 @@ put_job(const struct report *p, size_t i)
 	problems_put_job(out, r, &run, p->now_ms);
 }
 
-/* Since when the oldest job with a retry key could have run. One that is not
- * due has not been kept waiting. */
+/* A job that is not due has not been kept waiting. */
 static uint64_t
 due_ms(const struct report *p, const struct queue *q)
 {
-	const uint64_t wait_ms = attempt_record(&q->tries).wait_ms;
-	const uint64_t time_ms = q->tries.time_ms + wait_ms;
+	const uint64_t ready_ms = queue_ready_ms(q);
 
-	if (wait_ms == 0)
-		return q->retried.shown.time_ms;
-	return time_ms < p->now_ms ? time_ms : p->now_ms;
+	return ready_ms == SURVEY_UNKNOWN &&
+			       queue_oldest_ms(q) != SURVEY_UNKNOWN
+		       ? p->now_ms
+		       : ready_ms;
 }
 
 static const char *
 queue_state(const struct report *p, const struct queue *q)
 {
 	static const char *const states[] = {
-		[POSITION_LOSS_NONE] = "ok",
-		[POSITION_LOSS_POSSIBLE] = "maybe-lost",
-		[POSITION_LOSS_CERTAIN] = "lost",
+		[LOSS_NONE] = "ok",
+		[LOSS_POSSIBLE] = "maybe-lost",
+		[LOSS_CERTAIN] = "lost",
 	};
 
-	return q->first != 0 ? states[queue_loss(p->survey, q)] : "unknown";
-}
-
-static struct attempt_walk
-attempts_of(const struct report *p, const struct queue *q)
-{
-	return (struct attempt_walk){p->survey, q, p->now_ms, NULL};
+	return q->head.next != 0
+		       ? states[queue_loss(p->survey, q, q->lease_count > 0)]
+		       : "unknown";
 }
 
 static enum rank
@@ -216,147 +219,147 @@ rank_queue(const struct report *p, size_t i)
 }
 
 static void
-put_workers(const struct report *p, const struct queue *q)
+put_workers(struct bytes *out, const struct queue *q)
 {
-	const struct work_record *r = NULL;
-	struct holder h;
+	json_put_open(out, "workers", '[');
+	for (size_t i = 0; i < q->lease_count; i++) {
+		const struct queue_lease *const l =
+			&q->leases[q->lease_order[i]];
 
-	json_put_open(p->out, "workers", '[');
-	while ((r = folder_next_of(&p->survey->workers, q->name, r)) != NULL) {
-		json_put_open(p->out, NULL, '{');
-		put_holder(p->out, r);
-		holder_parse(&h, work_record_data(r));
-		json_put_bool(p->out, "failing", h.is_failing);
-		bytes_append_char(p->out, '}');
+		json_put_open(out, NULL, '{');
+		put_worker(out, l);
+		json_put_bool(out, "failing", queue_is_failing(q, l));
+		bytes_append_char(out, '}');
 	}
-	bytes_append_char(p->out, ']');
+	bytes_append_char(out, ']');
 }
 
 static void
-put_claims(const struct report *p, const struct queue *q)
+put_claims(struct bytes *out, const struct queue *q)
 {
-	const struct work_record *r = NULL;
-	size_t i;
+	json_put_open(out, "claims", '[');
+	for (size_t i = 0; i < q->head.range_count; i++) {
+		const struct job_range *const r = &q->head.ranges[i];
+		const struct queue_lease *const l = queue_worker(q, r->worker);
 
-	json_put_open(p->out, "claims", '[');
-	while ((r = folder_next_of(&p->survey->workers, q->name, r)) != NULL) {
-		for (i = 0; i < q->range_count; i++) {
-			if (q->ranges[i].worker != r->entry.index)
-				continue;
-			json_put_open(p->out, NULL, '{');
-			json_put_u64(p->out, "index", q->ranges[i].from);
-			json_put_u64(p->out, "last", q->ranges[i].to);
-			put_holder(p->out, r);
-			bytes_append_char(p->out, '}');
-		}
+		if (l == NULL)
+			continue;
+		json_put_open(out, NULL, '{');
+		json_put_u64(out, "index", r->first);
+		json_put_u64(out, "last", r->last);
+		put_worker(out, l);
+		bytes_append_char(out, '}');
 	}
-	bytes_append_char(p->out, ']');
+	bytes_append_char(out, ']');
 }
 
 static void
 put_running(const struct report *p, const struct queue *q)
 {
-	struct attempt_walk walk = attempts_of(p, q);
-	struct attempt a;
-
 	json_put_open(p->out, "running", '[');
-	while (attempt_next(&walk, &a)) {
-		if (!a.is_long)
+	for (size_t i = 0; i < q->job_count; i++) {
+		const struct queue_job *const job = &q->jobs[i];
+
+		if (!queue_job_is_running(job, p->now_ms))
 			continue;
 		json_put_open(p->out, NULL, '{');
-		json_put_u64(p->out, "index", a.record->attempt.job);
-		put_holder(p->out, a.worker);
-		survey_put_time(p->out, "since", a.record->attempt.began_ms);
+		json_put_u64(p->out, "index", job->index);
+		put_worker(p->out, job->worker);
+		survey_put_time(p->out, "since", job->since_ms);
 		bytes_append_char(p->out, '}');
 	}
 	bytes_append_char(p->out, ']');
 }
 
-/* The fields of a job that has failed. `worker` has it now, or is NULL. */
 static void
-put_failure(struct bytes *out, const struct work_record *record,
-	    const struct work_record *worker)
+put_last_host(struct bytes *out, const struct queue_job *job)
 {
-	const struct job_record r = attempt_record(record);
+	put_host(out,
+		 (struct rk_data){job->last.host.data, job->last.host.len});
+}
+
+/* The fields of a job that has failed. */
+static void
+put_failure(const struct report *p, const struct queue_job *job)
+{
 	char end[FAILURE_TEXT_BYTES];
 
-	json_put_u64(out, "index", record->attempt.job);
-	if (worker != NULL) {
-		put_holder(out, worker);
+	json_put_u64(p->out, "index", job->index);
+	if (job->worker != NULL) {
+		put_worker(p->out, job->worker);
 	} else {
-		put_host(out, (struct rk_data){r.host, strlen(r.host)});
-		json_put_null(out, "pid");
+		put_last_host(p->out, job);
+		json_put_null(p->out, "pid");
 	}
-	json_put_u64(out, "tries", r.failed);
-	if (job_record_describe(&r, end))
-		put_name(out, "end", end);
+	json_put_u64(p->out, "tries", job->counts.failed);
+	if (!queue_job_is_running(job, p->now_ms) &&
+	    queue_job_describe(job, end))
+		put_name(p->out, "end", end);
 	else
-		json_put_null(out, "end");
-	survey_put_text(out, "message", r.message);
+		json_put_null(p->out, "end");
+	survey_put_slice(p->out, "message", job->last.message);
 }
 
 static void
 put_retrying(const struct report *p, const struct queue *q)
 {
-	struct attempt_walk walk = attempts_of(p, q);
 	size_t waiting = 0;
-	struct attempt a;
 
 	json_put_open(p->out, "retrying", '[');
-	while (attempt_next(&walk, &a)) {
-		if (!a.is_retried ||
-		    (a.worker == NULL && ++waiting > WAITING_ROWS))
+	for (size_t i = 0; i < q->job_count; i++) {
+		const struct queue_job *const job = &q->jobs[i];
+
+		if (job->counts.failed == 0 ||
+		    (job->worker == NULL && ++waiting > SURVEY_WAITING_ROWS))
 			continue;
 		json_put_open(p->out, NULL, '{');
-		put_failure(p->out, a.record, a.worker);
-		json_put_bool(p->out, "stuck", a.is_stuck);
+		put_failure(p, job);
+		json_put_bool(p->out, "stuck", queue_job_is_stuck(job));
 		bytes_append_char(p->out, '}');
 	}
 	bytes_append_char(p->out, ']');
 }
 
 static void
-put_last_failed(struct bytes *out, const struct queue *q)
+put_last_failed(const struct report *p, const struct queue *q)
 {
-	if (q->failure.attempt.job == 0) {
-		json_put_null(out, "last_failed");
+	if (q->failed == 0 || !q->failure.record.is_read) {
+		json_put_null(p->out, "last_failed");
 		return;
 	}
-	json_put_open(out, "last_failed", '{');
-	put_failure(out, &q->failure, NULL);
-	bytes_append_char(out, '}');
+	json_put_open(p->out, "last_failed", '{');
+	put_failure(p, &q->failure);
+	bytes_append_char(p->out, '}');
 }
 
 static void
 put_unstarted(const struct report *p, const struct queue_case *c)
 {
-	struct job_record r;
-
 	if (c->unstarted == NULL) {
 		json_put_null(p->out, "unstarted");
 		return;
 	}
-	r = attempt_record(c->unstarted);
 	json_put_open(p->out, "unstarted", '{');
-	json_put_u64(p->out, "index", c->unstarted->attempt.job);
-	put_host(p->out, (struct rk_data){r.host, strlen(r.host)});
+	json_put_u64(p->out, "index", c->unstarted->index);
+	put_last_host(p->out, c->unstarted);
 	put_known_time(p->out, "since", judge_stalled_ms(&c->facts, p->now_ms));
-	survey_put_text(p->out, "message", r.message);
+	survey_put_slice(p->out, "message", c->unstarted->last.message);
 	bytes_append_char(p->out, '}');
 }
 
 /* The first entry that may be a job of the group. An idle group seldom writes
  * its position, so this can be much later than that. */
 static uint64_t
-needs_of(const struct queue *q)
+needs_of(const struct survey *s, const struct queue *q)
 {
 	const rk_index job = q->rest.count > 0 ? q->rest.oldest : q->rest.to;
+	const rk_index first = queue_head_first(&q->head);
 
 	if (queue_left(q) == SURVEY_UNKNOWN)
 		return SURVEY_UNKNOWN;
-	if (q->claimed > 0 || q->retried.count > 0 ||
-	    q->loss_without_workers != POSITION_LOSS_NONE || job < q->first)
-		return q->first;
+	if (q->claimed > 0 || q->waiting > 0 ||
+	    queue_loss(s, q, false) != LOSS_NONE || job < first)
+		return first;
 	return job;
 }
 
@@ -371,31 +374,28 @@ put_queue(const struct report *p, size_t i)
 	put_name(out, "name", q->name);
 	json_put_word(out, "state", queue_state(p, q));
 	if (q->has_selection &&
-	    selection_text_parse(work_record_data(q->selection_record),
+	    selection_text_parse(work_record_data(&q->selection_record),
 				 &pattern))
 		put_name(out, "key", pattern.data != NULL ? pattern.data : "");
 	else
 		json_put_null(out, "key");
 	survey_put_number(out, "position",
-			  q->first != 0 ? q->first : SURVEY_UNKNOWN);
+			  q->head.next != 0 ? queue_head_first(&q->head)
+					    : SURVEY_UNKNOWN);
 	survey_put_number(out, "left", queue_left(q));
-	survey_put_number(out, "failed", q->failed.count);
-	survey_put_time(out, "last_failure",
-			q->failed.count > 0 ? q->failed.shown.time_ms
-					    : SURVEY_UNKNOWN);
-	survey_put_time(out, "oldest",
-			queue_oldest_ms(q, q->retried.shown.time_ms));
-	survey_put_time(out, "moved",
-			q->position != NULL ? q->position->time_ms
-					    : SURVEY_UNKNOWN);
+	survey_put_number(out, "failed", q->failed);
+	put_known_time(out, "last_failure",
+		       q->failed > 0 ? q->failed_key.time_ms : 0);
+	survey_put_time(out, "oldest", queue_oldest_ms(q));
+	put_known_time(out, "moved", q->position.time_ms);
 	json_put_bool(out, "paused", q->is_paused);
-	put_workers(p, q);
-	survey_put_time(out, "due", queue_oldest_ms(q, due_ms(p, q)));
-	survey_put_number(out, "needs", needs_of(q));
-	put_claims(p, q);
+	put_workers(out, q);
+	survey_put_time(out, "due", due_ms(p, q));
+	survey_put_number(out, "needs", needs_of(p->survey, q));
+	put_claims(out, q);
 	put_running(p, q);
 	put_retrying(p, q);
-	put_last_failed(out, q);
+	put_last_failed(p, q);
 	put_unstarted(p, &c);
 	survey_put_number(out, "warn_after_ms",
 			  c.facts.has_limit ? c.facts.limit_ms
@@ -464,9 +464,8 @@ put_list(struct report *p, const char *name, size_t count,
 static bool
 is_partial(const struct survey *s)
 {
-	return s->jobs.is_truncated || s->positions.is_truncated ||
-	       s->selections.is_truncated || s->workers.is_truncated ||
-	       s->attempts.is_truncated || s->queue_count > LIMIT_WORK_ROWS;
+	return s->jobs.is_truncated || s->groups.is_truncated ||
+	       s->queue_count > LIMIT_WORK_ROWS;
 }
 
 void

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "member/queue/work_survey_parts.h"
+#include "records/group_key.h"
+#include "records/holder.h"
 
 /* More than a step walks through. */
 #define MANY 70000
@@ -93,7 +95,6 @@ usual_numbers_take_one_step(void **state)
 	assert_int_equal(f->survey.jobs.count, 1000);
 	assert_int_equal(f->survey.locks.count, 1000);
 	assert_int_equal(f->survey.queue_count, 100);
-	assert_int_equal(f->survey.queues[7].failed.count, 1000);
 }
 
 static void
@@ -142,69 +143,25 @@ folder_has_the_newest_if_all_are_written_again(void **state)
 }
 
 static void
-waiting_jobs_do_not_crowd_out_one_that_hangs(void **state)
+groups_are_listed_once_while_they_get_positions(void **state)
 {
 	struct fixture *f = *state;
-	const struct folder *attempts = &f->survey.attempts;
-
-	put_all(f, KEY_ATTEMPTS "a/1", 0, 1);
-	put_all(f, KEY_ATTEMPTS "b/1", 0, MANY);
-	put_all(f, KEY_RETRIES "b/1", 0, MANY);
-	while (step(f))
-		put_all(f, KEY_ATTEMPTS "b/1", 0, 10);
-	assert_int_equal(attempts->count, LIMIT_WORK_RECORDS);
-	assert_string_equal(attempts->records[0].name, "a/1000000");
-}
-
-static void
-job_that_fails_again_between_steps_is_counted(void **state)
-{
-	struct fixture *f = *state;
-	const struct queue *q;
-	unsigned left = MANY;
-
-	put_all(f, KEY_POSITIONS, 1, 2);
-	put_all(f, KEY_RETRIES "000001/", 0, MANY);
-	while (step(f)) {
-		apply(f, RK_ENTRY_DATA, "000001" KEY_FAILED, --left);
-		apply(f, RK_ENTRY_DELETE, KEY_RETRIES "000001/", left);
-	}
-	q = &f->survey.queues[0];
-	assert_true(left < MANY);
-	assert_int_equal(q->failed.count + q->retried.count, MANY);
-}
-
-static void
-jobs_of_a_group_are_counted_while_other_keys_change(void **state)
-{
-	struct fixture *f = *state;
-	const struct queue *q;
+	const unsigned count = LIMIT_WORK_RECORDS / 2;
 	unsigned steps = 0;
 
-	put_all(f, KEY_POSITIONS, 1, 2);
-	put_all(f, KEY_SELECTIONS, 0, 3);
-	put_all(f, "other/", 0, 100);
-	put_all(f, KEY_RETRIES "000001/", 0, MANY);
-	put_all(f, "000001" KEY_FAILED, 0, MANY + 1);
-	while (step(f)) {
-		apply(f, RK_ENTRY_DELETE, "other/", steps);
-		apply(f, RK_ENTRY_DATA, "new/", steps++);
-	}
-	assert_true(steps > 2);
-	assert_int_equal(f->survey.queue_count, 3);
-	q = &f->survey.queues[1];
-	assert_string_equal(q->position->name, q->selection_record->name);
-	assert_null(f->survey.queues[2].position);
-	assert_int_equal(q->retried.count, MANY);
-	assert_int_equal(q->retried.shown.entry.index, 105);
-	assert_int_equal(q->failed.count, MANY + 1);
-	assert_int_equal(q->failed.shown.entry.index, 105 + 2 * MANY);
-	assert_int_equal(count_steps(f), 1);
-	assert_int_equal(f->survey.queues[1].failed.count, MANY + 1);
+	put_all(f, KEY_JOBS, 0, 1000);
+	put_all(f, KEY_SELECTIONS, 0, count);
+	put_all(f, KEY_POSITIONS, 100, count + 1);
+	while (step(f))
+		put_all(f, KEY_POSITIONS, 0, 10 * ++steps);
+	assert_true(steps > 0);
+	assert_false(f->survey.groups.is_truncated);
+	assert_int_equal(f->survey.queue_count, count + 1);
+	assert_string_equal(f->survey.queues[7].name, "000007");
 }
 
 static void
-group_whose_position_is_left_out_has_no_queue(void **state)
+too_many_groups_are_left_out(void **state)
 {
 	struct fixture *f = *state;
 
@@ -212,7 +169,7 @@ group_whose_position_is_left_out_has_no_queue(void **state)
 	put_all(f, KEY_SELECTIONS, 0, 2);
 	assert_true(count_steps(f) > 1);
 	assert_int_equal(f->survey.queue_count, LIMIT_WORK_RECORDS);
-	assert_string_equal(f->survey.queues[0].name, "000001");
+	assert_true(f->survey.groups.is_truncated);
 }
 
 /* Each run writes its record, and then releases its lock. */
@@ -268,15 +225,15 @@ listing_goes_on_in_another_table(void **state)
 {
 	struct fixture *f = *state;
 
-	put_all(f, KEY_POSITIONS, 1, 2);
-	put_all(f, "000001" KEY_FAILED, 0, MANY);
+	put_all(f, KEY_JOBS, 0, MANY);
 	assert_true(step(f));
 	keys_free(f->keys);
 	f->keys = keys_new();
-	put_all(f, "000001" KEY_FAILED, 0, 3);
-	assert_false(step(f));
-	assert_int_equal(f->survey.queues[0].failed.count, 3);
-	assert_int_equal(f->survey.queues[0].failed.shown.entry.index, f->last);
+	put_all(f, KEY_JOBS, MANY, MANY + 3);
+	put_all(f, KEY_POSITIONS, 1, 2);
+	count_steps(f);
+	assert_int_equal(f->survey.queue_count, 1);
+	assert_string_equal(f->survey.jobs.records[2].name, "070002");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -289,10 +246,8 @@ main(void)
 		TEST(folder_has_the_newest_records_by_name),
 		TEST(newest_record_stays_while_old_ones_are_written_again),
 		TEST(folder_has_the_newest_if_all_are_written_again),
-		TEST(waiting_jobs_do_not_crowd_out_one_that_hangs),
-		TEST(job_that_fails_again_between_steps_is_counted),
-		TEST(jobs_of_a_group_are_counted_while_other_keys_change),
-		TEST(group_whose_position_is_left_out_has_no_queue),
+		TEST(groups_are_listed_once_while_they_get_positions),
+		TEST(too_many_groups_are_left_out),
 		TEST(run_that_ends_between_steps_is_not_lost),
 		TEST(key_that_moves_during_a_walk_is_listed_once),
 		TEST(listing_goes_on_in_another_table),
