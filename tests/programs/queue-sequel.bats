@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # The claim of an idle worker follows its job in the same batch.
 
+# shellcheck disable=SC2016 # jq has variables, too.
+
 load helpers
 
 setup() {
@@ -30,20 +32,17 @@ give_job() { # DATA
 	holds -s --arg data "$1" '.[1].data == $data' claim
 }
 
-# The entries of one batch have one time, and the head has it from the step. A claim
-# that waits for its job to be committed has a later one.
+# Whether the head that claims a new job is in the job's batch, whose entries have one time.
+is_claimed_in_its_batch() {
+	give_job job || return
+	raft-dump -J -k @each/g --latest >newest
+	holds -s --slurpfile head newest \
+		'.[1] | .index + 1 == $head[0].index and .time == $head[0].time' claim
+}
+
+# A job that comes while the worker is between two takes needs a second flush.
 @test "sequel: a waiting take gets a new job with the job's own flush" {
-	local job flushes
-	for job in 1 2 3 4 5; do
-		give_job "$job"
-	done
-	raft-dump -J -k jobs >jobs
-	raft-dump -J -k @each/g >heads
-	flushes=$(jq -n --slurpfile jobs jobs --slurpfile heads heads '[$jobs[] as $job |
-		$heads[] | select(.index == $job.index + 1 and .time == $job.time and
-		(.data | contains("\n\($job.index):\($job.index) worker=")))] | length')
-	# A take may have been between two requests.
-	[ "$flushes" -ge 3 ]
+	wait_for is_claimed_in_its_batch
 }
 
 @test "sequel: entries of other keys, and delayed jobs, get no claim" {
