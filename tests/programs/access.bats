@@ -41,8 +41,11 @@ requests() {
 		GET /v1/sessions/{id} /v1/sessions/new read yes 200|404
 		DELETE /v1/keys /v1/keys?if=web/none=1 append yes 412
 		DELETE /v1/keys /v1/keys?if=db/none=1 append no 412
-		POST /v1/claims/{group} /v1/claims/web/g?name=w&worker=9 append yes 409
-		POST /v1/claims/{group} /v1/claims/db/g?name=w&worker=9 append no 409
+		POST /v1/workers/{group} /v1/workers/web/g?key=web/a&from=9999999 append yes 404|409
+		POST /v1/workers/{group} /v1/workers/db/g?key=web/a&from=9999999 append no 404|409
+		POST /v1/workers/{group} /v1/workers/web/g?key=db/a&from=9999999 append no 404|409
+		POST /v1/take/{group} /v1/take/web/g?worker=w append yes 400
+		POST /v1/take/{group} /v1/take/db/g?worker=w append no 400
 		GET /v1/work = read no 200
 		GET /v1/query = read no 404
 		POST /v1/query = read no 404

@@ -201,11 +201,19 @@ make_failed() {
 	raft-each -g g -k jobs --tries=1 --drain -- false || [ $? -eq 1 ]
 }
 
-@test "POST /v1/claims/{group}: raft-each runs each job once" {
+run_each_job_once() {
 	before='raft-append -k jobs 1 2 3' command='raft-each -g g -k jobs --newline --drain -- cat'
 	other='raft-append other'
 	state='raft-append -k jobs --print=none 4 && raft-each -g g -k jobs --newline --drain -- cat'
 	compare
+}
+
+@test "POST /v1/workers/{group}: raft-each runs each job once" {
+	run_each_job_once
+}
+
+@test "POST /v1/take/{group}: raft-each runs each job once" {
+	run_each_job_once
 }
 
 @test "POST /v1/keys: raft-each --drop reports the jobs that it has dropped" {

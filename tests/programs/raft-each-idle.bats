@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
-# raft-each: idle workers, which wait for a member's call, and the cost of a retry.
-# The rules for calls are tested with a simulated clock, in test_idle_workers.c.
+# raft-each: idle workers, which wait at the leader, and the cost of a failure.
 
 # shellcheck disable=SC2016 # The command's own shell expands them.
 
@@ -12,7 +11,7 @@ has_workers() { # COUNT
 }
 
 has_retry() {
-	[ -n "$(raft-dump -q --latest -k '@each-retry/g/*')" ]
+	[ -n "$(keys_of_jobs)" ]
 }
 
 posts() { # PATH
@@ -21,15 +20,26 @@ posts() { # PATH
 }
 
 @test "idle workers: a job costs no claim of each of them" {
-	local job
+	local job began=$SECONDS
 	start_worker -j32 -- sh -c 'echo >>out'
 	wait_for has_workers 32
 	for job in $(seq 10); do
 		add job
 		wait_for has_lines "$job"
 	done
-	# Two for each job, and some for those whose polls end just then.
-	[ "$(posts /v1/claims)" -lt $((10 * 16)) ]
+	# Besides, the take of each idle worker ends once a second.
+	[ "$(posts /v1/take)" -le $((10 * 2 + 32 * (SECONDS - began + 1))) ]
+	[ "$(raft-dump -k @each/g | wc -l)" -le $((10 * 2 + 1)) ]
+}
+
+@test "idle workers: their takes renew their leases" {
+	start_worker --ttl=5s -- true
+	wait_for has_workers 1
+	sleep 6
+	has_workers 1
+	[ "$(posts /v1/workers)" -eq 1 ]
+	# A take that is answered late makes the lease's thread step in.
+	[ "$(posts /v1/keys)" -le 4 ]
 }
 
 @test "idle workers: after a rest, a worker's first claim has one job" {
@@ -37,15 +47,15 @@ posts() { # PATH
 	start_worker -- sh -c 'read -r job; [ "$job" = quick ] || { touch busy; '"$WAIT"'; }'
 	yes quick | head -n 300 | add
 	wait_for queue '.left == 0'
-	sleep 2.5 # A poll lasts for a second.
+	sleep 2.5 # A take waits for a second.
 	raft-append -k jobs slow slow slow slow slow slow >indexes
 	wait_for test -e busy
 	first=$(head -n 1 indexes)
 	run -0 raft-dump -k @each/g -i "$first:" --raw
-	[[ ${lines[0]} == *" $first:$first@"* ]]
+	[[ ${lines[1]} == "$first:$first "*worker=* ]]
 }
 
-@test "idle workers: frozen and killed ones cost a job no try and no lost run" {
+@test "idle workers: killed ones cost a job no try and no lost run" {
 	local job pids=()
 	for job in $(seq 16); do
 		start_worker --ttl=1h -- false
@@ -54,13 +64,29 @@ posts() { # PATH
 	wait_for has_workers 16
 	start_worker -- sh -c 'cat >>out; echo >>out'
 	wait_for has_workers 17
-	kill -STOP "${pids[@]:0:8}"
-	kill -KILL "${pids[@]:8}"
+	kill -KILL "${pids[@]}"
+	wait "${pids[@]}" || true
 	for job in $(seq 20); do
 		add "$job"
 	done
 	wait_for queue '.left == 0'
 	seq 20 | cmp - <(grep . out)
+	prints_nothing keys_of_jobs
+	queue '.failed == 0'
+}
+
+@test "idle workers: frozen ones delay a job, but cost it no try" {
+	local job pids=()
+	for job in $(seq 8); do
+		start_worker --ttl=3s -- false
+		pids+=("$worker")
+	done
+	start_worker -- sh -c 'cat >>out; echo >>out'
+	wait_for has_workers 9
+	kill -STOP "${pids[@]}"
+	seq 20 | add
+	wait_for queue '.left == 0'
+	seq 20 | cmp - <(sort -n out)
 	prints_nothing keys_of_jobs
 	queue '.failed == 0'
 }
@@ -86,9 +112,10 @@ posts() { # PATH
 	wait_for queue '.left == 0 and .failed == 0'
 }
 
-@test "a failed job's record and its copy are written with one request" {
-	seq 100 | add
-	run each --drain -- false
-	queue '.left == 0 and .failed == 100'
-	[ "$(posts /v1/keys)" -lt 150 ]
+@test "jobs that fail quickly are reported together, and each is named" {
+	seq 300 | add
+	run -1 each --drain -- false
+	[ "$(grep -c 'kept as' <<<"$output")" -eq 300 ]
+	queue '.left == 0 and .failed == 300'
+	[ "$(posts /v1/)" -lt 150 ]
 }

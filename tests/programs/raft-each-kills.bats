@@ -97,8 +97,8 @@ finish_after_kills() {
 	[ "$most" -le $((kills + 1)) ]
 }
 
-# What it sends: to get its key, the group's entry and the next entries, to take
-# them, to its guard for each command, and to say that they are done.
+# What it sends: to join, to take jobs, to its guard for each command, to say that
+# they are done, and to leave.
 # bats test_tags=full
 @test "raft-each: killed before each thing that it sends, it leaves nothing out" {
 	local call n status most=0

@@ -16,7 +16,8 @@ load queue
 	wait_for queue '.left == 0'
 	[ "$(wc -l <out)" -eq 5 ]
 	# The jobs that were returned have not counted as interrupted.
-	[ "$(raft-dump -k '@each-job/*' --format='%k\n' | sort -u)" = @each-job/g/succeeded ]
+	raft-dump -k @each/g --raw >heads
+	fails grep -E 'lost=|stopped=' heads
 }
 
 @test "queue: a single worker keeps the order although it returns jobs" {
@@ -25,34 +26,24 @@ load queue
 	seq 300 | cmp - out
 }
 
-@test "queue: claims of many workers do not fail, and a step can be repeated" {
-	local lease step
-	each --drain -- false # Of workers that create a group, only one succeeds.
+@test "queue: takes of many workers do not fail, and a take can be repeated" {
+	local first name
 	seq 200 | add
 	each -j16 --drain -- sh -c 'read -r n; echo "$n" >>out'
 	sort -n out | cmp - <(seq 200)
 	curl -fsS "$(url_of 1)/metrics" >metrics
-	grep 'v1/claims.*"200"' metrics
+	grep 'v1/take.*"200"' metrics
 	# A worker that leaves does not wait for a renewal that it has sent. If the deletion
-	# of its key comes first, that renewal fails. Its writes have other routes.
+	# of its key comes first, that renewal fails.
 	grep -vF 'method="POST",path="/v1/keys/{key}",status="412"' metrics >others
 	run -1 grep -E '"(409|412)"' others
 
 	first=$(raft-append -k jobs a b c | head -n 1)
-	lease=$(curl -fsS -d x "$(url_of 1)/v1/keys/@each/@workers/g/w?reserved=1")
-	step="$(url_of 1)/v1/claims/g?name=w&worker=$lease&selection=$(
-		raft-dump --latest -k @each-selection/g --format=%i)"
+	name=$(curl -fsS -d '' "$(url_of 1)/v1/workers/g?key=jobs" | jq -r .worker)
 	for _ in 1 2; do
-		curl -fsS -X POST "$step&take=2" |
-			holds ".position == \"$first next=$((first + 2)) $first:$((first + 1))@$lease\""
+		curl -fsS -d '' "$(url_of 1)/v1/take/g?worker=$name&most=2" |
+			holds -s "map(.index) == [null, $first, $first + 1]"
 	done
-	for wrong in take=10001 old=5 "old=1:2@$lease&parts=1:3@0" "old=1:2@$lease&parts=1:1@7"; do
-		run -22 curl -fsS -X POST "$step&$wrong"
-		[[ $output == *400* ]]
-	done
-	# This step would take what it returns.
-	run -22 curl -fsS -X POST "$step&take=2&old=$first:$((first + 1))@$lease&parts=$first:$((first + 1))@1"
-	[[ $output == *409* ]]
 }
 
 @test "queue: with --backoff a job waits in the cluster, and its worker goes on" {
@@ -246,16 +237,15 @@ requests() { # COMMAND [ARG...]
 	[ "$(raft-dump -y delete --format='%k\n' | xargs)" = 'a b' ]
 }
 
-@test "raft-each: a worker replaces a lease of its own whose answer was lost" {
+@test "raft-each: a worker whose lease is deleted goes on with a new one" {
 	raft-each -g g -k jobs --ttl=3s -- sh -c 'cat >>out' 2>trace 3>&- &
 	raft-append -k jobs one
 	wait_for grep -q one out
 	key=$(raft-dump --latest -k '@each/@workers/*' --format='%k\n')
-	# As if an old request of the worker had arrived only now.
-	curl -fsS -d late "$(url_of 1)/v1/keys/$key?reserved=1"
+	curl -fsS -X DELETE "$(url_of 1)/v1/keys/$key?reserved=1"
 	raft-append -k jobs two
 	wait_for grep -q two out
-	run -1 grep 'another process' trace
+	grep 'trying again' trace
 }
 
 @test "raft-each: a worker on a host with a slash in its name does not count as lost" {

@@ -311,23 +311,15 @@ start_busy_worker() {
 	[ "$(failed .data)" = aside ]
 }
 
-@test "waiting: a try that fails again takes four requests" {
-	local began seconds
-	# The status, the lease, the position, new jobs, and changes of the records.
-	local periodic='/v1/status|[?]renew|%40each/g[?&]|from=[0-9]+&type|/v1/log.*key=%40'
-	needs_strace
+@test "waiting: a slow try that fails again takes two requests" {
+	local before
 	seq 40 | add
 	postpone 40 1h
 	raft-each -g g --waiting --retry
-	began=$SECONDS
-	strace -D -f -s 100 -o calls -e trace=sendto,sendmsg raft-each -g g -k jobs \
-		--tries=10 --backoff=1h -- sh -c 'sleep 0.11; exit 1' 2>again 3>&- &
+	before=$(requests)
+	start_worker --tries=10 --backoff=1h -- sh -c 'sleep 0.11; exit 1' 2>again
 	wait_for has_lines 40 again
-	grep -oE ' /v1/[^ "]*' calls >paths
-	seconds=$((SECONDS - began + 1))
-	[ "$(grep -cE "$periodic" paths)" -le $((9 * seconds)) ]
-	# A worker also joins, and reads its own key and the workers at most once a second.
-	[ "$(grep -cvE "$periodic" paths)" -le $((4 * 40 + 20 + 2 * seconds)) ]
+	[ $(($(requests) - before)) -le $((2 * 40 + 20)) ]
 }
 
 @test "waiting: a job that is not due is no stall, but one that is due is" {
@@ -415,11 +407,11 @@ start_busy_worker() {
 @test "no-retry-on: the host does not count as failing" {
 	add a b c
 	expect_status 1 raft-each -g g -k jobs --drain --no-retry-on=1 -- false
-	raft-dump --raw -k '@each/@workers/*' >leases
-	fails grep failing leases
+	raft-dump --raw -k @each/g >heads
+	fails grep failures= heads
 	add d e f
 	expect_status 1 raft-each -g g -k jobs --drain -- false
-	raft-dump --raw -k '@each/@workers/*' | grep failing
+	raft-dump --raw -k @each/g | grep failures=
 }
 
 @test "no-retry-on: it needs a group, and statuses of failure" {

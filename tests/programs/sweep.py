@@ -49,7 +49,7 @@ IN_PATH = {"/v1/log/{index}": "5", "/v1/members/{id}": "9", "/v1/snapshots/{id}"
 QUERIES = {"DELETE /v1/keys": "if=k4=0", "POST /v1/later": "in=1s&key=k6",
            "POST /v1/keys": "key=k4", "GET /v1/query": "q=a", "PUT /v1/members": "dry_run=1",
            "POST /v1/members": "dry_run=1", "POST /v1/leader/transfer": "dry_run=1",
-           "POST /v1/claims/{group}": "name=w&worker=5&selection=5&take=1",
+           "POST /v1/take/{group}": "worker=w",
            "GET /v1/peer/log": "from=1", "GET /v1/peer/history": "from=1&to=9",
            "GET /v1/peer/answers": "at=1"}
 

@@ -210,12 +210,10 @@ say_work_routes() {
 
 # A worker of the group g registers, and claims a job.
 say_claim_routes() {
-	local worker selection
+	local worker
 	raft-append --print=none -k q 'to be claimed'
-	selection=$(raft-dump --latest -k @each-selection/g --format=%i)
-	worker=$(ask PUT '/v1/keys/@each/@workers/g/w?reserved=1&ttl=1h' \
-		-d 'host1 1 ok team=1')
-	say_route POST "/v1/claims/g?name=w&worker=$worker&selection=$selection&take=1" -d ''
+	worker=$(ask POST '/v1/workers/g?key=q&ttl=1h&host=host1&pid=1' -d '' | jq -r .worker)
+	ask POST "/v1/take/g?worker=$worker" -d '' >claim
 	say_route GET /v1/work
 }
 
