@@ -392,20 +392,20 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	gets 200 locks -d 'web1 7' "$lock"
 }
 
-@test "access: a claim does not show where the keys of others are" {
-	local at lease selection expected
+@test "access: a worker cannot join to see where the keys of others are" {
+	local at key
 	cd "$BATS_TEST_TMPDIR"
 	SAFE=1 cluster_start 1
 	at=https://${RAFT_ENDPOINTS#*://}/v1
 	raft-cert -q client "$RAFT_TLS" web --keys='web/*'
 	raft-append -k db/pay secret
 	raft-append -k web/jobs mine
-	lease=$(as web -d me "$at/keys/@each/@workers/web/g/w?reserved")
-	for expected in 'db/* 409' 'web/* 200'; do
-		selection=$(as web -d "-k ${expected% *}" "$at/keys/@each-selection/web/g?reserved")
-		gets 200 web -d '1 next=1' "$at/keys/@each/web/g?reserved"
-		gets "${expected#* }" web -X POST "$at/claims/web/g?name=w&worker=$lease&selection=$selection&take=1"
+	for key in '' 'key=db/*'; do
+		gets 403 web -d '' "$at/workers/web/g?$key"
 	done
+	gets 200 web -d '' "$at/workers/web/g?key=web/*"
+	# The route of older workers, which go on if it is missing.
+	gets 404 web -d '' "$at/claims/web/g"
 }
 
 @test "access: a prefix does not give the failed jobs of a group of that name" {

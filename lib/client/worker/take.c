@@ -101,6 +101,14 @@ read_joined(const json_t *root, struct joined *j, struct rk_error *err)
 			    err);
 }
 
+/* A member of 0.10.0 admits only admins to a route that it does not have. */
+static bool
+lacks_route(const struct client *c, const struct rk_error *err)
+{
+	return (err->code == RK_REJECTED && c->reply.status == 404) ||
+	       strstr(err->text, "this needs admin") != NULL;
+}
+
 /* A member passes a join on to its leader, so either may lack the route. */
 static enum rk_code
 refuse_old(const struct client_reply *r, struct rk_error *err)
@@ -135,7 +143,7 @@ take_join(struct rk_client *client, const char *group,
 	request.path = (const char *)path.data;
 	rc = client_call_json(c, &request, NULL, err);
 	bytes_close(&path);
-	if (rc == RK_REJECTED && c->reply.status == 404)
+	if (rc && lacks_route(c, err))
 		return refuse_old(&c->reply, err);
 	if (rc)
 		return rc;

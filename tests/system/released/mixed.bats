@@ -15,6 +15,25 @@ setup() {
 	there_and_back "$OLD" "$NEW"
 }
 
+@test "mixed: a new worker waits for the members' upgrade, and says so once" {
+	local id worker
+	PATH=$OLD:$PATH SAFE=1 cluster_start 3
+	raft-cert -q client "$RAFT_TLS" web --scope=append
+	"$OLD/raft-append" -k jobs one
+	raft-each --tls="$RAFT_TLS/web" -g g -k jobs --drain -- cat >ran 2>said 3>&- &
+	worker=$!
+	wait_for grep -E 'member [123].* is too old for this worker; waiting' said
+	sleep 2.5
+	[ "$(grep -c waiting said)" -le 3 ] # It may ask each member.
+	for id in 1 2 3; do
+		[ ! -s ran ]
+		start_with "$NEW" "$id"
+	done
+	wait "$worker"
+	cat said
+	[ "$(<ran)" = one ]
+}
+
 # No client may wait longer than it does by default, lose its lock, or run a job twice.
 @test "mixed: a released cluster is upgraded one host at a time without an outage" {
 	local id=0 holder worker ended=0
