@@ -103,10 +103,11 @@ leader_delete(struct node *n, struct slice key)
 }
 
 void
-leader_append_take(struct node *n, struct append_body *b)
+leader_append_take(struct node *n, struct append_body *b, bool uses_reserve)
 {
 	struct proposal *w = proposal_new(n);
 
+	w->uses_reserve = uses_reserve;
 	w->body = *b;
 	*b = (struct append_body){.count = 0};
 	proposal_admit(n, w);

@@ -58,7 +58,8 @@ RK_CHECKED enum rk_code leader_check_room(const struct node *n,
 void leader_delete(struct node *n, struct slice key);
 
 /* Queue several entries, and zero `*b`. */
-void leader_append_take(struct node *n, struct append_body *b);
+void leader_append_take(struct node *n, struct append_body *b,
+			bool uses_reserve);
 
 /* ---- copies of entries that are to be forgotten ---- */
 

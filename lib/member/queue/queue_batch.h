@@ -13,6 +13,7 @@
 /* A zeroed structure is valid and empty. */
 struct queue_batch {
 	struct append_body body;
+	bool uses_reserve; /* As in struct own_entry. */
 	size_t entry_cap, key_cap, delete_cap;
 };
 

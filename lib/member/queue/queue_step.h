@@ -68,9 +68,6 @@ struct queue_change {
 		VERB_CANCEL,
 		/* Give failed jobs new tries, and make waiting ones due. */
 		VERB_RETRY,
-		/* Copy the data of waiting jobs, so that their entries can be
-		 * forgotten. */
-		VERB_COPY,
 	} verb;
 	/* It is for the jobs outside of the head whose rows are of these kinds,
 	 * and whose keys are not newer than the entry `seen`. A cancel without
@@ -90,6 +87,26 @@ struct queue_change {
 	} result;
 };
 
+/* What retention asks of a group before it forgets entries. A zeroed structure
+ * asks for nothing. */
+struct queue_cut {
+	/* Move `next` over the entries [idle_from, idle_to), of which none is
+	 * to run as a new job. */
+	rk_index idle_from, idle_to;
+	/* The job `idle_to` is to be forgotten by force. Make it a free range,
+	 * which proves the loss when its entry is gone. */
+	bool proves_loss;
+	/* Copy the data of the waiting jobs among the entries [copy_from,
+	 * copy_to), but of at most so many in a step. */
+	rk_index copy_from, copy_to;
+	size_t copy_most;
+};
+
+/* Do the move of `cut` in `h`, which may be old. `first` is the first entry of
+ * the log. False: `h` is as it was. */
+bool queue_step_move(const struct queue_cut *cut, rk_index first,
+		     struct queue_head *h);
+
 struct queue_input {
 	struct queue_take *const *takes; /* The oldest first. */
 	size_t take_count;
@@ -99,6 +116,7 @@ struct queue_input {
 	 * step after step, until one has no writes. */
 	const rk_index *erased;
 	size_t erased_count;
+	struct queue_cut cut;
 	uint64_t claim; /* For new claims; no other head may have had it. */
 	size_t cancelled_kept; /* QUEUE_CANCELLED_KEPT, except in tests. */
 	uint64_t now_ms;

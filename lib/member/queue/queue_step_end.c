@@ -154,6 +154,9 @@ record_job(struct draft *d, const struct ending *e, rk_index job,
 		record.message.len = 0;
 	d->data_bytes += data.bytes;
 	draft_record(d, WRITE_RECORD, job, record);
+	/* Otherwise failing jobs could put off a forced cut for ever. */
+	if (record.state == RECORD_WAITING)
+		draft_copy(d, job);
 }
 
 /* Only a success takes the keys of a waiting job that is claimed. So if they

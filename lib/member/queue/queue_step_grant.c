@@ -73,10 +73,16 @@ skip_forgotten(struct draft *d)
 {
 	struct queue_head *const h = &d->plan.head;
 	const rk_index first = d->view->log.first;
+	const struct job_row *row;
 
+	for (row = queue_view_lost_row(d->view, 0);
+	     row != NULL && !draft_is_spent(d);
+	     row = queue_view_lost_row(d->view, row->job + 1)) {
+		if (!draft_has_touched(d, row->job))
+			draft_delete_keys(d, row);
+	}
 	for (size_t i = h->range_count; i-- > 0;) {
 		const struct job_range *const r = &h->ranges[i];
-		const struct job_row *row;
 
 		if (r->worker != 0 || r->first >= first)
 			continue;

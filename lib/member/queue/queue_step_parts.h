@@ -72,6 +72,16 @@ void draft_delete_keys(struct draft *d, const struct job_row *row);
  * that was done before. */
 bool draft_cancel(struct draft *d, rk_index job);
 
+/* ---- queue_step_cut.c ---- */
+
+/* Call this before anything else changes the head. */
+void draft_move(struct draft *d);
+
+/* Copy the data of a waiting job, if it has no copy, and the cut asks for one.
+ */
+void draft_copy(struct draft *d, rk_index job);
+void draft_copy_waiting(struct draft *d);
+
 /* ---- queue_step_end.c ---- */
 
 void draft_free_lost_claims(struct draft *d);

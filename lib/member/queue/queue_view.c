@@ -107,6 +107,35 @@ queue_view_state(const struct queue_view *v, rk_index job)
 
 /* ---- all jobs ---- */
 
+/* An old worker has made a copy of each job that waits. */
+const struct job_row *
+queue_view_uncopied(const struct queue_view *v, rk_index from, rk_index to)
+{
+	const struct job_row *row;
+
+	while (!v->head->is_old &&
+	       (row = job_rows_next_uncopied(v->rows, from, to)) != NULL) {
+		const struct job_range *const r =
+			queue_head_find(v->head, row->job);
+
+		if (r == NULL || !r->is_cancelled)
+			return row;
+		from = row->job + 1;
+	}
+	return NULL;
+}
+
+const struct job_row *
+queue_view_lost_row(const struct queue_view *v, rk_index from)
+{
+	const struct job_row *row;
+
+	while ((row = queue_view_uncopied(v, from, v->log.first)) != NULL &&
+	       queue_head_find(v->head, row->job) != NULL)
+		from = row->job + 1;
+	return row;
+}
+
 bool
 queue_view_is_lost(const struct queue_view *v)
 {
@@ -117,7 +146,7 @@ queue_view_is_lost(const struct queue_view *v)
 		if (h->ranges[i].worker == 0)
 			return true;
 	}
-	return h->next < v->log.first;
+	return h->next < v->log.first || queue_view_lost_row(v, 0) != NULL;
 }
 
 enum job_search

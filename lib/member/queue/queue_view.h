@@ -93,6 +93,16 @@ bool queue_view_is_held_back(const struct job_row *row);
 const struct queue_lease *queue_view_lease(const struct queue_view *v,
 					   rk_index index);
 
+/* The first waiting job of [from, to) that needs its entry, as it has no copy
+ * and is not being cancelled; or NULL. */
+const struct job_row *queue_view_uncopied(const struct queue_view *v,
+					  rk_index from, rk_index to);
+
+/* The first waiting job from `from` on that nobody has claimed, and whose data
+ * were forgotten; or NULL. */
+const struct job_row *queue_view_lost_row(const struct queue_view *v,
+					  rk_index from);
+
 /* Whether jobs that nobody has claimed may have been forgotten. */
 bool queue_view_is_lost(const struct queue_view *v);
 

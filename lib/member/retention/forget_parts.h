@@ -116,6 +116,15 @@ forgetting_count_copy(struct forgetting *f, size_t line_bytes)
 	f->older.copied_bytes += line_bytes + FORGET_COPY_MORE_BYTES;
 }
 
+/* The bytes that copies may have on full disks. */
+static inline uint64_t
+forgetting_reserve_bytes(const struct node *n)
+{
+	const uint64_t bytes = n->segment_bytes / FORGET_RESERVE_PART;
+
+	return bytes < n->disk.room ? bytes : n->disk.room;
+}
+
 /* Count a copy of a line against what full disks have left; false: there is no
  * room for it. */
 static inline bool
@@ -124,8 +133,7 @@ forgetting_use_reserve(struct node *n, size_t line_bytes)
 	const uint64_t bytes = n->forgetting->reserve_bytes + line_bytes +
 			       FORGET_COPY_MORE_BYTES_MOST;
 
-	if (bytes > n->segment_bytes / FORGET_RESERVE_PART ||
-	    bytes > n->disk.room)
+	if (bytes > forgetting_reserve_bytes(n))
 		return false;
 	n->forgetting->reserve_bytes = bytes;
 	return true;

@@ -32,7 +32,7 @@ struct spared_count {
 
 /* The group of raft-each(1) that stops a cut: keep_groups.h. */
 struct group_hold {
-	char why[LIMIT_KEY_BYTES + 64]; /* It names the group; "": none does. */
+	char why[LIMIT_KEY_BYTES + 96]; /* It names the group; "": none does. */
 	rk_index at;                    /* The first entry that it needs. */
 };
 

@@ -8,9 +8,12 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "disk/history/backlog.h"
+#include "member/leader/service.h"
 #include "member/node/key_table.h"
+#include "member/node/scrub.h"
 #include "member/queue/group_list.h"
 #include "member/retention/forget_parts.h"
+#include "member/services/queues.h"
 
 /* A later round is not interrupted before it has read this many groups. */
 #define CHANGED_GROUPS 1024
@@ -38,14 +41,27 @@ struct groups_pass {
 	bool is_under_way;
 	uint64_t step_ms; /* When its last step began. */
 	struct group group;
-	struct position position; /* Of `group`. */
-	/* The search for the first job of `group` goes on here in the next
-	 * step; 0: that step begins with another group. */
+	bool is_in_group; /* The next step goes on with `group`. */
+	/* The search for the first job of `group` has come here; or 0. */
 	rk_index searched;
 	/* What was found so far. */
 	struct group_hold hold;
 	bool must_wait;
+	bool is_copying; /* It waits for the copies of jobs. */
 };
+
+/* The group that a step of the pass has read. */
+struct visit {
+	struct groups_pass *pass;
+	struct job_group *group;
+	struct job_source source;
+	struct queue_cut cut;
+	rk_index needed;  /* The first entry that it needs after the move. */
+	bool moves;       /* The move changes its head. */
+	rk_index waiting; /* The first job that needs a copy; or 0. */
+};
+
+/* ---- the rounds of a pass ---- */
 
 static bool
 can_resume(const struct groups_pass *p, const struct pass_purpose *purpose)
@@ -121,10 +137,15 @@ next_group(struct groups_pass *p)
 	const struct keys *keys = key_table(p->node);
 
 	while (keys != NULL && !p->is_under_way) {
-		if (p->searched != 0)
+		if (job_table_version(p->node) == 0) {
+			p->is_under_way = true;
+			break;
+		}
+		if (p->is_in_group)
 			return true;
 		if (group_list_next(&p->list, keys, &p->group)) {
 			p->step_groups++;
+			p->searched = 0;
 			/* Otherwise the next round gets it. */
 			if (p->group.position.index <= p->applied)
 				return true;
@@ -146,170 +167,389 @@ postpone(const struct groups_pass *p, struct change *c, struct rk_error *err)
 {
 	if (c->request == NULL)
 		c->until_ms = p->node->now_ms + FORGET_OWN_MS;
-	error_set(err, RK_REJECTED, "still %s the positions of groups",
-		  p->must_wait ? "writing" : "reading");
+	if (p->is_copying)
+		error_set(err, RK_REJECTED,
+			  "still copying jobs that wait for another try");
+	else
+		error_set(err, RK_REJECTED, "still %s the positions of groups",
+			  p->must_wait ? "writing" : "reading");
 	return error_hint(err, FORGET_SOON);
 }
 
-/* Search for the group's first job that is not claimed. It has none among the
- * kept entries before `*job`; `*is_found`: that entry is one. If the pass
- * `is_under_way` afterwards, the search is unfinished. */
+/* Go on with the same group in the next step. */
+static void
+pause_in_group(struct groups_pass *p)
+{
+	p->is_in_group = p->is_under_way = true;
+}
+
+/* ---- the jobs of the head ---- */
+
+static bool
+has_own_ranges(const struct queue_head *h)
+{
+	return queue_head_first(h) != h->next;
+}
+
+/* Whether the entry is a job that will not run as a new one. */
+static bool
+is_passed(const struct visit *v, rk_index job)
+{
+	return !v->group->head.is_old &&
+	       queue_view_is_held_back(job_rows_find(&v->group->rows, job));
+}
+
+/* Search for the group's first new job. It has none among the kept entries
+ * before `*job`; `*is_found`: that entry is one. If the pass `is_under_way`
+ * afterwards, the search is unfinished. */
 static enum rk_code
-find_job(struct groups_pass *p, rk_index *job, bool *is_found,
+find_job(const struct visit *v, rk_index *job, bool *is_found,
 	 struct rk_error *err)
 {
-	struct history *h = machine_history(p->node->machine);
-	const rk_index from = p->searched != 0 ? p->searched : p->position.next;
-	struct backlog b = {.oldest = from};
-	struct selection selection;
-	bool is_known, is_done = false, is_late = false;
+	struct groups_pass *const p = v->pass;
+	struct history *const h = machine_history(p->node->machine);
+	const struct selection *const selection = v->group->selection;
+	const rk_index began =
+		p->searched != 0 ? p->searched : v->group->head.next;
+	struct backlog b = {.oldest = began};
+	bool is_done = selection == NULL, is_late = false;
+	rk_index from = began;
 
-	p->searched = 0;
-	if (group_list_selection(p->node, &p->group, &selection, &is_known,
-				 err))
-		return err->code;
-	while (is_known && !is_done && !is_late) {
-		if (backlog_step(&b, h, &selection, from,
+	while (!is_done && !is_late) {
+		if (backlog_step(&b, h, selection, from,
 				 b.count > 0 ? b.to : p->horizon, &is_done,
 				 err))
 			return err->code;
-		is_late = !is_done && b.count == 0 && b.oldest > from &&
+		if (is_done && b.has_oldest && is_passed(v, b.oldest)) {
+			from = b.oldest + 1;
+			b = (struct backlog){.oldest = from};
+			is_done = from >= p->horizon;
+		}
+		is_late = !is_done && b.count == 0 && b.oldest > began &&
 			  portion_is_over(p->portion);
 	}
 	if (is_late && b.oldest < p->purpose.end) {
 		p->searched = b.oldest;
-		p->is_under_way = true;
+		pause_in_group(p);
 	}
 	*job = b.oldest;
 	*is_found = b.has_oldest;
 	return RK_OK;
 }
 
-/* Write the group's changed position, unless a worker has written a newer one,
- * which the next round reads. False: there is no room for it. Copies have the
- * first claim to the reserve of full disks, so only the last pass uses it. */
-static bool
-write_position(struct groups_pass *p)
+/* Plan to move the group past the entries that are not its jobs; and if the cut
+ * is forced, to record its first job if that is to be forgotten. */
+static void
+plan_move(struct visit *v)
 {
-	struct node *n = p->node;
+	const struct groups_pass *const p = v->pass;
+	const struct queue_head *const h = &v->group->head;
+	const bool has_gap = h->next < p->purpose.begin;
+	struct rk_error ignored;
+	bool is_found, is_lost;
+	rk_index job;
+
+	if (h->next == 0 || h->next >= p->purpose.end ||
+	    (has_gap && has_own_ranges(h)) ||
+	    find_job(v, &job, &is_found, &ignored) || p->is_under_way)
+		return;
+	is_lost = p->purpose.is_forced && is_found && job < p->purpose.end;
+	/* Workers with a backlog would claim the proof at once. */
+	v->moves = is_lost ? !has_own_ranges(h) : !has_gap && job > h->next;
+	if (!v->moves)
+		return;
+	v->cut.idle_from = h->next;
+	v->cut.idle_to = job;
+	v->cut.proves_loss = is_lost;
+}
+
+/* Entries that the group needs are forgotten already, and so hold nothing. Find
+ * the first one that is left. False: it is `next`. */
+static bool
+pass_loss(struct visit *v)
+{
+	const struct queue_head *const h = &v->group->head;
+	const rk_index begin = v->pass->purpose.begin;
+	struct rk_error ignored;
+	bool is_found;
+
+	v->needed = begin;
+	for (size_t i = queue_head_seek(h, begin); i < h->range_count; i++) {
+		if (h->ranges[i].is_due)
+			continue;
+		if (h->ranges[i].first > begin)
+			v->needed = h->ranges[i].first;
+		return true;
+	}
+	if (h->next < begin)
+		(void)!find_job(v, &v->needed, &is_found, &ignored);
+	else
+		v->needed = h->next;
+	return h->next < begin;
+}
+
+/* A group whose entries cannot be searched needs them all. */
+static void
+plan_head(struct visit *v)
+{
+	const struct pass_purpose *const purpose = &v->pass->purpose;
+	const struct queue_head *const h = &v->group->head;
+
+	v->needed = queue_head_first(h);
+	if (purpose->is_forced)
+		plan_move(v);
+	else if (v->needed < purpose->begin ? v->needed != 0 && !pass_loss(v)
+					    : !has_own_ranges(h))
+		plan_move(v);
+}
+
+/* ---- waiting jobs ---- */
+
+/* Plan the copies from the job `from` on, up to the next damaged entry: a step
+ * that meets one writes nothing. */
+static void
+plan_copies_from(struct visit *v, rk_index from)
+{
+	const struct node *const n = v->pass->node;
+	const rk_index end = v->pass->purpose.end;
+	size_t count;
+	const struct lost *const lost = scrub_lost(n, &count);
+
+	v->cut.copy_from = from;
+	v->cut.copy_to = end;
+	v->cut.copy_most = QUEUE_CHANGE_JOBS;
+	for (size_t i = 0; i < count; i++) {
+		if (lost[i].last >= from && lost[i].first < v->cut.copy_to)
+			v->cut.copy_to = lost[i].first;
+	}
+}
+
+/* A forced cut gives up the jobs whose entries are damaged beyond repair. */
+static void
+plan_copies(struct visit *v)
+{
+	const struct groups_pass *const p = v->pass;
+	rk_index from = p->purpose.begin;
+	const struct job_row *row;
+
+	while ((row = queue_view_uncopied(&v->source.view, from,
+					  p->purpose.end)) != NULL) {
+		const struct lost *const lost =
+			scrub_lost_at(p->node, row->job);
+
+		v->waiting = row->job;
+		if (lost == NULL && v->group->selection != NULL)
+			plan_copies_from(v, from);
+		if (lost == NULL || !p->purpose.is_forced)
+			return;
+		from = lost->last + 1;
+	}
+}
+
+static bool
+copies(const struct visit *v)
+{
+	return v->cut.copy_most > 0;
+}
+
+/* Whether the table has yet to read a record that may be a waiting job's. A
+ * forced cut does not wait for one that is damaged. */
+static bool
+awaits_records(struct visit *v)
+{
+	const struct job_row *const row =
+		job_rows_next(&v->group->rows, 0, 1U << ROW_UNREAD);
+
+	return row != NULL && row->job < v->pass->purpose.end &&
+	       !v->group->head.is_old &&
+	       !(v->pass->purpose.is_forced &&
+		 scrub_trouble(v->pass->node) != NULL);
+}
+
+/* ---- writing ---- */
+
+/* Fill `b` with what a group that has no batch in flight writes for the cut. */
+static void
+make_batch(struct visit *v, struct queue_batch *b)
+{
+	const struct queue_view *const view = &v->source.view;
+	const struct queue_input in = {.cut = v->cut,
+				       .cancelled_kept = SIZE_MAX,
+				       .now_ms = clocks_now_ms(v->pass->node)};
+	struct queue_plan plan = {.writes = NULL};
+
+	if (view->head->is_old) {
+		plan.head = queue_head_copy(view->head);
+		queue_step_move(&v->cut, view->log.first, &plan.head);
+		queue_batch_put_head(b, v->group->name, &plan.head);
+	} else {
+		plan = queue_step(view, &in);
+		queue_batch_add_plan(b, &v->source, &plan);
+	}
+	queue_plan_close(&plan);
+	if (v->source.error.code)
+		queue_batch_close(b);
+}
+
+/* Count the batch against the reserve of full disks; false: there is no room.
+ * The copies of jobs leave half of it, so that other groups can be moved. */
+static bool
+use_reserve(const struct visit *v, const struct queue_batch *b)
+{
+	struct node *const n = v->pass->node;
+	/* Quotes double. */
+	const size_t bytes = 2 * b->body.decoded.len +
+			     b->body.keys.decoded.len +
+			     b->body.count * FORGET_COPY_MORE_BYTES_MOST;
+
+	return (!copies(v) || n->forgetting->reserve_bytes + bytes <=
+				      forgetting_reserve_bytes(n) / 2) &&
+	       forgetting_use_reserve(n, bytes);
+}
+
+/* Write the group's batch here and now; on full disks, with as many copies as
+ * fit. False: nothing was written. */
+static bool
+write_batch(struct visit *v, bool is_short)
+{
+	struct queue_batch b = {.uses_reserve = false};
+
+	for (; v->moves || copies(v); v->cut.copy_most /= 2) {
+		make_batch(v, &b);
+		if (b.body.count > 0 && (!is_short || use_reserve(v, &b))) {
+			b.uses_reserve = is_short;
+			queue_batch_send(v->pass->node, &b);
+			return true;
+		}
+		queue_batch_close(&b);
+		if (!copies(v))
+			break;
+	}
+	return false;
+}
+
+/* Have the planned entries written. False: there is no room for them. Copies of
+ * keys have the first claim to the reserve of full disks, so only the last pass
+ * uses it. The group's own steps never do, and never write an old head. */
+static bool
+write_plan(struct visit *v)
+{
+	struct groups_pass *const p = v->pass;
+	struct node *const n = p->node;
 	char why[256];
 	const bool is_short = space_refuses(n, why);
-	struct group now;
 
 	if (!p->is_last && (p->is_dry_run || is_short))
 		return true;
-	if (!group_list_find(key_table(n), slice_of(p->group.name), &now) ||
-	    now.position.index != p->group.position.index ||
-	    now.selection.index != p->group.selection.index)
-		return true;
-	if (is_short &&
-	    (!p->is_requested ||
-	     !forgetting_use_reserve(n, strlen(p->group.name) + 256)))
+	if (is_short && !p->is_requested)
 		return false;
-	group_list_write(n, &p->group, &p->position, is_short);
+	if (!is_short && !v->group->head.is_old)
+		queues_prepare_cut(n, v->group, &v->cut);
+	else if (!queues_is_writing(n, v->group) && !write_batch(v, is_short))
+		return false;
 	p->must_wait |= p->is_last;
+	p->is_copying |= copies(v);
 	return true;
 }
 
-/* Move the group past the entries that are not its jobs. If the cut is forced,
- * record its first job if that is to be forgotten. `*next` gets the new
- * position, if there is one. */
-static enum rk_code
-move(struct groups_pass *p, rk_index *next, struct rk_error *err)
+/* ---- what a group needs ---- */
+
+static void
+hold(const struct visit *v, rk_index at, const char *why)
 {
-	struct position *position = &p->position;
-	const rk_index end = p->purpose.end;
-	bool has_gap = position->next < p->purpose.begin, is_found = false;
-	rk_index job = 0;
+	struct groups_pass *const p = v->pass;
 
-	if (position->next == 0 || position->next >= end ||
-	    (has_gap && position->count > 0))
-		return RK_OK;
-	if (find_job(p, &job, &is_found, err))
-		return err->code;
-	if (p->is_under_way)
-		return RK_OK;
-	if (p->purpose.is_forced && is_found && job < end) {
-		/* Workers with a backlog would claim it at once. */
-		if (position->count > 0)
-			return RK_OK;
-		position_add(position,
-			     (struct position_range){
-				     has_gap ? position->next : job, job, 0});
-		position->next = job + 1;
-	} else if (!has_gap && job > position->next) {
-		position->next = job;
-	} else {
-		return RK_OK;
-	}
-	if (write_position(p))
-		*next = position->next;
-	return RK_OK;
-}
-
-/* Entries that the group needs are forgotten already, and so hold nothing. Set
- * `*needed` to the first one that is left. */
-static enum rk_code
-pass_loss(struct groups_pass *p, rk_index *needed, struct rk_error *err)
-{
-	const struct position *position = &p->position;
-	const rk_index begin = p->purpose.begin;
-	bool is_found;
-
-	*needed = begin;
-	for (size_t i = 0; i < position->count; i++) {
-		if (position->ranges[i].to < begin)
-			continue;
-		if (position->ranges[i].from > begin)
-			*needed = position->ranges[i].from;
-		return RK_OK;
-	}
-	if (position->next < begin)
-		return find_job(p, needed, &is_found, err);
-	*needed = position->next;
-	return move(p, needed, err);
-}
-
-/* Note what the group needs, and move it if it has no job there. A group whose
- * entries cannot be searched needs them all. */
-static enum rk_code
-note_needs(struct groups_pass *p, struct rk_error *err)
-{
-	struct rk_error ignored;
-	rk_index needed;
-
-	if (p->searched == 0 &&
-	    group_list_position(p->node, &p->group, &p->position, err))
-		return p->purpose.is_forced ? RK_OK : err->code;
-	needed = position_needed(&p->position);
-	if (p->purpose.is_forced ||
-	    (needed == p->position.next && needed >= p->purpose.begin))
-		(void)!move(p, &needed, &ignored);
-	else if (needed != 0 && needed < p->purpose.begin)
-		(void)!pass_loss(p, &needed, &ignored);
-	if (p->purpose.is_forced || p->is_under_way || needed >= p->purpose.end)
-		return RK_OK;
-	if (p->hold.why[0] != '\0' && needed >= p->hold.at)
-		return RK_OK;
-	p->hold.at = needed;
-	if (needed == 0)
+	if (p->purpose.is_forced || at >= p->purpose.end ||
+	    (p->hold.why[0] != '\0' && at >= p->hold.at))
+		return;
+	p->hold.at = at;
+	if (at == 0)
 		snprintf(p->hold.why, sizeof p->hold.why,
 			 "the position of the group %s is unreadable",
-			 p->group.name);
+			 v->group->name);
 	else
 		snprintf(p->hold.why, sizeof p->hold.why,
-			 "the group %s is at entry %" PRIu64, p->group.name,
-			 needed);
+			 "the group %s %s entry %" PRIu64, v->group->name, why,
+			 at);
+}
+
+/* Note what the group needs, and prepare it for the cut. Waiting jobs are
+ * copied only in the last pass, when the cut is certain. */
+static void
+note_needs(struct visit *v)
+{
+	struct groups_pass *const p = v->pass;
+
+	if (p->is_last && awaits_records(v)) {
+		p->must_wait = p->is_copying = true;
+		return;
+	}
+	plan_head(v);
+	if (p->is_under_way)
+		return;
+	if (p->is_last)
+		plan_copies(v);
+	if ((v->moves || copies(v)) && write_plan(v)) {
+		if (v->moves)
+			v->needed = v->cut.idle_to;
+		if (copies(v))
+			v->waiting = 0;
+	}
+	hold(v, v->needed, "is at");
+	if (v->waiting != 0)
+		hold(v, v->waiting, "cannot copy its waiting job, which is");
+}
+
+/* The next round reads a group whose head has changed since it was listed. */
+static enum rk_code
+visit_group(struct groups_pass *p, struct rk_error *err)
+{
+	struct visit v = {.pass = p,
+			  .group = job_table_find(p->node, p->group.name)};
+	enum rk_code rc;
+
+	p->is_in_group = false;
+	if (v.group == NULL)
+		return RK_OK;
+	rc = job_table_read(p->node, v.group, p->portion, err);
+	if (rc == RK_REJECTED) {
+		pause_in_group(p);
+		return RK_OK;
+	}
+	if (rc)
+		return p->purpose.is_forced ? RK_OK : rc;
+	if (!job_table_exists(v.group) || v.group->head_index > p->applied)
+		return RK_OK;
+	if (v.group->head_index != p->group.position.index ||
+	    v.group->selection_index != p->group.selection.index)
+		p->searched = 0;
+	p->group.position.index = v.group->head_index;
+	p->group.selection.index = v.group->selection_index;
+	job_source_open(&v.source, p->node, v.group, NULL);
+	note_needs(&v);
+	job_source_close(&v.source);
 	return RK_OK;
+}
+
+static bool
+is_selection(const struct node *n, struct slice key, const void *user)
+{
+	(void)n;
+	(void)user;
+	return key.len > strlen(KEY_SELECTIONS) &&
+	       memcmp(key.data, KEY_SELECTIONS, strlen(KEY_SELECTIONS)) == 0;
 }
 
 static enum rk_code
 read_groups(struct groups_pass *p, struct change *c, struct rk_error *err)
 {
 	while (next_group(p)) {
-		if (note_needs(p, err))
+		if (visit_group(p, err))
 			return err->code;
 	}
+	/* A group that is being created begins at the present first entry. */
+	p->must_wait |= p->is_last && !p->is_under_way &&
+			leader_is_writing_any(p->node, is_selection, NULL);
 	if (p->is_under_way || p->must_wait)
 		return postpone(p, c, err);
 	if (p->hold.why[0] != '\0')
@@ -354,8 +594,19 @@ enum rk_code
 keep_groups_prepare(struct node *n, struct change *c, rk_index *first,
 		    struct rk_error *err)
 {
-	if (read_groups(resume(n, c, *first, true), c, err))
-		return err->code;
+	struct groups_pass *const p = resume(n, c, *first, true);
+	const enum rk_code rc = read_groups(p, c, err);
+
+	/* Another change waits. The next step waits for the remaining copies.
+	 */
+	if (rc == RK_REJECTED && p->is_copying && c->request == NULL &&
+	    c->next != NULL) {
+		*first = p->purpose.begin;
+		n->forgetting->next_ms = n->now_ms + FORGET_OWN_MS;
+		return RK_OK;
+	}
+	if (rc)
+		return rc;
 	stop_at_hold(forget_spec_of(c), first);
 	return RK_OK;
 }

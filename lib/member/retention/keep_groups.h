@@ -1,13 +1,15 @@
 /* keep_groups.h - what forgetting does to the groups of raft-each(1).
  *
- * Workers get no copies, and exit if any entry from their group's position on
- * is forgotten. A group without jobs seldom writes its position, and never if
- * it has no worker. So the leader moves it past the entries that are not its
- * jobs before they are forgotten.
+ * A job of the head (queue/queue_head.h) needs its entry. A group without jobs
+ * seldom writes its head, and never if it has no worker. So the leader moves it
+ * past the entries that are not its jobs before they are forgotten.
  *
- * Every cut stops at a group's first unfinished job, unless an operator forces
- * it. Then the leader makes that job a range without a worker, which proves the
- * loss when the entry is gone: see position_loss(). */
+ * Every cut stops at the first job of a group's head, unless an operator forces
+ * it. Then the leader makes that job a free range, which proves the loss when
+ * the entry is gone: see queue_view_is_lost().
+ *
+ * A waiting job gets a copy before any cut. If that cannot be made, the job
+ * stops the cut like one of the head, and its record proves a forced loss. */
 
 #ifndef MEMBER_RETENTION_KEEP_GROUPS_H
 #define MEMBER_RETENTION_KEEP_GROUPS_H
@@ -21,9 +23,9 @@ RK_CHECKED enum rk_code keep_groups(struct node *n, struct change *c,
 				    rk_index *first, struct rk_error *err);
 
 /* Like keep_groups(), as the last step before the cut: read the groups again,
- * and wait until their new positions are written. A group whose position cannot
- * be written lowers `*first`, too. On full disks, only a client's request
- * writes positions, while the log's reserve has room. */
+ * and wait until their new heads and copies are written. A group that cannot
+ * write them lowers `*first`, too. On full disks, only a client's request
+ * writes them, while the log's reserve has room. */
 RK_CHECKED enum rk_code keep_groups_prepare(struct node *n, struct change *c,
 					    rk_index *first,
 					    struct rk_error *err);

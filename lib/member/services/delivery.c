@@ -128,7 +128,7 @@ deliver(struct node *n, const struct key_due *due, size_t count)
 	read_batch(n, due, count, &b);
 	append_body_point(&b);
 	if (b.count != 0)
-		leader_append_take(n, &b);
+		leader_append_take(n, &b, false);
 	append_body_close(&b);
 }
 

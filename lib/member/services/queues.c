@@ -13,6 +13,9 @@
 /* When to look again if no entry is applied, as after a batch was dropped. */
 #define LOOK_MS 50
 
+/* For so long, the steps work for a cut that nobody asks for again. */
+#define CUT_MS 10000
+
 /* If applied entries need more tests than this, all idle groups search. */
 #define TESTS_MOST 16384
 
@@ -171,6 +174,17 @@ queues_open_source(struct node *n, const char *group, struct job_source *s,
 				? &g->queue->gap
 				: NULL);
 	return RK_OK;
+}
+
+void
+queues_prepare_cut(struct node *n, struct job_group *g,
+		   const struct queue_cut *cut)
+{
+	struct queue *const q = activate(n, g);
+
+	q->cut = *cut;
+	q->cut_selection = g->selection_index;
+	q->cut_until_ms = n->now_ms + CUT_MS;
 }
 
 /* ---- applied entries ---- */

@@ -79,6 +79,16 @@ RK_CHECKED enum rk_code queues_open_source(struct node *n, const char *group,
 					   struct job_source *s,
 					   struct rk_error *err);
 
+/* Give `cut` to the next steps of a group that is read, and has a new head. It
+ * replaces an earlier one, and is dropped when it is done, or after some
+ * seconds. So look at the group again later. */
+void queues_prepare_cut(struct node *n, struct job_group *g,
+			const struct queue_cut *cut);
+
+/* Whether a batch of the group may be in flight. If not, the caller may write
+ * one that ends with the head. */
+bool queues_is_writing(const struct node *n, const struct job_group *g);
+
 /* These entries were applied, and are in the table of keys. */
 void queues_applied(struct node *n, struct slice lines, rk_index from,
 		    uint64_t count, const struct machine_reply *replies);

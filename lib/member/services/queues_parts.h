@@ -17,6 +17,9 @@ struct queue {
 	rk_index gap_selection; /* The entry for which `gap` holds. */
 	bool has_news;          /* It selects an entry that is being applied. */
 	bool has_seen_erasures; /* Since the table of jobs was loaded. */
+	struct queue_cut cut;
+	rk_index cut_selection; /* The entry for which `cut` holds. */
+	uint64_t cut_until_ms;
 
 	/* When its next turn is due. */
 	bool is_blocked;  /* After the next entry is applied. */

@@ -68,12 +68,21 @@ wake_in(const struct turn_state *t, uint64_t in_ms)
 /* ---- writing ---- */
 
 static bool
-is_writing(const struct turn_state *t, const char *prefix, const char *suffix)
+is_writing(const struct node *n, const struct job_group *g, const char *prefix,
+	   const char *suffix)
 {
 	char key[JOB_KEY_BYTES];
 
-	return leader_is_writing(
-		t->node, job_key_join(key, prefix, t->group->name, suffix));
+	return leader_is_writing(n, job_key_join(key, prefix, g->name, suffix));
+}
+
+/* A batch counts until the group's turn has seen what has become of it. */
+bool
+queues_is_writing(const struct node *n, const struct job_group *g)
+{
+	return (g->queue != NULL && g->queue->last_key.len > 0) ||
+	       is_writing(n, g, KEY_POSITIONS, "") ||
+	       is_writing(n, g, KEY_SELECTIONS, "");
 }
 
 /* Whether the table has the newest entries of all keys that decide a step. */
@@ -87,9 +96,8 @@ is_settled(const struct turn_state *t)
 		    t->node, (struct slice){q->last_key.data, q->last_key.len}))
 		return false;
 	q->last_key.len = 0;
-	return !is_writing(t, KEY_POSITIONS, "") &&
-	       !is_writing(t, KEY_SELECTIONS, "") &&
-	       !is_writing(t, KEY_ATTEMPTS, KEY_PAUSED);
+	return !queues_is_writing(t->node, t->group) &&
+	       !is_writing(t->node, t->group, KEY_ATTEMPTS, KEY_PAUSED);
 }
 
 /* RK_REJECTED: nothing can be written, as the disks are full. */
@@ -366,10 +374,17 @@ close_requests(struct step_requests *s)
 static void
 plan_step(struct turn_state *t)
 {
+	struct queue *const q = t->queue;
 	struct step_requests s = collect(t);
-	struct queue_plan plan = step_living(t, &s.in);
+	struct queue_plan plan;
 
+	if (t->node->now_ms < q->cut_until_ms &&
+	    q->cut_selection == t->group->selection_index)
+		s.in.cut = q->cut;
+	plan = step_living(t, &s.in);
 	queue_batch_add_plan(&t->batch, &t->source, &plan);
+	if (plan.write_count == 0 || t->source.error.code)
+		q->cut_until_ms = 0;
 	if (plan.wake_ms != UINT64_MAX)
 		wake_in(t, plan.wake_ms - s.in.now_ms);
 	queue_plan_close(&plan);

@@ -35,7 +35,7 @@ member/repair member/snapshots $cluster
 member/leader $leader
 member/queue member/leader/service $node
 member/services member/queue $service
-member/retention member/services/(derived|signing) member/queue/group_list $service
+member/retention member/services/(derived|signing|queues) member/queue $service
 member/report $services
 member/api raftkit_machine member/(report|page|repair) $services
 member/server raftkit_(machine|member) member/(api|page|repair) $services
