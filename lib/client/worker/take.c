@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "net/status/codec_status.h"
 #include "records/group_key.h"
 #include "records/holder.h"
 
@@ -109,19 +110,28 @@ lacks_route(const struct client *c, const struct rk_error *err)
 	       strstr(err->text, "this needs admin") != NULL;
 }
 
-/* A member passes a join on to its leader, so either may lack the route. */
+/* A member passes a join on to its leader, so either may lack the route. A
+ * denial names neither. */
 static enum rk_code
-refuse_old(const struct client_reply *r, struct rk_error *err)
+refuse_old(const struct client *c, struct rk_error *err)
 {
-	if (r->leader == 0 || r->leader == r->node)
-		error_set(err, RK_REJECTED,
-			  "member %" PRIu64 " is too old for this worker",
-			  r->node);
+	const struct client_reply *r = &c->reply;
+	char who[LIMIT_URL_BYTES + 64];
+	size_t at = 0;
+
+	while (at + 1 < c->endpoint_count && !c->endpoints[at].has_denied)
+		at++;
+	if (r->status != 404)
+		snprintf(who, sizeof who, "the member at %s, or its leader,",
+			 status_short_url(c->endpoints[at].url));
+	else if (r->leader == 0 || r->leader == r->node)
+		snprintf(who, sizeof who, "member %" PRIu64, r->node);
 	else
-		error_set(err, RK_REJECTED,
-			  "member %" PRIu64 ", or its leader, member %" PRIu64
-			  ", is too old for this worker",
-			  r->node, r->leader);
+		snprintf(who, sizeof who,
+			 "member %" PRIu64 ", or its leader, member %" PRIu64
+			 ",",
+			 r->node, r->leader);
+	error_set(err, RK_REJECTED, "%s is too old for this worker", who);
 	return error_hint(err, "upgrade it as raftkit-upgrade(7) describes");
 }
 
@@ -144,7 +154,7 @@ take_join(struct rk_client *client, const char *group,
 	rc = client_call_json(c, &request, NULL, err);
 	bytes_close(&path);
 	if (rc && lacks_route(c, err))
-		return refuse_old(&c->reply, err);
+		return refuse_old(c, err);
 	if (rc)
 		return rc;
 	return read_joined(c->reply.json, joined, err)

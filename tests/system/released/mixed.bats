@@ -16,22 +16,26 @@ setup() {
 }
 
 @test "mixed: a new worker waits for the members' upgrade, and says so once" {
-	local id worker
+	local id workers=()
 	PATH=$OLD:$PATH SAFE=1 cluster_start 3
 	raft-cert -q client "$RAFT_TLS" web --scope=append
 	"$OLD/raft-append" -k jobs one
-	raft-each --tls="$RAFT_TLS/web" -g g -k jobs --drain -- cat >ran 2>said 3>&- &
-	worker=$!
-	wait_for grep -E 'member [123].* is too old for this worker; waiting' said
+	raft-each -g admin -k jobs --drain --newline -- cat >>ran 2>admin 3>&- &
+	workers+=("$!")
+	raft-each --tls="$RAFT_TLS/web" -g web -k jobs --drain --newline -- cat >>ran 2>web 3>&- &
+	workers+=("$!")
+	wait_for grep -E 'member [123].* is too old for this worker; waiting' admin
+	wait_for grep -E 'member at .*[0-9], or its leader, is too old for this worker; waiting' web
 	sleep 2.5
-	[ "$(grep -c waiting said)" -le 3 ] # It may ask each member.
+	[ "$(cat admin web | grep -c waiting)" -eq 2 ]
 	for id in 1 2 3; do
 		[ ! -s ran ]
 		start_with "$NEW" "$id"
 	done
-	wait "$worker"
-	cat said
-	[ "$(<ran)" = one ]
+	wait "${workers[0]}"
+	wait "${workers[1]}"
+	cat admin web
+	[ "$(xargs <ran)" = 'one one' ]
 }
 
 # No client may wait longer than it does by default, lose its lock, or run a job twice.
