@@ -193,7 +193,8 @@ put_first_line(struct take_reply *t)
 	put_ranges(t);
 	json_put_u64(out, "pause_ms", pause_ms(t));
 	json_put_bool(out, "paused", v->is_paused);
-	json_put_bool(out, "drained", queue_view_is_drained(v));
+	json_put_bool(out, "drained",
+		      !v->head->is_old && queue_view_is_drained(v));
 	json_put_bool(
 		out, "sound",
 		t->lease != NULL &&

@@ -1,6 +1,7 @@
-/* job_key.h - write the keys of a group, which records/group_key.h describes.
+/* job_key.h - write and read the keys of a group.
  *
- * Each function writes into `key`, and returns that text. */
+ * records/group_key.h describes them. A function that has a buffer `key` writes
+ * into it, and returns that text. */
 
 #ifndef MEMBER_QUEUE_JOB_KEY_H
 #define MEMBER_QUEUE_JOB_KEY_H
@@ -25,5 +26,20 @@ struct slice job_key_of(char key[JOB_KEY_BYTES], const char *group,
 
 struct slice job_key_of_lease(char key[JOB_KEY_BYTES], const char *group,
 			      const char *worker);
+
+enum job_key_kind {
+	JOB_KEY_NONE,  /* It belongs to no group. */
+	JOB_KEY_GROUP, /* The head or the selection. */
+	JOB_KEY_LEASE,
+	JOB_KEY_JOB,     /* A record or a copy. */
+	JOB_KEY_FAILED,  /* Its number need not be an index. */
+	JOB_KEY_SETTING, /* Such as KEY_PAUSED. */
+};
+
+/* Tell what `key` is, and the name of its group. */
+enum job_key_kind job_key_read(struct slice key, struct slice *group);
+
+/* The last part of the key of a lease. */
+struct slice job_key_worker(struct slice lease);
 
 #endif /* MEMBER_QUEUE_JOB_KEY_H */

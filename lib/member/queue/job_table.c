@@ -139,6 +139,12 @@ job_table_exists(const struct job_group *g)
 }
 
 bool
+job_table_is_converted(const struct job_group *g)
+{
+	return g->head.next != 0 && !g->head.is_old;
+}
+
+bool
 job_table_is_full(const struct node *n)
 {
 	return n->job_table->job_keys >= LIMIT_JOB_KEYS;
@@ -241,68 +247,28 @@ note_lease(struct job_group *g, struct slice name, rk_index index)
 		add_lease(g, text, index);
 }
 
-/* If `*key` begins with `prefix`, remove that. */
-static bool
-cut_prefix(struct slice *key, const char *prefix)
-{
-	const size_t len = strlen(prefix);
-
-	if (key->len <= len || memcmp(key->data, prefix, len) != 0)
-		return false;
-	*key = (struct slice){key->data + len, key->len - len};
-	return true;
-}
-
-/* Remove the last part of `*key` with its slash, and return that part. */
-static struct slice
-cut_last_part(struct slice *key)
-{
-	const struct slice all = *key;
-	const uint8_t *const slash = memrchr(all.data, '/', all.len);
-
-	key->len = slash != NULL ? (size_t)(slash - all.data) : 0;
-	return (struct slice){all.data + key->len + 1, all.len - key->len - 1};
-}
-
-/* The name of the group that has this key, which is no job's; empty: there is
- * none. `*worker` is the last part of a lease's key, and otherwise empty. */
-static struct slice
-group_of(struct slice key, struct slice *worker)
-{
-	*worker = (struct slice){NULL, 0};
-	if (cut_prefix(&key, KEY_WORKERS))
-		*worker = cut_last_part(&key);
-	else if (cut_prefix(&key, KEY_ATTEMPTS))
-		cut_last_part(&key);
-	else if (!cut_prefix(&key, KEY_POSITIONS) &&
-		 !cut_prefix(&key, KEY_SELECTIONS))
-		key.len = 0;
-	return key;
-}
-
 /* Update the table from the table of keys. `line` begins with an entry of this
  * key, whose index is `index`; or is empty. */
 static struct job_group *
 note_key(struct node *n, struct slice key, rk_index index, struct slice line)
 {
 	struct key_entry entry = {.index = 0};
-	struct slice name, worker = {NULL, 0};
+	struct slice name;
+	const enum job_key_kind kind = job_key_read(key, &name);
 	struct group_key k;
-	const bool is_job = group_key_parse(key.data, key.len, &k);
 	struct job_group *g;
 
-	name = is_job ? (struct slice){(const uint8_t *)k.group, k.group_len}
-		      : group_of(key, &worker);
-	if (name.len == 0 || name.data[0] == KEY_RESERVED)
+	if (kind == JOB_KEY_NONE)
 		return NULL;
 	g = add_group(n->job_table, name);
 	keys_find(n->table.keys, key, &entry);
 	if (entry.index != index)
 		line.len = 0;
-	if (is_job)
+	if (kind == JOB_KEY_LEASE)
+		note_lease(g, job_key_worker(key), entry.index);
+	else if (kind != JOB_KEY_GROUP &&
+		 group_key_parse(key.data, key.len, &k))
 		note_job(n, g, &k, &(struct key_change){entry.index, line});
-	else if (worker.len > 0)
-		note_lease(g, worker, entry.index);
 	if (entry.index == 0 && g->rows.block_count == 0)
 		list_group(n->job_table, g);
 	return g;

@@ -82,6 +82,9 @@ RK_CHECKED enum rk_code job_table_read(struct node *n, struct job_group *g,
 /* Whether the group has a head or a selection. Call job_table_read() first. */
 bool job_table_exists(const struct job_group *g);
 
+/* Whether its head has the new format. Call job_table_read() first. */
+bool job_table_is_converted(const struct job_group *g);
+
 /* Whether jobs have as many keys as they may: LIMIT_JOB_KEYS. */
 bool job_table_is_full(const struct node *n);
 

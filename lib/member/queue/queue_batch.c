@@ -96,7 +96,8 @@ put_record(struct queue_batch *b, struct job_source *s, struct slice key,
 			r.end = old.end != END_RUNNING ? old.end : END_LOST;
 			r.number = old.number;
 			r.host = old.host;
-			r.message = old.message;
+			r.message = old.end != END_RUNNING ? old.message
+							   : slice_of("");
 		}
 	}
 	queue_record_format(&r, queue_batch_put(b, key));

@@ -137,7 +137,6 @@ queue_record_format(const struct queue_record *r, struct bytes *out)
 {
 	struct first_line l = {.record = *r};
 
-	memset(&l.record.old, 0, sizeof l.record.old);
 	l.is_in[r->state] = true;
 	describe(&l);
 	bytes_printf(out, "%s %d",

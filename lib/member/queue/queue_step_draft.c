@@ -160,7 +160,7 @@ draft_align_keys(struct draft *d, rk_index job, enum record_state state)
 {
 	const struct job_row *const row = job_rows_find(d->view->rows, job);
 
-	if (row == NULL || state == RECORD_AGAIN)
+	if (row == NULL || state < RECORD_WAITING)
 		return;
 	if (state != RECORD_FAILED && row->failed != 0)
 		draft_write(d, DELETE_FAILED, job);

@@ -1,4 +1,6 @@
-/* queue_step_parts.h - one call of queue_step(), for queue_step*.c. */
+/* queue_step_parts.h - one call of queue_step(), for queue_step*.c.
+ *
+ * old_group.c drafts its batches with the same functions. */
 
 #ifndef MEMBER_QUEUE_QUEUE_STEP_PARTS_H
 #define MEMBER_QUEUE_QUEUE_STEP_PARTS_H

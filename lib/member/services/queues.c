@@ -150,6 +150,16 @@ give_up(struct node *n)
 	}
 }
 
+bool
+queues_has_batch(const struct node *n, const struct job_group *g)
+{
+	const struct queue *const q = g->queue;
+
+	return q != NULL && q->last_key.len > 0 &&
+	       leader_is_writing(
+		       n, (struct slice){q->last_key.data, q->last_key.len});
+}
+
 enum rk_code
 queues_open_source(struct node *n, const char *group, struct job_source *s,
 		   struct rk_error *err)

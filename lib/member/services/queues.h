@@ -85,6 +85,9 @@ RK_CHECKED enum rk_code queues_open_source(struct node *n, const char *group,
 void queues_prepare_cut(struct node *n, struct job_group *g,
 			const struct queue_cut *cut);
 
+/* Whether a batch that this service has sent for the group is in flight. */
+bool queues_has_batch(const struct node *n, const struct job_group *g);
+
 /* Whether a batch of the group may be in flight. If not, the caller may write
  * one that ends with the head. */
 bool queues_is_writing(const struct node *n, const struct job_group *g);

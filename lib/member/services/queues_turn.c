@@ -89,13 +89,9 @@ queues_is_writing(const struct node *n, const struct job_group *g)
 static bool
 is_settled(const struct turn_state *t)
 {
-	struct queue *const q = t->queue;
-
-	if (q->last_key.len > 0 &&
-	    leader_is_writing(
-		    t->node, (struct slice){q->last_key.data, q->last_key.len}))
+	if (queues_has_batch(t->node, t->group))
 		return false;
-	q->last_key.len = 0;
+	t->queue->last_key.len = 0;
 	return !queues_is_writing(t->node, t->group) &&
 	       !is_writing(t->node, t->group, KEY_ATTEMPTS, KEY_PAUSED);
 }
@@ -501,6 +497,8 @@ refuse_all(struct turn_state *t, const struct rk_error *why)
 	}
 }
 
+/* ---- groups of release 0.10.0 ---- */
+
 static void
 refuse_for_old_worker(const struct turn_state *t, struct queue_request *r,
 		      const struct queue_lease *old)
@@ -514,42 +512,84 @@ refuse_for_old_worker(const struct turn_state *t, struct queue_request *r,
 	refuse_by_code(r, &err);
 }
 
-/* Convert an old group, if a new worker or a change waits for that. */
+static bool
+is_of_group(const struct node *n, struct slice key, const void *group)
+{
+	const char *const wanted = ((const struct job_group *)group)->name;
+	struct slice name;
+
+	(void)n;
+	return job_key_read(key, &name) != JOB_KEY_NONE &&
+	       name.len == strlen(wanted) &&
+	       memcmp(name.data, wanted, name.len) == 0;
+}
+
+/* A new worker has no claim in an old group, so it only needs its lease ended.
+ * True: that is its request, and the lease is still there. */
+static bool
+let_go(struct turn_state *t, const struct queue_request *r)
+{
+	char key[JOB_KEY_BYTES];
+
+	if (!r->take.leaves ||
+	    queue_view_lease(&t->source.view, r->take.lease) == NULL)
+		return false;
+	queue_batch_delete(&t->batch,
+			   job_key_of_lease(key, t->group->name, r->worker));
+	return true;
+}
+
+/* Fill the batch with the next part of the conversion. False: it cannot go on
+ * at once. A write in flight may be an old worker's claim, or its lease. */
+static bool
+plan_conversion(struct turn_state *t)
+{
+	if (leader_is_writing_any(t->node, is_of_group, t->group)) {
+		t->queue->is_blocked = true;
+		return old_group_worker(t->group) == NULL;
+	}
+	if (t->group->rows.counts[ROW_UNREAD] == 0)
+		old_group_convert(&t->source, &t->batch);
+	if (t->source.error.code)
+		queue_batch_close(&t->batch);
+	if (t->source.error.code || t->group->rows.counts[ROW_UNREAD] > 0)
+		wake_in(t, RETRY_MS);
+	return t->batch.body.count > 0;
+}
+
+/* Convert an old group, if a new worker or a change waits for that. Takes wait
+ * for a conversion that is under way, and otherwise get no jobs. */
 static void
 convert(struct turn_state *t)
 {
-	const struct job_group *const g = t->group;
-	const struct queue_lease *const old = old_group_worker(g);
+	const struct queue_lease *const old = old_group_worker(t->group);
+	bool is_wanted = old_group_new_worker(t->group) != NULL;
 	struct outlook outlook = {.is_known = false};
-	bool is_wanted = false;
-	struct rk_error ignored;
+	struct queue_request *r;
+	struct rk_error why;
+	bool goes_on;
 
-	for (size_t i = 0; i < g->lease_count; i++)
-		is_wanted |= !g->leases[i].is_old;
-	for (struct queue_request *r = t->queue->requests; r != NULL;
-	     r = r->next) {
+	for (r = t->queue->requests; r != NULL; r = r->next) {
+		if (is_open(r, REQUEST_TAKE) && let_go(t, r) && send_for(t, r))
+			return;
 		if (is_open(r, REQUEST_CHANGE) && old != NULL)
 			refuse_for_old_worker(t, r, old);
 		is_wanted |= is_open(r, REQUEST_CHANGE);
-		if (!is_open(r, REQUEST_TAKE) || r->take.lease == 0 ||
-		    old == NULL)
-			continue;
-		if (r->take.leaves) {
-			char key[JOB_KEY_BYTES];
-
-			queue_batch_delete(
-				&t->batch,
-				job_key_of_lease(key, g->name, r->worker));
-			r->take.lease = 0;
-		} else {
-			hold(t, r, &outlook);
-		}
 	}
-	if (!is_wanted)
-		return;
-	old_group_convert(&t->source, &t->batch);
-	if (t->batch.body.count == 0 || send_batch(t, &ignored))
-		wake_in(t, RETRY_MS);
+	goes_on = is_wanted && plan_conversion(t);
+	why.code = t->batch.body.count > 0 ? send_batch(t, &why) : RK_OK;
+	for (r = t->queue->requests; r != NULL; r = r->next) {
+		const bool is_take =
+			is_open(r, REQUEST_TAKE) && r->take.lease != 0;
+
+		if (why.code && (is_take || is_open(r, REQUEST_CHANGE)))
+			lack_space(t, r, &why);
+		else if (is_take && queue_view_lease(&t->source.view,
+						     r->take.lease) == NULL)
+			queue_request_end(r, QUEUE_DONE);
+		else if (is_take && !goes_on && !r->take.leaves)
+			hold(t, r, &outlook);
+	}
 }
 
 /* ---- the turn ---- */
