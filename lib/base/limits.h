@@ -54,12 +54,12 @@
 #define LIMIT_KEYS       (1U << 20)
 #define LIMIT_KEYS_BYTES (100U << 20)
 
-/* A full table has room for so many more reserved keys and jobs that are set
- * aside. So workers can drain the queues that have filled it. */
+/* A full table has room for so many more reserved keys. So workers can drain
+ * the queues that have filled it. */
 #define LIMIT_SPARE_KEYS 65536U
 
-/* The keys of the jobs of all groups. A failed job has two, and a million such
- * jobs need about 300 MB. */
+/* The keys of the jobs of all groups, which count against no other limit. A
+ * failed job has two, and a million such jobs need about 300 MB. */
 #define LIMIT_JOB_KEYS (1U << 21)
 
 /* The number of leases, and the share of one client. The last LIMIT_LOCK_LEASES

@@ -62,3 +62,11 @@ group_key_parse(const void *key, size_t len, struct group_key *k)
 		k->job = 10 * k->job + (rk_index)(text[i] - '0');
 	return true;
 }
+
+bool
+group_key_is_of_job(const void *key, size_t len)
+{
+	struct group_key k;
+
+	return group_key_parse(key, len, &k) && k.group[0] != '@';
+}

@@ -60,6 +60,7 @@ struct keys {
 	uint32_t free; /* First free row + 1; 0: none. */
 	size_t count;
 	uint64_t bytes;
+	struct key_usage jobs; /* Among these. */
 	struct key_lease *leases;
 	size_t lease_count;
 	size_t lease_cap;
@@ -307,6 +308,10 @@ add(struct keys *k, struct slice key)
 	memcpy(row->text + 1, key.data, key.len);
 	k->count++;
 	k->bytes += key.len;
+	if (group_key_is_of_job(key.data, key.len)) {
+		k->jobs.count++;
+		k->jobs.bytes += key.len;
+	}
 	enter_folder(k, row);
 	return row;
 }
@@ -409,7 +414,11 @@ drop(struct keys *k, struct slice key)
 	leave_folder(k, row);
 	*at = row->chain;
 	k->count--;
-	k->bytes -= row->text[0];
+	k->bytes -= key.len;
+	if (group_key_is_of_job(key.data, key.len)) {
+		k->jobs.count--;
+		k->jobs.bytes -= key.len;
+	}
 	mem_free(row->text);
 	*row = (struct row){.chain = k->free};
 	k->free = number;
@@ -506,6 +515,19 @@ uint64_t
 keys_bytes(const struct keys *k)
 {
 	return k->bytes;
+}
+
+struct key_usage
+keys_of_jobs(const struct keys *k)
+{
+	return k->jobs;
+}
+
+struct key_usage
+keys_of_others(const struct keys *k)
+{
+	return (struct key_usage){k->count - k->jobs.count,
+				  k->bytes - k->jobs.bytes};
 }
 
 size_t

@@ -31,6 +31,15 @@ bool keys_find_in(const struct keys *k, const char *folder, const char *name,
 size_t keys_count(const struct keys *k);
 uint64_t keys_bytes(const struct keys *k); /* Of the keys' text. */
 
+/* The same for the keys of jobs (group_key_is_of_job()), and for all others.
+ * Each kind has its own limits. */
+struct key_usage {
+	size_t count;
+	uint64_t bytes;
+};
+struct key_usage keys_of_jobs(const struct keys *k);
+struct key_usage keys_of_others(const struct keys *k);
+
 /* Iterate over the rows by number. keys_row() returns false for a free row. */
 size_t keys_rows(const struct keys *k);
 bool keys_row(const struct keys *k, size_t i, struct slice *key,

@@ -14,12 +14,6 @@ is_reserved(struct slice key)
 }
 
 static bool
-is_record(struct slice key)
-{
-	return is_reserved(key) || group_key_is_set_aside(key.data, key.len);
-}
-
-static bool
 has_only(const struct append_body *b, bool (*is_such)(struct slice key))
 {
 	uint64_t i = 0;
@@ -41,8 +35,9 @@ spare_keys(const struct append_body *b)
 {
 	if (is_like_lock(b))
 		return LIMIT_SPARE_KEYS + LIMIT_LOCK_LEASES;
-	return !b->keys.is_delayed && has_only(b, is_record) ? LIMIT_SPARE_KEYS
-							     : 0;
+	return !b->keys.is_delayed && has_only(b, is_reserved)
+		       ? LIMIT_SPARE_KEYS
+		       : 0;
 }
 
 /* How many leases of each limit `b` must leave to locks. */
@@ -52,29 +47,35 @@ kept_leases(const struct append_body *b)
 	return is_like_lock(b) ? 0 : LIMIT_LOCK_LEASES;
 }
 
-bool
-key_room_for_keys(const struct keys *keys, const struct append_body *b,
-		  uint64_t inflight)
+/* A delayed entry needs a key while it waits, and its own one later. */
+enum key_room
+key_room_for_entries(const struct keys *keys, const struct append_body *b,
+		     uint64_t inflight)
 {
-	uint64_t added = inflight + b->count, i;
-	uint64_t more = spare_keys(b);
-	struct key_entry entry;
-	struct slice key;
+	const uint64_t added = inflight + b->count, more = spare_keys(b);
+	const struct key_usage others = keys_of_others(keys);
+	const bool others_fit =
+		others.count + added <= LIMIT_KEYS + more &&
+		others.bytes + added * LIMIT_KEY_BYTES <=
+			LIMIT_KEYS_BYTES + more * LIMIT_KEY_BYTES;
+	const bool jobs_fit =
+		keys_of_jobs(keys).count + added <= LIMIT_JOB_KEYS;
+	struct key_entry ignored;
 
-	if (b->keys.type == RK_ENTRY_DELETE ||
-	    (keys_count(keys) + added <= LIMIT_KEYS + more &&
-	     keys_bytes(keys) + added * LIMIT_KEY_BYTES <=
-		     LIMIT_KEYS_BYTES + more * LIMIT_KEY_BYTES))
-		return true;
-	if (b->keys.is_delayed)
-		return false;
-	for (i = 0; i < b->count; i++) {
-		key = append_body_key(b, i);
-		if (key.len != 0 && append_body_type(b, i) != RK_ENTRY_DELETE &&
-		    !keys_find(keys, key, &entry))
-			return false;
+	if (b->keys.type == RK_ENTRY_DELETE || (others_fit && jobs_fit))
+		return KEY_ROOM_ENOUGH;
+	if (b->keys.is_delayed && !others_fit)
+		return KEY_ROOM_NO_KEYS;
+	for (uint64_t i = 0; i < b->count; i++) {
+		const struct slice key = append_body_key(b, i);
+		const bool is_job = group_key_is_of_job(key.data, key.len);
+
+		if (key.len != 0 && !(is_job ? jobs_fit : others_fit) &&
+		    append_body_type(b, i) != RK_ENTRY_DELETE &&
+		    !keys_find(keys, key, &ignored))
+			return is_job ? KEY_ROOM_NO_JOB_KEYS : KEY_ROOM_NO_KEYS;
 	}
-	return true;
+	return KEY_ROOM_ENOUGH;
 }
 
 /* A lease without an author may be anybody's. */
@@ -127,7 +128,12 @@ key_room_explain(enum key_room room, struct keys *keys,
 		snprintf(text, KEY_ROOM_TEXT_BYTES,
 			 "the table of keys is full: %zu keys, %zu of them "
 			 "with a lease",
-			 keys_count(keys), leases);
+			 keys_of_others(keys).count, leases);
+	else if (room == KEY_ROOM_NO_JOB_KEYS)
+		snprintf(text, KEY_ROOM_TEXT_BYTES,
+			 "failed, waiting and cancelled jobs would have more "
+			 "than %u keys, which is the limit",
+			 LIMIT_JOB_KEYS);
 	else if (room == KEY_ROOM_NONE_IN_SHARE && b->by[0] != '\0')
 		snprintf(text, KEY_ROOM_TEXT_BYTES,
 			 "%s would have more than its share of the leases, "
@@ -172,9 +178,9 @@ key_room_warns(const struct node *n, char text[KEY_ROOM_TEXT_BYTES])
 	if (!node_is_leader(n) || keys == NULL)
 		return false;
 	keys_leases(keys, &leases);
-	return warn_of("keys", keys_count(keys), LIMIT_KEYS, text) ||
-	       warn_of("bytes of keys", keys_bytes(keys), LIMIT_KEYS_BYTES,
-		       text) ||
+	return warn_of("keys", keys_of_others(keys).count, LIMIT_KEYS, text) ||
+	       warn_of("bytes of keys", keys_of_others(keys).bytes,
+		       LIMIT_KEYS_BYTES, text) ||
 	       warn_of("leases", leases, KEY_ROOM_SURE_LEASES, text) ||
 	       warn_of_sessions(n, text);
 }

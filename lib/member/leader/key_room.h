@@ -10,17 +10,19 @@
 #include "member/leader/append_body.h"
 #include "member/node/node.h"
 
-/* Whether the new keys of `b` fit. A full table still accepts writes to
- * existing keys, and deletions. */
-bool key_room_for_keys(const struct keys *keys, const struct append_body *b,
-		       uint64_t inflight);
-
 enum key_room {
 	KEY_ROOM_ENOUGH,
 	KEY_ROOM_NO_KEYS,
+	KEY_ROOM_NO_JOB_KEYS,
 	KEY_ROOM_NO_LEASES,
 	KEY_ROOM_NONE_IN_SHARE, /* Of the leases. */
 };
+
+/* Whether the new keys of `b` fit. A full table still accepts writes to
+ * existing keys, and deletions. */
+enum key_room key_room_for_entries(const struct keys *keys,
+				   const struct append_body *b,
+				   uint64_t inflight);
 
 /* Whether `owner`, a result of keys_owner(), may have the leases of `b`. It may
  * always write again those that it has. */

@@ -82,13 +82,12 @@ leader_check_room(const struct node *n, const struct own_entry *e,
 	const struct append_body b = {
 		.count = 1,
 		.keys = {.is_used = true, .each = &key, .ttl_ms = e->ttl_ms}};
-	const enum key_room room =
-		key_room_for_keys(keys, &b, claims->entries)
-			? key_room_for_leases(keys, &b, keys_owner(e->by),
-					      claims->leases)
-			: KEY_ROOM_NO_KEYS;
+	enum key_room room = key_room_for_entries(keys, &b, claims->entries);
 	char why[KEY_ROOM_TEXT_BYTES];
 
+	if (room == KEY_ROOM_ENOUGH)
+		room = key_room_for_leases(keys, &b, keys_owner(e->by),
+					   claims->leases);
 	if (room == KEY_ROOM_ENOUGH)
 		return RK_OK;
 	key_room_explain(room, keys, &b, why);

@@ -23,7 +23,6 @@ struct job_table {
 	struct job_group *buckets[BUCKETS];
 	/* Groups that may have unread rows, or may have become empty. */
 	struct job_group *listed, **listed_end;
-	uint64_t job_keys;
 	/* The table has followed the keys up to the entry `upto`. It was begun
 	 * for these numbers of the table of keys and of the tally. */
 	rk_index upto;
@@ -147,7 +146,7 @@ job_table_is_converted(const struct job_group *g)
 bool
 job_table_is_full(const struct node *n)
 {
-	return n->job_table->job_keys >= LIMIT_JOB_KEYS;
+	return keys_of_jobs(n->table.keys).count >= LIMIT_JOB_KEYS;
 }
 
 /* ---- following the keys ---- */
@@ -186,7 +185,6 @@ note_job(struct node *n, struct job_group *g, const struct group_key *k,
 
 	if (*index == c->index)
 		return;
-	n->job_table->job_keys += (uint64_t)((c->index != 0) - (*index != 0));
 	*index = c->index;
 	/* What an old record means depends on the other keys. */
 	if (row.record == 0)
@@ -339,7 +337,7 @@ begin_loading(struct node *n)
 		clear_group(g);
 		list_group(t, g);
 	}
-	t->job_keys = t->key_row = 0;
+	t->key_row = 0;
 	t->upto = machine_applied(n->machine);
 	t->rebuilds = n->table.rebuilds;
 	t->erasures = history_tally(machine_history(n->machine))->version;

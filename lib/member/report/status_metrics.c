@@ -569,9 +569,9 @@ print_keys(struct view *v)
 	size_t leases;
 
 	keys_leases(t->keys, &leases);
-	gauge(v, "raftkit_keys", keys_count(t->keys),
-	      "Keys that have an entry.");
-	gauge(v, "raftkit_keys_bytes", keys_bytes(t->keys),
+	gauge(v, "raftkit_keys", keys_of_others(t->keys).count,
+	      "Keys that have an entry, except those of jobs.");
+	gauge(v, "raftkit_keys_bytes", keys_of_others(t->keys).bytes,
 	      "Bytes of their text.");
 	gauge(v, "raftkit_keys_limit", LIMIT_KEYS,
 	      "With more keys than this, new ones are refused.");
