@@ -5,6 +5,7 @@ WRAP_test_wait_order = -Wl,--wrap=inbound_has_left
 WRAP_test_append_keyed = $(WRAP_ALONE)
 WRAP_test_changes_api = $(WRAP_ALONE),--wrap=changes_now,--wrap=changes_up \
 	-Wl,--wrap=core_is_transferring,--wrap=node_step
+WRAP_test_group_guard = $(WRAP_ALONE)
 WRAP_test_reads_searches = $(WRAP_ALONE)
 WRAP_test_status_page = -Wl,--wrap=status_write,--wrap=outbound_start \
 	-Wl,--wrap=inbound_header,--wrap=inbound_add_header \

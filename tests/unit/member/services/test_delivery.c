@@ -255,7 +255,7 @@ fill(struct keys *k, size_t count)
 	char text[24];
 	struct slice key = {(uint8_t *)text, 0};
 
-	while (keys_count(k) < count) {
+	while (keys_of_others(k).count < count) {
 		key.len = (size_t)sprintf(text, "k%zu", keys_count(k));
 		note(k, 1, key, RK_ENTRY_DATA);
 	}
@@ -286,6 +286,8 @@ full_table_refuses_new_entries_but_delivers(void **state)
 {
 	struct alone *f = *state;
 
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/@each/g?reserved=1", ""),
+			 200);
 	delay(f, "in=1s&key=a", "waited");
 	fill(key_table(f->node), LIMIT_KEYS * 4 / 5);
 	assert_int_equal(alone_ask(f, "GET /v1/status", ""), 200);
@@ -309,7 +311,7 @@ full_table_refuses_new_entries_but_delivers(void **state)
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/@a?reserved=1", ""), 200);
 	/* and the last ones for reserved keys with a lease. */
 	fill(key_table(f->node), LIMIT_KEYS + LIMIT_SPARE_KEYS);
-	assert_int_equal(alone_ask(f, "PUT /v1/keys/g/failed/2", ""), 409);
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/g/failed/2", ""), 200);
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/@b?reserved=1", ""), 409);
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/@lock/a" LOCK, ""), 200);
 	fill(key_table(f->node),
