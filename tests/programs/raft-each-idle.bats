@@ -29,7 +29,7 @@ posts() { # PATH
 	done
 	# Besides, the take of each idle worker ends once a second.
 	[ "$(posts /v1/take)" -le $((10 * 2 + 32 * (SECONDS - began + 1))) ]
-	[ "$(raft-dump -k @each/g | wc -l)" -le $((10 * 2 + 1)) ]
+	[ "$(raft-dump -k @each/g --format='%i\n' | wc -l)" -le $((10 * 2 + 1)) ]
 }
 
 @test "idle workers: their takes renew their leases" {
@@ -101,6 +101,7 @@ posts() { # PATH
 	local idle=$worker
 	wait_for has_workers 1
 	kill -STOP "$idle"
+	sleep 1.5 # Until its take has ended.
 	start_worker --tries=1000 --backoff=100ms -- sh -c "$job"
 	add flaky
 	wait_for has_retry

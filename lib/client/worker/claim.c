@@ -215,8 +215,7 @@ follow_reply(struct claim *c, const struct take_reply *r)
 	}
 }
 
-/* Pass the result of a take on to the lock. While the worker is idle, its next
- * take ends two waits after this one was sent, and makes a renewal needless. */
+/* Pass the result of a take on to the lock. */
 static void
 note_renewal(struct claim *c, struct client *client, struct lock_renewal r,
 	     const struct rk_error *err)
@@ -246,8 +245,6 @@ send_take(struct claim *c, struct client *client, struct take take,
 	renewal.rc = take_send(client, c->lease, take,
 			       (struct slice){body.data, body.len}, reply, err);
 	bytes_close(&body);
-	if (!renewal.rc && reply->claim == 0)
-		renewal.delay_ms = take.wait_ms * 3 / 2;
 	note_renewal(c, client, renewal, err);
 	if (renewal.rc)
 		return renewal.rc;
@@ -350,7 +347,10 @@ claim_take(struct claim *c, struct rk_client *handle, struct take take,
 	c->number = 0;
 	client_lock_set_chore(c->lock, 0);
 	pthread_mutex_unlock(&c->mutex);
+	client_lock_postpone(c->lock, sent_ms + take.wait_ms * 3 / 2);
 	rc = send_take(c, client, take, reply, err);
+	if (rc || reply->claim != 0)
+		client_lock_postpone(c->lock, 0);
 	pthread_mutex_lock(&c->mutex);
 	if (!rc && !read_claim(c, reply)) {
 		error_set(err, RK_FAILED, "a line is no job of the claim");

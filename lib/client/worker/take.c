@@ -10,7 +10,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
-#include "net/status/codec_status.h"
 #include "records/group_key.h"
 #include "records/holder.h"
 
@@ -123,7 +122,7 @@ refuse_old(const struct client *c, struct rk_error *err)
 		at++;
 	if (r->status != 404)
 		snprintf(who, sizeof who, "the member at %s, or its leader,",
-			 status_short_url(c->endpoints[at].url));
+			 c->endpoints[at].url);
 	else if (r->leader == 0 || r->leader == r->node)
 		snprintf(who, sizeof who, "member %" PRIu64, r->node);
 	else

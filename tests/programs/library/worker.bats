@@ -23,7 +23,7 @@ setup() {
 @test "worker: it ends many quick jobs with one write, in their order" {
 	seq 50000 | raft-append -k jobs --print=none
 	"$LIBRARY_TESTS/worker" print | cmp - <(seq 50000)
-	[ "$(raft-dump -k @each/g | wc -l)" -lt 1000 ]
+	[ "$(raft-dump -k @each/g --format='%i\n' | wc -l)" -lt 1000 ]
 }
 
 @test "worker: calls wait, can be cancelled, and say when they are out of order" {
