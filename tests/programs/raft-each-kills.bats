@@ -118,7 +118,7 @@ finish_after_kills() {
 		most=$((most > n ? most : n))
 		[ "$n" -gt 3 ]
 	done
-	[ "$most" -gt 8 ]
+	[ "$most" -gt 4 ] # A join, two takes and a leave.
 	finish_after_kills
 	cmp <(sort -u "$OUT") <(raft-dump --raw | sort -u)
 }
