@@ -5,6 +5,11 @@
 
 #include "raftkit.h"
 
+/* A job is set aside after this many runs whose worker died, or was stopped.
+ * These are not tries, as the job is rarely the cause. */
+#define QUEUE_LOST_MOST    3
+#define QUEUE_STOPPED_MOST 10
+
 #define FAILURE_TEXT_BYTES 64
 
 /* Write for example `failed with status 1`. */

@@ -119,13 +119,6 @@ load queue
 	prints_nothing keys_of_jobs
 }
 
-@test "queue: --pause says when an older worker goes on" {
-	each --drain -- true
-	curl -fsS -d 'web1 7' "$(url_of 1)/v1/keys/@each/@workers/g/web1-7?reserved=1"
-	run -1 raft-each -g g --pause
-	[[ $output == *'1 of its 1 workers run raftkit 0.2.0 or older'* ]]
-}
-
 @test "queue: --new-key keeps the position, unless a worker is busy" {
 	raft-append -k jobs2 early
 	add one

@@ -15,8 +15,8 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "client/worker/claim.h"
-#include "client/worker/job_record.h"
 #include "entry/key.h"
+#include "records/failure.h"
 
 #define TTL_DEFAULT_MS 10000
 
@@ -338,8 +338,8 @@ take_jobs(struct worker *w, struct rk_error *err)
 static bool
 enter_gate(struct worker *w)
 {
-	const bool is_suspect = w->counts.lost >= JOB_LOST_MOST - 1 ||
-				w->counts.stopped >= JOB_STOPPED_MOST - 1;
+	const bool is_suspect = w->counts.lost >= QUEUE_LOST_MOST - 1 ||
+				w->counts.stopped >= QUEUE_STOPPED_MOST - 1;
 
 	if (w->options.gate == NULL)
 		return true;

@@ -14,6 +14,8 @@ void read_keys_handle(struct node *n, struct inbound_request *r);
 void read_key_handle(struct node *n, struct inbound_request *r);
 /* GET /v1/work. */
 void read_work_handle(struct node *n, struct inbound_request *r);
+/* GET /v1/jobs/GROUP. */
+void read_jobs_handle(struct node *n, struct inbound_request *r);
 /* GET /v1/sessions/ID. */
 void read_session_handle(struct node *n, struct inbound_request *r);
 /* POST /v1/snapshots, which is as fresh as a read. */

@@ -36,6 +36,7 @@ struct read {
 	uint64_t repair_ms;   /* The entries are damaged: try again then. */
 	struct ticket_holder
 		holder;         /* With a ticket, it waits for a deletion. */
+	struct jobs_read *jobs; /* Of GET /v1/jobs; or NULL. */
 	struct key_tags wanted; /* If-Match; without it, any entry. */
 	struct key_tags known;  /* If-None-Match; without it, no entry. */
 };
@@ -70,6 +71,12 @@ bool read_serve_work(struct node *n, struct read *read);
 bool read_serve_session(struct node *n, struct read *read);
 /* A new snapshot. */
 bool read_serve_snapshot(struct node *n, struct read *read);
+
+/* Add the headers that say how fresh the reply is. */
+void read_add_level(struct node *n, const struct read *read);
+
+/* Charge the request with the `bytes` of its list. False: it was refused. */
+bool read_charge(struct node *n, struct read *read, size_t bytes);
 
 /* Answer `read` with a stream, which takes over its reader and `ready`. */
 void read_stream(struct node *n, struct read *read, enum follow_kind kind,

@@ -36,8 +36,8 @@
 
 /* ---- headers ---- */
 
-static void
-add_level(struct node *n, const struct read *read)
+void
+read_add_level(struct node *n, const struct read *read)
 {
 	inbound_add_number(read->held.request, "Raft-First",
 			   log_reader_first(n, &read->reader));
@@ -72,7 +72,7 @@ void
 read_stream(struct node *n, struct read *read, enum follow_kind kind,
 	    struct bytes ready)
 {
-	add_level(n, read);
+	read_add_level(n, read);
 	watchers_add(n, read->held.request, &read->reader, kind, ready);
 }
 
@@ -93,9 +93,8 @@ wait_for_repair(const struct node *n, struct read *read)
 	return !waiter_is_expired(n, &read->held);
 }
 
-/* Charge the request with the `bytes` of its list. False: it was refused. */
-static bool
-charge_list(struct node *n, struct read *read, size_t bytes)
+bool
+read_charge(struct node *n, struct read *read, size_t bytes)
 {
 	if (bytes <= read->charged_bytes)
 		return true;
@@ -136,7 +135,7 @@ serve_if_complete(struct node *n, struct read *read,
 		       serve(n, read);
 	read->held.is_working = true;
 	return !is_awaited(n, read, "searches for kept entries") ||
-	       !charge_list(n, read, kept_copies_bytes(&reader->kept.copies));
+	       !read_charge(n, read, kept_copies_bytes(&reader->kept.copies));
 }
 
 static bool
@@ -174,7 +173,7 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 		return;
 	}
 	line_decode_data(line, &data);
-	add_level(n, read);
+	read_add_level(n, read);
 	inbound_add_number(r, "Raft-Index",
 			   line->was != 0 ? line->was : line->index);
 	inbound_add_number(r, "Raft-Time-Ms", line->time_ms);
@@ -287,7 +286,7 @@ reply_range(struct node *n, const struct read *read, struct bytes *body)
 
 	if (read->poll_ms != 0)
 		inbound_add_number(r, "Raft-Next", read->reader.next);
-	add_level(n, read);
+	read_add_level(n, read);
 	reply_send(n, r, 200, log_reader_content_type(&read->reader), body);
 }
 
@@ -319,7 +318,7 @@ search_on(struct node *n, struct read *read)
 		return true;
 	}
 	read->held.is_working = true;
-	return !charge_list(n, read,
+	return !read_charge(n, read,
 			    kept_copies_bytes(&read->reader.kept.copies));
 }
 
@@ -402,7 +401,7 @@ read_serve_key(struct node *n, struct read *read)
 	/* If-Match comes first, and 404 before both (RFC 9110, 13.2). */
 	if (entry.index != 0 &&
 	    !key_tags_have(&read->wanted, entry.index, FIELD_STRONG)) {
-		add_level(n, read);
+		read_add_level(n, read);
 		reply_add_tag(r, entry.index);
 		reply_problem(n, r, PROBLEM_CONDITION, NULL,
 			      "the newest entry of %s is %" PRIu64, read->key,
@@ -418,7 +417,7 @@ read_serve_key(struct node *n, struct read *read)
 		return true;
 	}
 	if (is_known) {
-		add_level(n, read);
+		read_add_level(n, read);
 		reply_add_tag(r, entry.index);
 		reply_send(n, r, 304, NULL, &(struct bytes){0});
 		return true;
@@ -440,7 +439,7 @@ read_serve_work(struct node *n, struct read *read)
 		return false;
 	}
 	bytes_append(&body, report.data, report.len);
-	add_level(n, read);
+	read_add_level(n, read);
 	reply_send(n, read->held.request, 200, "application/json", &body);
 	return true;
 }
@@ -456,7 +455,7 @@ select_keys(struct node *n, struct read *read)
 		return false;
 	if (!reader->is_sifting) {
 		is_marked = log_reader_mark_table(reader);
-		if (!charge_list(n, read, key_marks_bytes(&reader->marks)))
+		if (!read_charge(n, read, key_marks_bytes(&reader->marks)))
 			return false;
 		if (is_marked)
 			log_reader_take_table(reader);
@@ -518,7 +517,7 @@ read_serve_keys(struct node *n, struct read *read)
 bool
 read_serve_session(struct node *n, struct read *read)
 {
-	add_level(n, read);
+	read_add_level(n, read);
 	last_seq_reply(n, read->held.request);
 	return true;
 }
@@ -526,7 +525,7 @@ read_serve_session(struct node *n, struct read *read)
 bool
 read_serve_snapshot(struct node *n, struct read *read)
 {
-	add_level(n, read);
+	read_add_level(n, read);
 	snapshot_take_for(n, read->held.request);
 	return true;
 }

@@ -120,6 +120,12 @@ rights_have_key(const char *patterns, struct slice key)
 }
 
 bool
+rights_have_prefix(const char *patterns, struct slice prefix)
+{
+	return have(patterns, prefix, EXTENT_ALL);
+}
+
+bool
 rights_may_read_key(const char *patterns, struct slice key)
 {
 	return is_kept(key) || rights_have_key(patterns, key);
@@ -188,19 +194,27 @@ allow_job(struct node *n, const char *patterns, struct slice key,
 
 /* ---- lines ---- */
 
+enum rk_code
+rights_allow_key(struct node *n, const char *patterns, struct slice key,
+		 struct rk_error *err)
+{
+	struct group_key ignored;
+
+	if (key.len == 0 || !rights_have_key(patterns, key))
+		return RK_DENIED;
+	return allow_job(n, patterns, key, &ignored, err);
+}
+
 static enum rk_code
 allow_key_of(struct node *n, const char *patterns, const struct line *line,
 	     struct rk_error *err)
 {
 	char text[LIMIT_KEY_BYTES + 1];
 	struct slice key = {(const uint8_t *)text, 0};
-	struct group_key ignored;
 
 	if (line->key.len != 0)
 		key.len = line_key(line, text);
-	if (key.len == 0 || !rights_have_key(patterns, key))
-		return RK_DENIED;
-	return allow_job(n, patterns, key, &ignored, err);
+	return rights_allow_key(n, patterns, key, err);
 }
 
 enum rk_code

@@ -15,6 +15,9 @@
  * not keep a client from the jobs of a group that is not its own. */
 bool rights_have_key(const char *patterns, struct slice key);
 
+/* Likewise, for all keys that begin with `prefix`. */
+bool rights_have_prefix(const char *patterns, struct slice prefix);
+
 /* False if rights_allow_line() denies every entry of this key. */
 bool rights_may_read_key(const char *patterns, struct slice key);
 
@@ -23,6 +26,11 @@ bool rights_may_read_key(const char *patterns, struct slice key);
 RK_CHECKED enum rk_code rights_allow_line(struct node *n, const char *patterns,
 					  const struct line *line,
 					  struct rk_error *err);
+
+/* Like rights_allow_line(), for an entry with this key; empty: without one. */
+RK_CHECKED enum rk_code rights_allow_key(struct node *n, const char *patterns,
+					 struct slice key,
+					 struct rk_error *err);
 
 /* Like rights_allow_line(), for all entries that the group `name` selects. */
 RK_CHECKED enum rk_code rights_allow_selection(struct node *n,

@@ -19,6 +19,7 @@
 #define MEMBER_QUEUE_QUEUE_STEP_H
 
 #include "member/queue/queue_view.h"
+#include "records/failure.h"
 
 /* The most new jobs in a claim, and the most waiting ones. */
 #define QUEUE_CLAIM_JOBS     10000
@@ -35,11 +36,6 @@
 
 /* How many cancelled jobs of a group keep their records. */
 #define QUEUE_CANCELLED_KEPT 10000
-
-/* A job is set aside after this many runs whose worker died, or was stopped.
- * These are not tries, as the job is rarely the cause. */
-#define QUEUE_LOST_MOST    3
-#define QUEUE_STOPPED_MOST 10
 
 /* How one run has ended; or what became of several jobs that did not fail. */
 struct queue_outcome {

@@ -161,22 +161,29 @@ queues_has_batch(const struct node *n, const struct job_group *g)
 }
 
 enum rk_code
-queues_open_source(struct node *n, const char *group, struct job_source *s,
-		   struct rk_error *err)
+queues_read_group(struct node *n, const char *group, struct job_group **g,
+		  struct rk_error *err)
 {
-	struct job_group *g;
-
 	if (job_table_version(n) == 0)
 		return error_set(err, RK_NO_LEADER,
 				 "this member is still reading its keys");
-	g = job_table_find(n, group);
-	if (g == NULL) {
-		g = job_table_add(n, group);
-		job_table_release(n, g);
+	*g = job_table_find(n, group);
+	if (*g == NULL) {
+		*g = job_table_add(n, group);
+		job_table_release(n, *g);
 	}
-	if (job_table_read(n, g, budget_portion(&n->budget), err))
+	if (job_table_read(n, *g, budget_portion(&n->budget), err))
 		return err->code = RK_NO_LEADER;
-	if (group_setup_check(g, err))
+	return RK_OK;
+}
+
+enum rk_code
+queues_open_source(struct node *n, const char *group, struct job_source *s,
+		   struct rk_error *err)
+{
+	struct job_group *g = NULL;
+
+	if (queues_read_group(n, group, &g, err) || group_setup_check(g, err))
 		return err->code;
 	job_source_open(s, n, g,
 			g->queue != NULL && g->queue->gap_selection ==

@@ -73,8 +73,14 @@ struct queue_request {
  * unless `q` is a take, and the name at most JOB_KEY_GROUP_BYTES long. */
 void queues_submit(struct node *n, const char *group, struct queue_request *q);
 
-/* Open the source of a group that exists, for a reply. RK_NO_LEADER: the member
- * cannot read its keys now. Otherwise as group_setup_check(). */
+/* Get a name's part of the table, up to date, on any data member. RK_NO_LEADER:
+ * the member cannot read its keys now. */
+RK_CHECKED enum rk_code queues_read_group(struct node *n, const char *group,
+					  struct job_group **g,
+					  struct rk_error *err);
+
+/* Open the source of a group that exists, for a reply. It fails like
+ * queues_read_group() and group_setup_check(). */
 RK_CHECKED enum rk_code queues_open_source(struct node *n, const char *group,
 					   struct job_source *s,
 					   struct rk_error *err);

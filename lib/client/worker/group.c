@@ -1,0 +1,865 @@
+/* group.c - list, await and change the jobs of a group; pause and remove it.
+ *
+ * To retry or drop jobs, the client lists a page of them, and then names them
+ * in a change, with the index at which it began to list. So the change is safe
+ * to repeat, and after a lost reply the client knows what it has changed. */
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/mem.h"
+#include "client/client.h"
+#include "entry/line.h"
+#include "raftkit_worker.h"
+#include "records/group_key.h"
+
+/* The most jobs that a request names: its head has 8 KiB. */
+#define PAGE_JOBS 256
+
+/* A page has 1 MiB, and then one more job. */
+#define REPLY_BYTES (2 * LIMIT_LINE_BYTES)
+
+/* How long one request waits for a job. */
+#define POLL_MS 5000
+
+#define KEY_BYTES (2 * RK_KEY_BYTES)
+
+#define FAILED  (1U << RK_STATE_FAILED)
+#define WAITING (1U << RK_STATE_WAITING)
+
+static const char *const state_names[] = {
+	[RK_STATE_QUEUED] = "queued",
+	[RK_STATE_RUNNING] = "running",
+	[RK_STATE_CANCELLING] = "cancelling",
+	[RK_STATE_WAITING] = "waiting",
+	[RK_STATE_FAILED] = "failed",
+	[RK_STATE_CANCELLED] = "cancelled",
+	[RK_STATE_DONE] = "done",
+	[RK_STATE_UNKNOWN] = "unknown",
+};
+_Static_assert(LEN(state_names) == RK_STATE_UNKNOWN + 1, "name every state");
+
+/* Some jobs of a group. */
+struct choice {
+	struct client *client;
+	const char *group;
+	unsigned states; /* 0: the route's default. */
+	rk_index *jobs;  /* Ascending; NULL: all. */
+	size_t job_count;
+	bool is_brief;     /* Without their data. */
+	uint64_t until_ms; /* Wait so long for them to end. */
+};
+
+/* One reply. */
+struct page {
+	struct listed_job {
+		struct rk_job_status status;
+		bool is_erased;
+		json_t *root; /* It owns the texts of `status`. */
+		struct bytes decoded;
+	} * jobs;
+	size_t count, cap;
+	rk_index after; /* The jobs up to this one were listed. */
+	bool is_last;
+	rk_index seen; /* The member had applied this at the first page. */
+};
+
+/* ---- requests ---- */
+
+static enum rk_code
+check_name(const char *group, struct rk_error *err)
+{
+	if (group == NULL)
+		return error_set(err, RK_USAGE, "the group's name is missing");
+	return rk_key_check(group, err);
+}
+
+static void
+put_path(struct bytes *path, const char *group)
+{
+	bytes_append_text(path, "/v1/jobs/");
+	keys_put_text(path, group);
+}
+
+/* Append a path that selects these states and jobs, after the job `after`. */
+static void
+put_choice(struct bytes *path, const struct choice *of, rk_index after)
+{
+	const char *before = "&state=";
+
+	put_path(path, of->group);
+	bytes_printf(path, "?after=%" PRIu64, after);
+	for (size_t i = 0; i < LEN(state_names); i++) {
+		if ((of->states >> i & 1) == 0)
+			continue;
+		bytes_printf(path, "%s%s", before, state_names[i]);
+		before = ",";
+	}
+	for (size_t i = 0; i < of->job_count; i++)
+		bytes_printf(path, "%s%" PRIu64, i == 0 ? "&index=" : ",",
+			     of->jobs[i]);
+}
+
+/* Make the request, with the time of its `wait_ms` added, and close `path`. */
+static enum rk_code
+call(struct client *c, struct client_request request, struct bytes *path,
+     struct rk_error *err)
+{
+	struct client_deadline deadline = client_deadline_begin(c);
+	enum rk_code rc;
+
+	if (request.wait_ms > 0)
+		bytes_printf(path, "&wait=%" PRIu64 "ms", request.wait_ms);
+	if (deadline.end_ms != CLIENT_NEVER)
+		deadline.end_ms += request.wait_ms;
+	bytes_append_char(path, '\0');
+	request.path = (const char *)path->data;
+	c->reply.status = 0;
+	rc = client_call(c, &request, &deadline, err);
+	bytes_close(path);
+	return rc;
+}
+
+static enum rk_code
+parse_reply(struct client *c, struct rk_error *err)
+{
+	return client_parse(c, client_body(c), LIMIT_JSON_BYTES, err)
+		       ? client_bad_reply(c, err)
+		       : RK_OK;
+}
+
+static enum rk_code
+post(struct client *c, struct bytes *path, uint64_t wait_ms,
+     struct rk_error *err)
+{
+	const struct client_request request = {.method = "POST",
+					       .nothing_done =
+						       "nothing was changed",
+					       .changes = true,
+					       .is_fenced = true,
+					       .wait_ms = wait_ms};
+
+	return call(c, request, path, err) ? err->code : parse_reply(c, err);
+}
+
+static uint64_t
+number_of(const json_t *object, const char *name)
+{
+	return (uint64_t)json_integer_value(json_object_get(object, name));
+}
+
+static uint64_t
+time_after(uint64_t wait_ms)
+{
+	return clock_now_ms() +
+	       (wait_ms < LIMIT_NUMBER ? wait_ms : LIMIT_NUMBER);
+}
+
+/* How long the next request may wait. */
+static uint64_t
+poll_ms(uint64_t until_ms)
+{
+	const uint64_t now_ms = clock_now_ms();
+
+	if (until_ms <= now_ms)
+		return 0;
+	return until_ms - now_ms < POLL_MS ? until_ms - now_ms : POLL_MS;
+}
+
+/* ---- choices ---- */
+
+static int
+compare_indexes(const void *a, const void *b)
+{
+	const rk_index p = *(const rk_index *)a, q = *(const rk_index *)b;
+
+	return (p > q) - (p < q);
+}
+
+static enum rk_code
+check_index(const char *group, rk_index job, struct rk_error *err)
+{
+	if (job != 0 && job <= LIMIT_NUMBER)
+		return RK_OK;
+	return error_set(err, RK_ABSENT, "the group %s has no job %" PRIu64,
+			 group, job);
+}
+
+/* Give `of` these jobs. The caller frees `of->jobs`, also after an error. */
+static enum rk_code
+choose(struct choice *of, const rk_index *jobs, size_t count,
+       struct rk_error *err)
+{
+	if (check_name(of->group, err))
+		return err->code;
+	if (count == 0)
+		return RK_OK;
+	of->jobs = mem_dup(jobs, count * sizeof *jobs);
+	qsort(of->jobs, count, sizeof *jobs, compare_indexes);
+	for (size_t i = 0; i < count; i++) {
+		if (check_index(of->group, of->jobs[i], err))
+			return err->code;
+		if (i == 0 || of->jobs[i] != of->jobs[of->job_count - 1])
+			of->jobs[of->job_count++] = of->jobs[i];
+	}
+	return RK_OK;
+}
+
+/* The part of `of` that the request for the jobs after this one names. */
+static struct choice
+part_after(const struct choice *of, rk_index after)
+{
+	struct choice part = *of;
+
+	while (part.job_count > 0 && part.jobs[0] <= after) {
+		part.jobs++;
+		part.job_count--;
+	}
+	if (part.job_count > PAGE_JOBS)
+		part.job_count = PAGE_JOBS;
+	return part;
+}
+
+/* ---- pages ---- */
+
+static uint64_t
+time_of(const json_t *object, const char *name)
+{
+	const char *const text = json_optional_text(object, name);
+	uint64_t ms;
+
+	return line_parse_time(text, strlen(text), &ms) ? ms : 0;
+}
+
+static enum rk_job_end
+end_of(const json_t *root)
+{
+	static const char *const names[] = {[RK_JOB_STATUS] = "status",
+					    [RK_JOB_SIGNAL] = "signal",
+					    [RK_JOB_STOPPED] = "stopped",
+					    [RK_JOB_LOST] = "lost"};
+
+	for (size_t i = 0; i < LEN(names); i++) {
+		if (strcmp(names[i], json_optional_text(root, "end")) == 0)
+			return (enum rk_job_end)i;
+	}
+	return RK_JOB_UNSTARTED;
+}
+
+static enum rk_code
+read_data(struct listed_job *j, struct rk_error *err)
+{
+	const json_t *const text = json_object_get(j->root, "data");
+	const json_t *const code = json_object_get(j->root, "data_base64");
+
+	j->is_erased = json_is_true(json_object_get(j->root, "erased"));
+	j->status.data = json_string_value(text);
+	j->status.len = json_string_length(text);
+	if (!json_is_string(code))
+		return RK_OK;
+	if (!bytes_decode_base64(&j->decoded, json_string_value(code),
+				 json_string_length(code)))
+		return error_set(err, RK_FAILED, "data_base64 is malformed");
+	j->status.len = j->decoded.len;
+	bytes_append_char(&j->decoded, '\0');
+	j->status.data = j->decoded.data;
+	return RK_OK;
+}
+
+static enum rk_code
+read_job(struct listed_job *j, struct slice line, struct rk_error *err)
+{
+	struct rk_job_status *const s = &j->status;
+
+	if (json_read(line, REPLY_BYTES, &j->root, err) ||
+	    json_get_u64(j->root, "index", LIMIT_NUMBER, &s->index, err))
+		return err->code;
+	while (s->state < RK_STATE_UNKNOWN &&
+	       strcmp(state_names[s->state],
+		      json_optional_text(j->root, "state")) != 0)
+		s->state++;
+	s->state_name = state_names[s->state];
+	s->since_ms = time_of(j->root, "since");
+	s->due_ms = time_of(j->root, "due");
+	s->tries = number_of(j->root, "tries");
+	s->key = json_optional_text(j->root, "key");
+	s->end = end_of(j->root);
+	s->number = (int)json_integer_value(json_object_get(j->root, "number"));
+	s->host = json_optional_text(j->root, "host");
+	s->message = json_optional_text(j->root, "message");
+	return read_data(j, err);
+}
+
+static void
+clear_page(struct page *p)
+{
+	while (p->count > 0) {
+		json_decref(p->jobs[--p->count].root);
+		bytes_close(&p->jobs[p->count].decoded);
+	}
+}
+
+static void
+close_page(struct page *p)
+{
+	clear_page(p);
+	mem_free(p->jobs);
+}
+
+static enum rk_code
+read_page(struct page *p, struct slice body, struct rk_error *err)
+{
+	clear_page(p);
+	while (body.len > 0) {
+		const uint8_t *const end = memchr(body.data, '\n', body.len);
+		struct slice line = {body.data, 0};
+
+		if (end == NULL || p->count == PAGE_JOBS)
+			return error_set(err, RK_FAILED,
+					 "it is no page of jobs");
+		line.len = (size_t)(end + 1 - body.data);
+		p->jobs = mem_grow(p->jobs, &p->cap, p->count + 1,
+				   sizeof *p->jobs);
+		p->jobs[p->count++] = (struct listed_job){.root = NULL};
+		if (read_job(&p->jobs[p->count - 1], line, err))
+			return err->code;
+		body = (struct slice){end + 1, body.len - line.len};
+	}
+	return RK_OK;
+}
+
+static bool
+has_unfinished(const struct page *p)
+{
+	for (size_t i = 0; i < p->count; i++) {
+		if (p->jobs[i].status.state < RK_STATE_FAILED)
+			return true;
+	}
+	return false;
+}
+
+/* Replace the page, which is zeroed at first, by the next one. */
+static enum rk_code
+turn_page(const struct choice *of, struct page *p, struct rk_error *err)
+{
+	const struct choice part = part_after(of, p->after);
+	struct client_request request = {.max_reply_bytes = REPLY_BYTES,
+					 .nothing_done = "nothing was read"};
+	struct client *const c = of->client;
+	struct bytes path = {.data = NULL};
+
+	do {
+		put_choice(&path, &part, p->after);
+		bytes_printf(&path, "&limit=%d%s", PAGE_JOBS,
+			     of->is_brief ? "&brief" : "");
+		request.wait_ms = poll_ms(of->until_ms);
+		if (call(c, request, &path, err))
+			return err->code;
+		if (read_page(p, client_body(c), err))
+			return client_bad_reply(c, err);
+	} while (has_unfinished(p) && poll_ms(of->until_ms) > 0);
+	if (p->seen == 0)
+		p->seen = c->reply.applied;
+	if (c->reply.next != 0)
+		p->after = c->reply.next - 1;
+	else if (of->jobs != NULL)
+		p->after = part.jobs[part.job_count - 1];
+	p->is_last = of->jobs != NULL ? p->after >= of->jobs[of->job_count - 1]
+				      : c->reply.next == 0;
+	return RK_OK;
+}
+
+/* Call `job` for each, until it returns false. `count` is raised for each. */
+static enum rk_code
+list(const struct choice *of,
+     bool (*job)(void *user, const struct rk_job_status *job), void *user,
+     uint64_t *count, struct rk_error *err)
+{
+	struct page p = {.after = 0};
+	enum rk_code rc = RK_OK;
+	bool goes_on = true;
+
+	while (goes_on && !p.is_last && !(rc = turn_page(of, &p, err))) {
+		for (size_t i = 0; goes_on && i < p.count; i++, ++*count)
+			goes_on = job == NULL || job(user, &p.jobs[i].status);
+	}
+	close_page(&p);
+	return rc;
+}
+
+/* ---- any jobs ---- */
+
+static enum rk_code
+count_all(const struct choice *of, uint64_t *count, struct rk_error *err)
+{
+	const struct client_request request = {
+		.nothing_done = "nothing was read", .is_slow = true};
+	struct client *const c = of->client;
+	struct bytes path = {.data = NULL};
+
+	put_choice(&path, of, 0);
+	bytes_append_text(&path, "&count");
+	if (call(c, request, &path, err) || parse_reply(c, err))
+		return err->code;
+	*count = number_of(c->reply.json, "count");
+	return RK_OK;
+}
+
+static enum rk_code
+report_jobs(struct choice *of, const struct rk_jobs *which, uint64_t *count,
+	    struct rk_error *err)
+{
+	struct choice brief;
+	uint64_t ignored = 0;
+
+	if (error_check_spare(which->spare, "rk_jobs", err) ||
+	    choose(of, which->indexes, which->count, err))
+		return err->code;
+	if (which->states >> LEN(state_names) != 0)
+		return error_set(err, RK_USAGE, "there are no such states");
+	if (which->wait_ms > 0 && (of->jobs == NULL || which->states != 0))
+		return error_set(err, RK_USAGE,
+				 "wait_ms needs indexes, and no states");
+	if (of->jobs == NULL && which->job == NULL)
+		return count_all(of, count, err);
+	/* A wrong index must not show only after the wait for other jobs. */
+	brief = *of;
+	brief.is_brief = true;
+	if (of->job_count > 1 && list(&brief, NULL, NULL, &ignored, err))
+		return err->code;
+	of->until_ms = time_after(which->wait_ms);
+	return list(of, which->job, which->user, count, err);
+}
+
+enum rk_code
+rk_group_jobs(struct rk_client *client, const char *group,
+	      const struct rk_jobs *which, uint64_t *count,
+	      struct rk_error *err)
+{
+	static const struct rk_jobs all;
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	struct choice of = {.client = c, .group = group};
+	uint64_t counted = 0;
+	enum rk_code rc;
+
+	if (which == NULL)
+		which = &all;
+	of.states = which->states;
+	of.is_brief = which->job == NULL;
+	rc = c != NULL ? report_jobs(&of, which, &counted, err) : err->code;
+	mem_free(of.jobs);
+	if (count != NULL)
+		*count = counted;
+	return rc;
+}
+
+enum rk_code
+rk_group_cancel(struct rk_client *client, const char *group, rk_index job,
+		uint64_t wait_ms, struct rk_cancelled *result,
+		struct rk_error *err)
+{
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	const uint64_t until_ms = time_after(wait_ms);
+	struct bytes path = {.data = NULL};
+	const json_t *root;
+
+	if (c == NULL || check_name(group, err) || check_index(group, job, err))
+		return err->code;
+	do {
+		put_path(&path, group);
+		bytes_printf(&path, "?do=cancel&index=%" PRIu64, job);
+		if (post(c, &path, poll_ms(until_ms), err))
+			return err->code;
+	} while (c->reply.status == 202 && poll_ms(until_ms) > 0);
+	root = c->reply.json;
+	if (result != NULL)
+		*result = (struct rk_cancelled){
+			.is_pending = c->reply.status == 202,
+			.may_have_run = json_is_true(
+				json_object_get(root, "may_have_run")),
+			.may_be_running = json_is_true(
+				json_object_get(root, "may_be_running"))};
+	return RK_OK;
+}
+
+/* ---- failed and waiting jobs ---- */
+
+struct failed_call {
+	struct choice of;
+	const struct rk_failed_jobs *which;
+	enum rk_waiting action;
+	bool is_waiting; /* Only the jobs that wait for a try are meant. */
+	uint64_t count;  /* Of the jobs that were changed. */
+	/* The chosen jobs are as they must be, before this one. */
+	size_t checked;
+	bool next_waits;
+};
+
+static bool
+deliver_failed(void *user, const struct rk_job_status *s)
+{
+	const struct rk_failed_jobs *const which =
+		((const struct failed_call *)user)->which;
+	const struct rk_failed_job job = {
+		.index = s->index,
+		.time_ms = s->due_ms != 0 ? s->due_ms : s->since_ms,
+		.key = s->key,
+		.data = s->data,
+		.len = s->len,
+		.end = s->end,
+		.number = s->number,
+		.host = s->host,
+		.message = s->message};
+
+	return which->job == NULL || which->job(which->user, &job);
+}
+
+/* A script may drop what is listed as failed, so that list has no job that
+ * waits. */
+static bool
+check_job(void *user, const struct rk_job_status *s)
+{
+	struct failed_call *const f = user;
+
+	if (s->index != f->of.jobs[f->checked])
+		return false;
+	f->next_waits = f->action == RK_WAITING_LIST && !f->is_waiting &&
+			s->state == RK_STATE_WAITING;
+	f->checked += !f->next_waits;
+	return !f->next_waits && f->checked < f->of.job_count;
+}
+
+/* RK_ABSENT: one of the chosen jobs is in another state. */
+static enum rk_code
+check_chosen(struct failed_call *f, struct rk_error *err)
+{
+	const char *const word = f->is_waiting ? "waiting" : "failed";
+	uint64_t ignored = 0;
+
+	if (list(&f->of, check_job, f, &ignored, err))
+		return err->code;
+	if (f->checked == f->of.job_count)
+		return RK_OK;
+	error_set(err, RK_ABSENT, "the group %s has no %s job %" PRIu64,
+		  f->of.group, word, f->of.jobs[f->checked]);
+	if (f->next_waits)
+		return error_hint(err,
+				  "it waits for its next try; see --waiting");
+	return error_hint(err, "nothing was changed; see --%s", word);
+}
+
+/* Change the jobs of `part`, and count them. A request that is repeated does
+ * not find those that it has changed before; `expected` is the count then. */
+static enum rk_code
+change_part(struct failed_call *f, const struct choice *part, rk_index seen,
+	    uint64_t expected, struct rk_error *err)
+{
+	struct client *const c = part->client;
+	struct bytes path = {.data = NULL};
+	bool was_repeated = false;
+	uint64_t count = 0;
+	rk_index after = 0;
+	enum rk_code rc;
+
+	do {
+		put_choice(&path, part, after);
+		bytes_printf(&path, "&do=%s&seen=%" PRIu64,
+			     f->action == RK_WAITING_RETRY ? "retry" : "cancel",
+			     seen);
+		rc = post(c, &path, 0, err);
+		if (rc)
+			break;
+		was_repeated |= c->reply.was_repeated;
+		count += number_of(c->reply.json, "count");
+		after = number_of(c->reply.json, "after");
+	} while (after != 0);
+	f->count += was_repeated && !rc ? expected : count;
+	return rc;
+}
+
+/* `*goes_on` becomes false if the caller's function stops the call. */
+static enum rk_code
+change_page(struct failed_call *f, const struct page *p, bool *goes_on,
+	    struct rk_error *err)
+{
+	rk_index jobs[PAGE_JOBS];
+	struct choice part = f->of;
+
+	part.jobs = jobs;
+	part.job_count = 0;
+	for (size_t i = 0; i < p->count && *goes_on; i++) {
+		const struct listed_job *const j = &p->jobs[i];
+
+		if (f->action == RK_WAITING_RETRY && j->is_erased &&
+		    j->status.state == RK_STATE_FAILED)
+			*goes_on = deliver_failed(f, &j->status);
+		else
+			jobs[part.job_count++] = j->status.index;
+	}
+	return part.job_count > 0
+		       ? change_part(f, &part, p->seen, part.job_count, err)
+		       : RK_OK;
+}
+
+static enum rk_code
+change(struct failed_call *f, struct rk_error *err)
+{
+	struct page p = {.after = 0};
+	enum rk_code rc = RK_OK;
+	bool goes_on = true;
+
+	while (!rc && goes_on && !p.is_last) {
+		rc = turn_page(&f->of, &p, err);
+		if (!rc)
+			rc = change_page(f, &p, &goes_on, err);
+	}
+	close_page(&p);
+	return rc;
+}
+
+static bool
+find_first(void *job, const struct rk_job_status *s)
+{
+	*(rk_index *)job = s->index;
+	return false;
+}
+
+/* RK_REJECTED: a job that was to be dropped has been claimed meanwhile. */
+static enum rk_code
+check_dropped(struct failed_call *f, struct rk_error *err)
+{
+	uint64_t ignored = 0;
+	rk_index job = 0;
+
+	f->of.states = ((1U << LEN(state_names)) - 1) &
+		       ~(1U << RK_STATE_CANCELLED | 1U << RK_STATE_UNKNOWN);
+	if (list(&f->of, find_first, &job, &ignored, err))
+		return err->code;
+	if (job == 0)
+		return RK_OK;
+	return error_set(err, RK_REJECTED,
+			 "job %" PRIu64 " has just begun a try", job);
+}
+
+static enum rk_code
+act(struct failed_call *f, struct rk_error *err)
+{
+	const struct rk_failed_jobs *const which = f->which;
+	uint64_t ignored = 0;
+
+	if (error_check_spare(which->spare, "rk_failed_jobs", err) ||
+	    choose(&f->of, which->indexes, which->count, err))
+		return err->code;
+	f->of.is_brief = true;
+	f->of.states = f->is_waiting        ? WAITING
+		       : f->of.jobs != NULL ? FAILED | WAITING
+					    : FAILED;
+	if (f->of.jobs != NULL && check_chosen(f, err))
+		return err->code;
+	if (f->action == RK_WAITING_LIST) {
+		f->of.is_brief = false;
+		f->of.states = f->is_waiting ? WAITING : FAILED;
+		return list(&f->of, deliver_failed, f, &ignored, err);
+	}
+	if (change(f, err))
+		return err->code;
+	return f->action == RK_WAITING_DROP && f->count < f->of.job_count
+		       ? check_dropped(f, err)
+		       : RK_OK;
+}
+
+static enum rk_code
+run(struct rk_client *client, const char *group, struct failed_call f,
+    uint64_t *count, struct rk_error *err)
+{
+	static const struct rk_failed_jobs all;
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	enum rk_code rc;
+
+	f.of = (struct choice){.client = c, .group = group};
+	if (f.which == NULL)
+		f.which = &all;
+	rc = c != NULL ? act(&f, err) : err->code;
+	mem_free(f.of.jobs);
+	if (count != NULL)
+		*count = f.count;
+	return rc;
+}
+
+enum rk_code
+rk_group_failed(struct rk_client *c, const char *group,
+		const struct rk_failed_jobs *which, struct rk_error *err)
+{
+	const struct failed_call f = {.which = which,
+				      .action = RK_WAITING_LIST};
+
+	return run(c, group, f, NULL, err);
+}
+
+enum rk_code
+rk_group_retry(struct rk_client *c, const char *group,
+	       const struct rk_failed_jobs *which, uint64_t *count,
+	       struct rk_error *err)
+{
+	const struct failed_call f = {.which = which,
+				      .action = RK_WAITING_RETRY};
+
+	return run(c, group, f, count, err);
+}
+
+enum rk_code
+rk_group_drop(struct rk_client *c, const char *group,
+	      const struct rk_failed_jobs *which, uint64_t *count,
+	      struct rk_error *err)
+{
+	const struct failed_call f = {.which = which,
+				      .action = RK_WAITING_DROP};
+
+	return run(c, group, f, count, err);
+}
+
+enum rk_code
+rk_group_waiting(struct rk_client *c, const char *group, enum rk_waiting action,
+		 const struct rk_failed_jobs *which, uint64_t *count,
+		 struct rk_error *err)
+{
+	const struct failed_call f = {
+		.which = which, .action = action, .is_waiting = true};
+
+	if ((unsigned)action > RK_WAITING_DROP)
+		return error_set(err, RK_USAGE,
+				 "%d is no action for waiting jobs",
+				 (int)action);
+	return run(c, group, f, count, err);
+}
+
+/* ---- the group as a whole ---- */
+
+static enum rk_code
+find_group(struct rk_client *c, const char *group, bool *exists,
+	   struct rk_error *err)
+{
+	static const char *const prefixes[] = {KEY_POSITIONS, KEY_SELECTIONS};
+
+	*exists = false;
+	for (size_t i = 0; i < LEN(prefixes) && !*exists; i++) {
+		struct rk_key_value value;
+		char key[KEY_BYTES];
+		struct rk_error why;
+		enum rk_code rc;
+
+		snprintf(key, sizeof key, "%s%s", prefixes[i], group);
+		rc = rk_client_key_get(c, key, RK_LINEARIZABLE, 0, 0, &value,
+				       &why);
+		if (rc && rc != RK_ABSENT)
+			return (*err = why).code;
+		*exists = value.index != 0;
+	}
+	return RK_OK;
+}
+
+static enum rk_code
+check_group(struct rk_client *c, const char *group, struct rk_error *err)
+{
+	bool exists;
+
+	if (find_group(c, group, &exists, err))
+		return err->code;
+	if (exists)
+		return RK_OK;
+	error_set(err, RK_ABSENT, "there is no group %s", group);
+	return error_hint(err, "see raft-status --groups");
+}
+
+/* Write a reserved key. It is no error if the condition does not hold. */
+static enum rk_code
+put_own_key(struct rk_client *c, const char *key, const char *only_if,
+	    const char *text, struct rk_error *err)
+{
+	const struct rk_keyed keyed = {
+		.key = key, .only_if = only_if, .reserved = true};
+	const struct rk_data data = {text, strlen(text)};
+	char session[17];
+	const struct rk_batch batch = {.entries = &data,
+				       .count = 1,
+				       .session = session,
+				       .first_seq = 1};
+	struct rk_error why;
+	rk_index there;
+	enum rk_code rc;
+
+	rk_session_new(session);
+	rc = rk_client_append_whole(c, &batch, &keyed, NULL, &there, &why);
+	if (!rc || (rc == RK_REJECTED && there != RK_KEY_NO_INDEX))
+		return RK_OK;
+	return (*err = why).code;
+}
+
+enum rk_code
+rk_group_pause(struct rk_client *c, const char *group, struct rk_error *err)
+{
+	char key[KEY_BYTES];
+
+	if (check_name(group, err) || check_group(c, group, err))
+		return err->code;
+	snprintf(key, sizeof key, KEY_ATTEMPTS "%s" KEY_PAUSED, group);
+	return put_own_key(c, key, "0", "paused", err);
+}
+
+enum rk_code
+rk_group_resume(struct rk_client *c, const char *group, struct rk_error *err)
+{
+	char key[KEY_BYTES];
+	const struct rk_keyed keyed = {.key = key, .reserved = true};
+	struct rk_error why;
+	enum rk_code rc;
+
+	if (check_name(group, err))
+		return err->code;
+	snprintf(key, sizeof key, KEY_ATTEMPTS "%s" KEY_PAUSED, group);
+	rc = rk_client_key_delete(c, &keyed, NULL, &why);
+	if (rc == RK_ABSENT)
+		return check_group(c, group, err);
+	if (rc)
+		return (*err = why).code;
+	/* This note keeps the pause from counting as a time without a success.
+	 * The group goes on even without it. */
+	snprintf(key, sizeof key, KEY_ATTEMPTS "%s" KEY_SUCCEEDED, group);
+	(void)!put_own_key(c, key, NULL, NOTE_RESUMED, &why);
+	return RK_OK;
+}
+
+/* If the group has gone since it was seen, an earlier attempt has removed it.
+ */
+static enum rk_code
+remove_group(struct rk_client *client, const char *group, bool was_seen,
+	     struct rk_error *err)
+{
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	struct bytes path = {.data = NULL};
+	struct rk_error why;
+
+	if (c == NULL)
+		return err->code;
+	put_path(&path, group);
+	bytes_printf(&path, "?do=remove&seen=%" PRIu64, c->reply.applied);
+	if (post(c, &path, 0, &why) == RK_OK ||
+	    (was_seen && c->reply.status == 404 &&
+	     (why.code == RK_ABSENT || why.code == RK_UNKNOWN)))
+		return RK_OK;
+	return (*err = why).code;
+}
+
+enum rk_code
+rk_group_remove(struct rk_client *c, const char *group, struct rk_error *err)
+{
+	bool exists;
+
+	if (check_name(group, err) || find_group(c, group, &exists, err))
+		return err->code;
+	return remove_group(c, group, exists, err);
+}
