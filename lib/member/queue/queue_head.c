@@ -183,12 +183,25 @@ parse_index(struct slice text, rk_index *index)
 			       index);
 }
 
+/* The step visits each entry of a range that is due or cancelled. Clients can
+ * write the head of a group until it is converted, so these must be short. */
+static bool
+is_possible(const struct job_range *r)
+{
+	if (!r->is_due && !r->is_cancelled)
+		return true;
+	return r->worker != 0 &&
+	       r->last - r->first <
+		       (r->is_cancelled ? 1 : QUEUE_CLAIM_DUE_JOBS);
+}
+
 /* Add `r` with the bounds FIRST:LAST. */
 static bool
 add_parsed(struct queue_head *h, struct slice bounds, struct job_range r)
 {
 	if (!parse_index(words_cut(&bounds, ':'), &r.first) ||
-	    !parse_index(bounds, &r.last) || !has_room_for(h, &r))
+	    !parse_index(bounds, &r.last) || !has_room_for(h, &r) ||
+	    !is_possible(&r))
 		return false;
 	queue_head_add(h, r);
 	return true;

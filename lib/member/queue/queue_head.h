@@ -22,6 +22,9 @@
 
 #include "member/queue/queue_record.h"
 
+/* The most waiting jobs in a claim. */
+#define QUEUE_CLAIM_DUE_JOBS 256
+
 /* The unfinished jobs among some entries. The entry `first` is a job, unless it
  * is forgotten. */
 struct job_range {

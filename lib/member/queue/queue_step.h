@@ -21,9 +21,8 @@
 #include "member/queue/queue_view.h"
 #include "records/failure.h"
 
-/* The most new jobs in a claim, and the most waiting ones. */
-#define QUEUE_CLAIM_JOBS     10000
-#define QUEUE_CLAIM_DUE_JOBS 256
+/* The most new jobs in a claim. */
+#define QUEUE_CLAIM_JOBS 10000
 
 /* The most bytes of the lines in a claim, unless its first job has more. */
 #define QUEUE_CLAIM_BYTES (4U << 20)
