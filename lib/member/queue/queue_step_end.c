@@ -192,7 +192,9 @@ end_jobs(struct draft *d, const struct ending *e)
 		draft_add_range(d, (struct job_range){.first = r->first,
 						      .last = r->last,
 						      .counts = record.counts});
-		if (is_failure(o->end) || o->message.len > 0)
+		/* A forgotten job gets no record, as this step may skip it. */
+		if ((is_failure(o->end) || o->message.len > 0) &&
+		    r->first >= d->view->log.first)
 			record_job(d, e, r->first, record);
 		return;
 	}

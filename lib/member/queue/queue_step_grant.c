@@ -68,6 +68,23 @@ is_pausing(struct draft *d, const struct job_team *t)
 
 /* ---- forgotten jobs ---- */
 
+/* Delete the keys of the forgotten jobs in the free range `r`. Those after its
+ * first job can only have a message, from a batch that was lost in part. */
+static void
+delete_forgotten(struct draft *d, const struct job_range *r)
+{
+	const struct job_rows *const rows = d->view->rows;
+
+	for (const struct job_row *row = job_rows_next(rows, r->first, ROW_ANY);
+	     row != NULL && row->job <= r->last &&
+	     row->job < d->view->log.first;
+	     row = job_rows_next(rows, row->job + 1, ROW_ANY)) {
+		if (row->job == r->first ? row->kind != ROW_FAILED
+					 : row->kind == ROW_OTHER)
+			draft_delete_keys(d, row);
+	}
+}
+
 static void
 skip_forgotten(struct draft *d)
 {
@@ -86,9 +103,7 @@ skip_forgotten(struct draft *d)
 
 		if (r->worker != 0 || r->first >= first)
 			continue;
-		row = job_rows_find(d->view->rows, r->first);
-		if (row != NULL && row->kind != ROW_FAILED)
-			draft_delete_keys(d, row);
+		delete_forgotten(d, r);
 		draft_cut_out(d, r, r->first, first - 1);
 	}
 	if (h->next < first)
@@ -158,7 +173,7 @@ claim_free(struct draft *d, const struct bid *b, uint64_t most)
 		if (r->worker != 0 || r->first < d->view->log.first ||
 		    !may_try(d, b, c))
 			continue;
-		if (c.failed + c.lost + c.stopped > 0)
+		if (c.failed + c.lost + c.stopped > 0 && b->lease->batch < most)
 			most = b->lease->batch;
 		claim(d, b,
 		      draft_cut_out(d, r, r->first,
@@ -229,20 +244,22 @@ find_due(struct draft *d, const struct bid *b, rk_index from)
 
 /* Whether a due job has its data, whose size is added to `*bytes`. If they are
  * erased, the job is cancelled. If they are forgotten, it becomes a free range,
- * which shows the loss. */
+ * which shows the loss. Once a job is forgotten, only its unreadable record may
+ * tell that it was erased. */
 static bool
 check_data(struct draft *d, const struct job_row *row, size_t *bytes)
 {
 	struct job_entry e;
+	const bool has_data = draft_find_data(d, row->job, false, &e);
 
-	if (!draft_find_data(d, row->job, false, &e)) {
+	if (has_data ? e.is_erased : row->state == RECORD_UNREADABLE) {
+		draft_cancel(d, row->job);
+		return false;
+	}
+	if (!has_data) {
 		draft_add_range(d, (struct job_range){.first = row->job,
 						      .last = row->job,
 						      .counts = row->counts});
-		return false;
-	}
-	if (e.is_erased) {
-		draft_cancel(d, row->job);
 		return false;
 	}
 	*bytes += e.bytes;
