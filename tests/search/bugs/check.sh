@@ -99,6 +99,15 @@ model() { # NAME
 	printf 'fails'
 }
 
+queue() { # COUNT
+	link "$dir/queue-sim" queue '' $BUG_QUEUE_OBJ $BUG_LIB_OBJ
+	SEED=1 COUNT=$1 fails 120 "$dir/queue-sim" || no 'it passes'
+	grep -q '^# broken' "$dir/out" || no 'it breaks no promise'
+	printf 'seed %s breaks "%s"' \
+		"$(sed -n 's/^not ok .* SEED=\([0-9]*\) .*/\1/p' "$dir/out")" \
+		"$(sed -n 's/ (job .*//; s/^# broken[^:]*: //p' "$dir/out")"
+}
+
 crash() { # SEED
 	link "$dir/crash-states" crash '' $BUG_CRASH_OBJ $BUG_CRASH_LIB_OBJ
 	SEED=$1 fails 60 "$dir/crash-states" || no 'it passes'

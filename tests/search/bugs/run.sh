@@ -27,6 +27,7 @@
 #   witness SEEDS STEPS [FIRST]
 #                            the same, with a witness in each seed
 #   model NAME               the model tests/search/model/NAME.c
+#   queue COUNT              the simulator of a queue, within so many seeds
 #   crash SEED               a power cut at any moment of that life
 #   work SEED KIND FAULT V   that round of make check-work: V is violated; V may
 #                            list alternatives, as in a|b; circumstances may

@@ -16,6 +16,7 @@ check-bugs: export BUG_DRIVE_OBJ = $B/tests/tools/core-drive.o $(DRIVE_OBJ)
 check-bugs: export BUG_NET_OBJ = $B/tests/search/net/run.o $(NET_RUN_OBJ) $(NET_OBJ)
 check-bugs: export BUG_SIM_OBJ = $(SIM_OBJ)
 check-bugs: export BUG_SIM_LIB_OBJ = $(SIM_LIB_OBJ)
+check-bugs: export BUG_QUEUE_OBJ = $(QUEUE_OBJ)
 check-bugs: export BUG_CRASH_OBJ = $B/tests/search/crash/states.o $(CRASH_WORK) \
 	$(CRASH_RAM)
 check-bugs: export BUG_CRASH_LIB_OBJ = $(CRASH_LIB_OBJ)

@@ -16,7 +16,7 @@ minutes=${1:?$usage}
 shift
 once=
 if [ $# -eq 0 ]; then
-	set -- sim random crash net work fuzz damage spec bugs sanitize
+	set -- sim queue random crash net work fuzz damage spec bugs sanitize
 	once=${ONCE-model install arm}
 fi
 slice=${SLICE:-60}
