@@ -36,9 +36,10 @@ setup() {
 
 		# The manual's nightly job is silent, and a user's unit stops before the member.
 		sed -n '/^PATH=\/usr/,/^0 3 /p' "$SOURCES/man/raft-once.1.md" >mnt/job
+		mkdir mnt/backup
 		mail=$(cron_runs beta /mnt/job 2>&1)
 		[ -z "$mail" ]
-		on beta 'raft-snapshot inspect --verify /mnt/raft-*.snap'
+		on beta 'raft-snapshot inspect --verify /mnt/backup/raft-*.snap'
 		on beta 'systemctl show -P After raftkit@2 | grep -w time-sync.target'
 		on beta 'systemd-run -u holder -p User=nobody -p Group=raftkit -p Wants=raftkit.target \
 			-p After=raftkit.target raft-lock --ttl=1h held -- sleep infinity'
@@ -209,7 +210,7 @@ setup() {
 	on_unrelated ash birch cedar <<-'end'
 		on ash 'ip address add 10.8.0.1/24 dev eth0'
 		fails 2 ash 'raft-setup new'
-		fails 1 ash "raft-setup new --address=$(address_of ash):75000"
+		fails 2 ash "raft-setup new --address=$(address_of ash):75000"
 		on ash 'raft-setup new --address=typo.invalid:7500'
 		on ash "raft-setup new --address=$(address_of ash):7500" >said
 		line=$(next_line)
