@@ -61,6 +61,29 @@ queue_call_check_name(struct node *n, struct inbound_request *r,
 				job_key_join(key, KEY_POSITIONS, group, ""));
 }
 
+bool
+queue_call_check_selection(struct node *n, struct inbound_request *r,
+			   const char *group)
+{
+	struct rk_error err;
+	struct who client;
+	enum rk_code rc;
+
+	inbound_client(r, &client);
+	if (client.keys[0] == '\0')
+		return true;
+	rc = rights_allow_selection(n, client.keys, slice_of(group), &err);
+	if (rc == RK_DENIED)
+		reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
+			      "%s lacks keys that the group %s works on",
+			      client.name[0] != '\0' ? client.name
+						     : "the client",
+			      group);
+	else if (rc)
+		reply_error(n, r, PROBLEM_NO_LEADER, &err);
+	return !rc;
+}
+
 enum rk_code
 queue_call_read(const struct inbound_request *r, const char *name,
 		enum rk_quantity what, uint64_t most, uint64_t *value,

@@ -47,6 +47,11 @@ bool queue_call_read_group(struct node *n, struct inbound_request *r,
 bool queue_call_check_name(struct node *n, struct inbound_request *r,
 			   const char *group);
 
+/* Whether the client has all keys that the group selects. If not, answer `r`.
+ */
+bool queue_call_check_selection(struct node *n, struct inbound_request *r,
+				const char *group);
+
 /* Read a parameter that is a count or a duration of at most `most`. If it is
  * missing, `*value` stays. */
 RK_CHECKED enum rk_code queue_call_read(const struct inbound_request *r,

@@ -11,13 +11,10 @@
 #include "base/mem.h"
 #include "member/api/proxy.h"
 #include "member/api/queue_call.h"
-#include "member/api/rights.h"
 #include "member/api/take_reply.h"
 #include "member/node/reply.h"
 #include "member/queue/words.h"
 #include "raftkit_worker.h"
-
-#define WAIT_MOST_MS 1000
 
 /* One for each job of a claim, and one for the rest. */
 #define OUTCOMES_MOST (QUEUE_CLAIM_JOBS + 1)
@@ -85,7 +82,7 @@ keep_message(struct bytes *messages, const char *message)
 {
 	char text[RK_JOB_MESSAGE_BYTES + 1];
 
-	snprintf(text, sizeof text, "%.*s", (int)strcspn(message, "\n"),
+	snprintf(text, sizeof text, "%.*s", (int)strcspn(message, "\r\n"),
 		 message);
 	bytes_utf8_trim(text);
 	bytes_append_text(messages, text);
@@ -185,7 +182,7 @@ read_request(const struct node *n, struct take_call *t, struct rk_error *err)
 	q->take.most = 1;
 	if (queue_call_read(r, "most", RK_COUNT, LIMIT_NUMBER, &q->take.most,
 			    err) ||
-	    queue_call_read(r, "wait", RK_DURATION, WAIT_MOST_MS, &wait_ms,
+	    queue_call_read(r, "wait", RK_DURATION, TAKE_WAIT_MOST_MS, &wait_ms,
 			    err) ||
 	    read_outcomes(t, inbound_body(r), err))
 		return err->code;
@@ -199,35 +196,11 @@ read_request(const struct node *n, struct take_call *t, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Whether the client has all keys that the group selects. If not, answer `r`.
- */
-static bool
-check_selection(struct node *n, struct inbound_request *r, const char *group)
-{
-	struct rk_error err;
-	struct who client;
-	enum rk_code rc;
-
-	inbound_client(r, &client);
-	if (client.keys[0] == '\0')
-		return true;
-	rc = rights_allow_selection(n, client.keys, slice_of(group), &err);
-	if (rc == RK_DENIED)
-		reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
-			      "%s lacks keys that the group %s works on",
-			      client.name[0] != '\0' ? client.name
-						     : "the client",
-			      group);
-	else if (rc)
-		reply_error(n, r, PROBLEM_NO_LEADER, &err);
-	return !rc;
-}
-
 /* The rights are checked last, as the group may have changed its keys. */
 static bool
 answer(struct node *n, struct queue_call *c)
 {
-	if (check_selection(n, c->http, c->group))
+	if (queue_call_check_selection(n, c->http, c->group))
 		take_reply_send(n, c);
 	return true;
 }
@@ -251,7 +224,7 @@ prepare(struct node *n, struct take_call *t)
 	if (!queue_call_read_group(n, r, t->call.group) ||
 	    !queue_call_check_name(n, r, t->call.group) ||
 	    !proxy_check_leader(n, r, take_handle) ||
-	    !check_selection(n, r, t->call.group))
+	    !queue_call_check_selection(n, r, t->call.group))
 		return false;
 	if (read_request(n, t, &err)) {
 		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);

@@ -6,6 +6,11 @@
 
 #include "member/node/node.h"
 
+#define TAKE_PATH "/v1/take/"
+
+/* The longest time for which the leader holds a take. */
+#define TAKE_WAIT_MOST_MS 1000
+
 /* Enough for a failure of each job of a claim, with its message. */
 #define TAKE_BODY_BYTES (4U << 20)
 

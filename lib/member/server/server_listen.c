@@ -31,6 +31,11 @@
 /* Descriptors that clients cannot use: they are for files and other members. */
 #define DESCRIPTORS_KEPT 512
 
+/* The most waiting takes that a member forwards at a time. Each needs another
+ * descriptor, so they get at most this part of those for clients. */
+#define FORWARDED_TAKES_MOST 1024
+#define FORWARDED_TAKES_PART 8
+
 #define HEADER_DEADLINE_MS 5000
 #define BODY_DEADLINE_MS   10000
 
@@ -328,34 +333,47 @@ check_exposure(const struct node *n, const struct rk_member *member,
 	return RK_OK;
 }
 
-/* How many connections of clients are possible, so that enough descriptors are
- * left for the log and the other members. */
+/* How many descriptors clients may need, so that enough are left for the log
+ * and the other members. */
 static unsigned
-connections_most(const struct node *n, bool raises_limit)
+descriptors_for_clients(bool raises_limit)
 {
-	const rlim_t wanted = CONNECTIONS_MOST + DESCRIPTORS_KEPT;
+	const unsigned most = CONNECTIONS_MOST + FORWARDED_TAKES_MOST;
 	struct rlimit limit;
-	rlim_t most = CONNECTIONS_MOST;
 
 	if (getrlimit(RLIMIT_NOFILE, &limit) < 0)
-		return CONNECTIONS_MOST;
-	if (raises_limit && limit.rlim_cur < wanted) {
+		return most;
+	if (raises_limit && limit.rlim_cur < most + DESCRIPTORS_KEPT) {
 		limit.rlim_cur = limit.rlim_max;
 		/* If the limit cannot be raised, use the current one. */
 		if (setrlimit(RLIMIT_NOFILE, &limit) < 0 ||
 		    getrlimit(RLIMIT_NOFILE, &limit) < 0)
 			return CONNECTIONS_MOST / 8;
 	}
-	if (limit.rlim_cur < wanted)
-		most = limit.rlim_cur > 2 * DESCRIPTORS_KEPT
-			       ? limit.rlim_cur - DESCRIPTORS_KEPT
-			       : limit.rlim_cur / 2;
+	if (limit.rlim_cur >= most + DESCRIPTORS_KEPT)
+		return most;
+	return (unsigned)(limit.rlim_cur > 2 * DESCRIPTORS_KEPT
+				  ? limit.rlim_cur - DESCRIPTORS_KEPT
+				  : limit.rlim_cur / 2);
+}
+
+/* Give forwarded takes their part of those descriptors. Returns the rest: how
+ * many connections of clients are possible. */
+static unsigned
+share_descriptors(struct node *n, bool raises_limit)
+{
+	unsigned most = descriptors_for_clients(raises_limit);
+
+	n->forwarded_takes_most = most / FORWARDED_TAKES_PART;
+	if (n->forwarded_takes_most > FORWARDED_TAKES_MOST)
+		n->forwarded_takes_most = FORWARDED_TAKES_MOST;
+	most -= n->forwarded_takes_most;
 	if (most < CONNECTIONS_FEW)
 		trace_line(n->trace, TRACE_WARNING,
 			   "at most %u clients at once: the limit of open "
 			   "files is low",
-			   (unsigned)most);
-	return (unsigned)most;
+			   most);
+	return most;
 }
 
 /* Whether `host` stands for all addresses, so that nobody can connect to it. */
@@ -439,7 +457,7 @@ open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
 	struct inbound_settings settings = {
 		.host = endpoints[0].number,
 		.port = endpoints[0].port,
-		.max_connections = connections_most(n, how->raises_limits),
+		.max_connections = share_descriptors(n, how->raises_limits),
 		.max_held_bytes = (size_t)n->settings.max_request_memory,
 		.header_deadline_ms = HEADER_DEADLINE_MS,
 		.body_deadline_ms = BODY_DEADLINE_MS,

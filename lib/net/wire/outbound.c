@@ -25,7 +25,7 @@
 
 #define NEVER UINT64_MAX
 
-/* The most idle connections that a lane keeps. */
+/* The most connections that a lane keeps, unless its calls name a number. */
 #define LANE_CONNECTIONS 64L
 
 /* With a budget, only so many new connections of a lane begin within this time.
@@ -425,7 +425,9 @@ lane_use_curl(struct outbound_lane *lane)
 	MUST(curl_multi_setopt(m, CURLMOPT_SOCKETDATA, lane));
 	MUST(curl_multi_setopt(m, CURLMOPT_TIMERFUNCTION, on_timer));
 	MUST(curl_multi_setopt(m, CURLMOPT_TIMERDATA, lane));
-	MUST(curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, LANE_CONNECTIONS));
+	MUST(curl_multi_setopt(m, CURLMOPT_MAXCONNECTS,
+			       lane->connections != 0 ? (long)lane->connections
+						      : LANE_CONNECTIONS));
 	MUST(curl_multi_setopt(m, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING));
 }
 

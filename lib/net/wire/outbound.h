@@ -87,6 +87,9 @@ struct outbound_request {
 	const char *path; /* With query. */
 	/* Calls with the same URL and lane use the same connections. */
 	unsigned lane;
+	/* For a member: how many connections the lane keeps for later calls,
+	 * the busy ones included; 0: the default. All its calls must agree. */
+	unsigned lane_connections;
 	/* For a client: if the host has several addresses, begin with this one.
 	 * Calls with different values use different connections. */
 	unsigned first_address;

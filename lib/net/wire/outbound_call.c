@@ -599,6 +599,7 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 	struct outbound_call *c = (struct outbound_call *)lane->idle;
 	const bool is_on_link = request->is_peer || out->is_client;
 
+	lane->connections = request->lane_connections;
 	if (c == NULL || is_on_link)
 		c = call_new(lane, is_on_link);
 	c->started_us = clock_now_us();

@@ -71,6 +71,7 @@ struct outbound {
 struct outbound_lane {
 	struct outbound *out;
 	unsigned number;
+	unsigned connections; /* See struct outbound_request. */
 	uint64_t tag; /* For the poller: the lane's index, in the upper half. */
 	CURLM *multi; /* NULL before the first transfer. */
 	uint64_t due_ms;         /* When libcurl wants to be called. */

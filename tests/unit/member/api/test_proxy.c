@@ -13,7 +13,10 @@
 #include "member/node/reply.h"
 
 #define CALLS    8
-#define REQUESTS 512
+#define REQUESTS 8192
+
+/* How many waiting takes this member forwards at a time. */
+#define TAKES 2
 
 /* A request is known by its place here, from 1 on. It only reads, if it has no
  * entry. */
@@ -22,6 +25,8 @@ struct asked {
 	size_t len;
 	const char *key;
 	const char *wait_ms;
+	const char *take; /* Its URL, if it is a take. */
+	bool has_left;
 	bool only_reads; /* Its client, by now. */
 	int status; /* Of its answer; -1: a problem of this member's own. */
 	char answer[64];
@@ -45,6 +50,8 @@ enum inbound_method __wrap_inbound_method(const struct inbound_request *r);
 const char *__wrap_inbound_url(const struct inbound_request *r);
 const char *__wrap_inbound_header(const struct inbound_request *r,
 				  const char *name);
+const char *__wrap_inbound_query(const struct inbound_request *r,
+				 const char *name);
 enum who_scope __wrap_inbound_scope(const struct inbound_request *r);
 bool __wrap_inbound_client(const struct inbound_request *r, struct who *who);
 struct slice __wrap_inbound_body(const struct inbound_request *r);
@@ -65,6 +72,8 @@ void __wrap_inbound_add_number(struct inbound_request *r, const char *name,
 			       uint64_t value);
 void __wrap_reply_send(struct node *n, struct inbound_request *r, int status,
 		       const char *type, struct bytes *body);
+void __wrap_reply_send_long(struct node *n, struct inbound_request *r,
+			    const char *type, struct bytes *body);
 void __wrap_outbound_cancel(struct outbound_call *call);
 uint64_t __wrap_outbound_moved_ms(struct outbound_call *call);
 
@@ -118,7 +127,15 @@ __wrap_inbound_method(const struct inbound_request *r)
 const char *
 __wrap_inbound_url(const struct inbound_request *r)
 {
+	if (find(r)->take != NULL)
+		return find(r)->take;
 	return find(r)->entry ? "/v1/log" : "/v1/recent?level=leader";
+}
+
+const char *
+__wrap_inbound_query(const struct inbound_request *r, const char *name)
+{
+	return strstr(__wrap_inbound_url(r), name) != NULL ? "1s" : NULL;
 }
 
 const char *
@@ -158,8 +175,7 @@ __wrap_inbound_is_gone(const struct inbound_request *r)
 bool
 __wrap_inbound_has_left(const struct inbound_request *r)
 {
-	(void)r;
-	return false;
+	return find(r)->has_left;
 }
 
 bool
@@ -196,6 +212,13 @@ __wrap_reply_send(struct node *n, struct inbound_request *r, int status,
 	a->answer[body->len] = '\0';
 	a->status = status;
 	bytes_close(body);
+}
+
+void
+__wrap_reply_send_long(struct node *n, struct inbound_request *r,
+		       const char *type, struct bytes *body)
+{
+	__wrap_reply_send(n, r, 200, type, body);
 }
 
 void
@@ -301,6 +324,7 @@ begin(void **state)
 	reach_open(n);
 	n->self.cluster = "123abc";
 	n->now_ms = 1000;
+	n->forwarded_takes_most = TAKES;
 	*state = n;
 	return 0;
 }
@@ -557,6 +581,106 @@ reply_of_a_stranger_is_not_passed_on(void **state)
 	is_stranger = false;
 }
 
+#define WAITING_TAKE "/v1/take/g?worker=w&wait=1s"
+#define HEARTBEAT    "/v1/take/g?worker=w&most=0"
+
+static void
+take(struct node *n, uintptr_t r, const char *url)
+{
+	asked[r].take = url;
+	ask(n, r, "");
+}
+
+static void
+end_call(size_t call, enum outbound_outcome outcome)
+{
+	calls[call].done(calls[call].user, NULL,
+			 &(struct outbound_reply){.outcome = outcome});
+}
+
+static void
+waiting_takes_crowd_out_no_other_request(void **state)
+{
+	struct node *n = *state;
+
+	for (uintptr_t r = 3; r <= REQUESTS; r++)
+		take(n, r, WAITING_TAKE);
+	take(n, 1, HEARTBEAT);
+	ask(n, 2, "one");
+	proxy_tick(n);
+	assert_int_equal(call_count, TAKES + 2);
+	assert_true(proxy_deadline_ms(n) > n->now_ms);
+	assert_int_equal(calls[0].lane, LANE_TAKES);
+	assert_int_equal(calls[TAKES].lane, LANE_CLIENT);
+	assert_string_equal(calls[TAKES].path, HEARTBEAT);
+	assert_string_equal(calls[TAKES + 1].path, "/v1/log");
+	/* The next one gets the free place. */
+	answer(0, 200, "{}");
+	proxy_tick(n);
+	assert_int_equal(call_count, TAKES + 3);
+	for (size_t i = 1; i < call_count; i++)
+		answer(i, 200, "{}");
+	assert_int_equal(asked[1].status, 200);
+	assert_int_equal(asked[2].status, 200);
+}
+
+static void
+waiting_take_ends_when_its_client_leaves(void **state)
+{
+	struct node *n = *state;
+
+	take(n, 1, WAITING_TAKE);
+	take(n, 2, HEARTBEAT);
+	proxy_tick(n);
+	asked[1].has_left = asked[2].has_left = true;
+	proxy_tick(n);
+	assert_int_equal(asked[1].status, -1);
+	assert_int_equal(call_count, 2);
+	answer(1, 200, "{}");
+	assert_int_equal(asked[2].status, 200);
+}
+
+static void
+take_is_sent_again_after_its_wait(void **state)
+{
+	struct node *n = *state;
+
+	asked[1].wait_ms = "500";
+	take(n, 1, WAITING_TAKE);
+	proxy_tick(n);
+	assert_false(calls[0].once);
+	n->now_ms += 900;
+	end_call(0, OUTBOUND_CUT);
+	n->now_ms += 400;
+	proxy_tick(n);
+	assert_int_equal(call_count, 2);
+	/* It has used up both its wait and its patience. */
+	n->now_ms += 900;
+	end_call(1, OUTBOUND_CUT);
+	n->now_ms += 100;
+	proxy_tick(n);
+	assert_int_equal(call_count, 2);
+	assert_int_equal(asked[1].status, -1);
+}
+
+static void
+take_goes_to_a_new_leader_at_once(void **state)
+{
+	struct node *n = *state;
+
+	n->settings.core.election_timeout_max_ms = 3000;
+	take(n, 1, HEARTBEAT);
+	proxy_tick(n);
+	leader = 3;
+	proxy_tick(n);
+	n->now_ms += 100;
+	proxy_tick(n);
+	assert_int_equal(call_count, 2);
+	assert_true(calls[1].max_reply_bytes > LIMIT_LINE_BYTES);
+	answer(1, 200, "{}");
+	assert_int_equal(asked[1].status, 200);
+}
+
 int
 main(void)
 {
@@ -583,6 +707,14 @@ main(void)
 						begin, end),
 		cmocka_unit_test_setup_teardown(
 			reply_of_a_stranger_is_not_passed_on, begin, end),
+		cmocka_unit_test_setup_teardown(
+			waiting_takes_crowd_out_no_other_request, begin, end),
+		cmocka_unit_test_setup_teardown(
+			waiting_take_ends_when_its_client_leaves, begin, end),
+		cmocka_unit_test_setup_teardown(
+			take_is_sent_again_after_its_wait, begin, end),
+		cmocka_unit_test_setup_teardown(
+			take_goes_to_a_new_leader_at_once, begin, end),
 	};
 
 	return unit_run("proxy", tests, LEN(tests));

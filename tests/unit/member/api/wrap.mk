@@ -15,8 +15,8 @@ WRAP_test_proxy = -Wl,--wrap=node_is_leader,--wrap=members_leader_url \
 	-Wl,--wrap=members_is_outside,--wrap=core_leader,--wrap=core_term \
 	-Wl,--wrap=inbound_method,--wrap=inbound_url,--wrap=inbound_header \
 	-Wl,--wrap=inbound_body,--wrap=inbound_is_gone,--wrap=reply_problem \
-	-Wl,--wrap=inbound_has_left \
+	-Wl,--wrap=inbound_has_left,--wrap=inbound_query \
 	-Wl,--wrap=inbound_scope,--wrap=inbound_client,--wrap=reply_charge \
 	-Wl,--wrap=outbound_start,--wrap=outbound_cancel,--wrap=outbound_was_sent \
 	-Wl,--wrap=outbound_reply_header,--wrap=inbound_add_number \
-	-Wl,--wrap=reply_send
+	-Wl,--wrap=reply_send,--wrap=reply_send_long
