@@ -19,7 +19,7 @@ MAIN_BATS = $(patsubst %,tests/programs/%.bats,raft-append raft-append-keys raft
 	raft-each raft-each-groups raft-each-kills raft-each-latest raft-each-leases raft-forget \
 	raft-lock raft-lock-kept raft-lock-lost \
 	raft-member raft-node raft-node-program raft-once raft-setup raft-ship \
-	raft-snapshot raft-status raft-append-resume invitations commands http keys later cluster-failover cluster-snapshot library readme \
+	raft-snapshot raft-status raft-append-resume invitations commands http keys later queue-routes cluster-failover cluster-snapshot library readme \
 	$(addprefix library/,arguments calls errors lock member python queue worker))
 MAIN_UNIT_BIN = $(filter-out %/test_outbound_lost,$(UNIT_BIN))
 # These take longest, and mostly wait for timers or the disk. So they begin first, and

@@ -7,7 +7,8 @@ load helpers
 
 # METHOD, ROUTE, the TARGET that is asked, the SCOPE that it needs, whether it is open
 # to a client that is LIMITED to web/*, and the STATUS of those who may ask. The body
-# is `{}`, or that of a lock. Each GET is also sent as a HEAD.
+# is `{}`, that of a lock, or none for a worker's routes.
+# Each GET is also sent as a HEAD.
 requests() {
 	cat <<-'EOF'
 		GET /v1/log = read yes 200
@@ -41,11 +42,12 @@ requests() {
 		GET /v1/sessions/{id} /v1/sessions/new read yes 200|404
 		DELETE /v1/keys /v1/keys?if=web/none=1 append yes 412
 		DELETE /v1/keys /v1/keys?if=db/none=1 append no 412
-		POST /v1/workers/{group} /v1/workers/web/g?key=web/a&from=9999999 append yes 404|409
-		POST /v1/workers/{group} /v1/workers/db/g?key=web/a&from=9999999 append no 404|409
-		POST /v1/workers/{group} /v1/workers/web/g?key=db/a&from=9999999 append no 404|409
-		POST /v1/take/{group} /v1/take/web/g?worker=w append yes 400
-		POST /v1/take/{group} /v1/take/db/g?worker=w append no 400
+		POST /v1/workers/{group} /v1/workers/web/g?key=web/a append yes 200
+		POST /v1/workers/{group} /v1/workers/db/g?key=web/a append no 200
+		POST /v1/workers/{group} /v1/workers/web/db?key=db/a append no 200
+		POST /v1/workers/{group} /v1/workers/web/all append no 200
+		POST /v1/take/{group} /v1/take/web/g?worker=w append yes 412
+		POST /v1/take/{group} /v1/take/db/g?worker=w append no 412
 		GET /v1/work = read no 200
 		GET /v1/query = read no 404
 		POST /v1/query = read no 404
@@ -156,7 +158,7 @@ plan() { # ID NAME PROVES SCOPE LIMITED REFUSED
 		print "url = " url $3 "\noutput = /dev/null\n" login
 		print "write-out = \"%{http_code}\\n\"\ncacert = " tls "/ca.pem"
 		print method == "HEAD" ? "head" : "request = " method
-		if (method ~ /^P|LOCK/)
+		if (method ~ /^P|LOCK/ && $2 !~ /workers|take/)
 			print "data = " (method ~ /LOCK/ ? "{\"ID\":\"a\"}" : "{}")
 		print status, name, proves, method, url $3 >"wanted"
 	}

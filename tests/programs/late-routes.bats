@@ -248,6 +248,41 @@ run_each_job_once() {
 	compare lost overtaken late
 }
 
+# Send a take of the worker in the file `worker' to URL, and print the data of its jobs.
+take_at() { # URL PARAMETERS [OUTCOME]
+	curl -fs --retry 1 --retry-all-errors -o reply -d "${3-}" "$1/v1/take/g?worker=$(<worker)&$2" &&
+		jq -r '.data // empty' reply
+}
+
+join_for_two_jobs() {
+	raft-append -k jobs 1 2
+	curl -fsS -d '' "$RAFT_ENDPOINTS/v1/workers/g?key=jobs&tries=2&ttl=1h" | jq -r .worker >worker
+}
+
+@test "POST /v1/workers/{group}: curl joins again, and the unused lease holds no job" {
+	before='raft-append -k jobs 1 2' other='raft-append a'
+	command='curl -fs --retry 1 --retry-all-errors -d "" "$URL/v1/workers/g?key=jobs&ttl=1h" |
+		jq -er .worker >worker'
+	state='take_at "$RAFT_ENDPOINTS" most=9'
+	compare
+}
+
+@test "POST /v1/take/{group}: curl gets the same claim again" {
+	export -f take_at
+	before=join_for_two_jobs command='take_at "$URL" most=1' other='raft-append a'
+	state='take_at "$RAFT_ENDPOINTS" most=9'
+	compare
+}
+
+@test "POST /v1/take/{group}: the failure that curl reports costs one try" {
+	export -f take_at
+	before='join_for_two_jobs && take_at "$RAFT_ENDPOINTS" most=1 &&
+		jq -cn "input | {claim, index: .ranges[0].index, \"end\": \"status\"}" reply >outcome'
+	command='take_at "$URL" most=1 "$(<outcome)"' other='raft-append a'
+	state='take_at "$RAFT_ENDPOINTS" most=1 && jq -n "input.ranges[].failed" reply'
+	compare
+}
+
 @test "LOCK /v1/keys/{key}: curl takes the lock once" {
 	command='curl -s -o /dev/null -X LOCK -d "{\"ID\":\"a\"}" "$URL/v1/keys/k" || exit 6'
 	other='raft-append b'

@@ -23,6 +23,9 @@
 #define TTL_DEFAULT_MS          10000
 #define BACKOFF_MOST_DEFAULT_MS 3600000
 
+#define NAME_CHARACTERS                                                        \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
+
 struct join_call {
 	struct queue_call call;
 	struct queue_join join;
@@ -118,7 +121,8 @@ read_wish(const struct inbound_request *r, struct group_wish *wish,
 	return RK_OK;
 }
 
-/* In containers, others may have the same host name and process id. */
+/* The name is the host and a random number, as containers may share a host name
+ * and a process id. It needs no escaping in a URL or in RAFT_IF. */
 static enum rk_code
 choose_name(struct join_call *j, struct rk_error *err)
 {
@@ -128,6 +132,8 @@ choose_name(struct join_call *j, struct rk_error *err)
 
 	snprintf(name, sizeof j->call.request.worker, "%s-%08" PRIx32,
 		 j->join.lease.host, (uint32_t)prng_entropy());
+	for (char *c = name; *(c += strspn(c, NAME_CHARACTERS)) != '\0';)
+		*c = '_';
 	key = job_key_of_lease(text, j->call.group, name);
 	return key_check(key.data, key.len, err);
 }
@@ -190,6 +196,8 @@ answer(struct node *n, struct queue_call *c)
 		      &lease)) {
 		put_reply(n, (struct join_call *)c, &s.view, lease.index,
 			  &body);
+		/* The worker must know where else to renew its lease. */
+		reply_add_members(n, c->http, "Raft-Members");
 		reply_send(n, c->http, 200, "application/json", &body);
 	} else {
 		reply_problem(n, c->http, PROBLEM_NO_LEADER, "join again",
@@ -220,6 +228,10 @@ worker_join_handle(struct node *n, struct inbound_request *r)
 	if (!queue_call_check_name(n, r, j.call.group) ||
 	    !check_keys(n, r, &keys) ||
 	    !proxy_check_leader(n, r, worker_join_handle))
+		return;
+	/* The group's waiting jobs stay, and their data are of the old keys. */
+	if (j.join.wish.new_key &&
+	    !queue_call_check_selection(n, r, j.call.group))
 		return;
 	authors_find(n, r, j.join.by);
 	held = mem_dup(&j, sizeof j);
