@@ -164,3 +164,22 @@ bury() { # COUNT
 	wait_for lists entries one two last
 	[ "$(raft-dump -n 8 --raw | xargs)" = 'one two last' ]
 }
+
+@test "entries: running jobs are shown with their data, which stay text" {
+	local tag='<img src=x onerror=alert(1)>' first
+	cluster_start 1
+	first=$(raft-append -k jobs "$tag")
+	head -c 500000 /dev/zero | tr '\0' x | raft-append -k jobs --print=none
+	raft-append -k jobs --print=none queued
+	raft-each -g g -k jobs -j2 -- sleep 1000 3>&- &
+	worker=$!
+	browse "$(url_of 1)/"
+	wait_for shows '#in-progress' "$(printf 'x%.0s' {1..200})…"
+	[[ $(text_of '#in-progress') == *"g $first $HOSTNAME "*' running since '*"$tag"$'\n'* ]]
+	fails shows '#in-progress' queued
+	is_true '!document.querySelector("img")'
+	picture running
+	raft-forget --yes --erase "$first"
+	wait_for fails shows '#in-progress' onerror
+	[ -z "$(complaints)" ]
+}
