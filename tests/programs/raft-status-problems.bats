@@ -24,6 +24,24 @@ count_entries() { # KEY
 	raft-dump -k "$1" -J | wc -l
 }
 
+has_success() {
+	raft-dump --latest --raw -k @each/g | grep ' ok='
+}
+
+# Join as a worker of curl, and set `name`.
+join_group() { # PARAMETERS
+	name=$(curl -fsS -d '' "$(url_of 1)/v1/workers/g?key=jobs&ttl=1h&$1" | jq -r .worker)
+}
+
+# Claim jobs, and report all of them in one request. Those that are `good' succeed.
+run_claim() { # COUNT
+	local take
+	take="$(url_of 1)/v1/take/g?worker=$name"
+	curl -fsS -d '' "$take&most=$1" | jq -cs '.[0].claim as $claim | .[1:][] |
+		{$claim, index, "end": (if .data == "good" then "done" else "status" end), number: 1}' |
+		curl -fsS -o /dev/null --data-binary @- "$take&most=0"
+}
+
 @test "problems: --warn-after is set alone or with a command, and taken back" {
 	ahead 0
 	run -3 raft-each -g g --warn-after=2h
@@ -92,17 +110,19 @@ count_entries() { # KEY
 	run_census 0 raft-status --work --plugin
 }
 
-@test "problems: a worker notes its successes once a minute, and an idle one nothing" {
+@test "problems: a worker records its successes without a key, and an idle one nothing" {
 	start_worker -- sh -c 'echo >>out; grep -q good'
 	wait_for queue '.workers | length == 1'
 	[ "$(count_entries '@each-job/*')" -eq 0 ]
+	fails has_success
 	# Also if it recovers from failures.
 	add good bad bad good bad bad good
 	seq -f 'good %g' 300 | add
 	wait_for queue '.left == 0'
 	kill "$worker"
 	ends_with 143 "$worker"
-	[ "$(count_entries @each-job/g/succeeded)" -eq 1 ]
+	has_success
+	[ "$(count_entries @each-job/g/succeeded)" -eq 0 ]
 }
 
 @test "problems: a worker that ends with its first job notes that success" {
@@ -112,10 +132,10 @@ count_entries() { # KEY
 	kill "$worker"
 	touch go
 	ends_with 143 "$worker"
-	[ "$(count_entries @each-job/g/succeeded)" -eq 1 ]
+	has_success
 }
 
-@test "problems: bad jobs are no outage if a good one has succeeded since the last note" {
+@test "problems: bad jobs are no outage if a good one has succeeded after them" {
 	add good
 	start_worker --tries=1000 --backoff=50ms,100ms -- sh -c 'echo >>out; grep -q good'
 	wait_for queue '.left == 0'
@@ -127,7 +147,6 @@ count_entries() { # KEY
 	wait_for has_lines 9
 	wait_for queue '.workers[0].failing'
 	problems_are
-	[ "$(count_entries @each-job/g/succeeded)" -le 2 ]
 }
 
 @test "problems: an outage is found although the worker writes its lease after the first failures" {
@@ -188,9 +207,62 @@ count_entries() { # KEY
 	add good bad good bad good bad good
 	start_worker --tries=12 --backoff=2h,4h -- sh -c 'grep -q good'
 	wait_for queue '.left == 3 and (.retrying | length == 3)'
-	wait_for eval '[ "$(count_entries @each-job/g/succeeded)" -ge 2 ]'
 	ahead 70
 	wait_for problems_are
+}
+
+@test "problems: a success counts against the failures before it in the same report" {
+	ahead 0
+	add bad bad bad good
+	join_group 'tries=9&backoff=2h'
+	run_claim 4
+	ahead 70
+	queue '.left == 3'
+	problems_are
+	add bad good bad bad bad
+	run_claim 5
+	ahead 140
+	queue '.left == 7 and .problems[0].kind == "stalled"'
+}
+
+@test "problems: one success does not hide ten jobs that keep failing" {
+	ahead 0
+	seq 10 | add
+	start_worker --tries=1000 --backoff=50ms,100ms --message -- sh -c "grep -q good || { $DOWN; }"
+	wait_for problems_are outage
+	wait_for queue '.retrying | length == 10 and all(.tries >= 3)'
+	add good
+	wait_for queue '.left == 10'
+	problems_are
+	ahead 61
+	add good
+	wait_for queue '.left == 10'
+	problems_are outage
+	queue '.problems[0] | (.text | startswith("10 jobs have kept failing")) and .message == "database is down"'
+	eval "$(raft-status --work -J | jq -r '.problems[0].advice[-1].command')"
+	problems_are
+}
+
+@test "problems: cancelled jobs are not left, and have not waited" {
+	local old erased
+	ahead 0
+	each --drain -- true
+	old=$(raft-append -k jobs old)
+	ahead 120
+	problems_are stalled
+	add a
+	erased=$(raft-append -k jobs erased)
+	add b
+	for index in "$old" "$erased"; do
+		curl -fsS -d '' "$(url_of 1)/v1/jobs/g?do=cancel&index=$index"
+	done
+	queue '.left == 2'
+	problems_are
+	raft-forget --yes --erase "$erased"
+	wait_for eval '[ "$(raft-dump --all -i "$erased" --format=%y)" = gone ]'
+	queue '.left == 2'
+	[ "$(each --drain -- cat)" = ab ]
+	queue '.left == 0 and .oldest == null'
 }
 
 @test "problems: the claim of a killed worker is no success" {
@@ -308,14 +380,18 @@ count_entries() { # KEY
 	ahead 0
 	add a
 	each --drain --warn-after=5h -- true
-	raft-dump -J --latest -k '@each-job/g/*' | jq -c '[.key, .time]' >before
+	kept() {
+		raft-dump -J --latest -k '@each-job/g/*' | jq -c '[.key, .time]'
+		has_success | grep -o ' ok=[0-9]*'
+	}
+	kept >before
 	has_lines 2 before
 	raft-append -k other --print=none x
 	each --drain -- true
 	raft-forget --yes --force --before "$(raft-append -k other y)"
 	skewed "$PWD/ahead" raft-cluster restart 1
 	wait_for queue '.warn_after_ms == 18000000'
-	raft-dump -J --latest -k '@each-job/g/*' | jq -c '[.key, .time]' | diff before -
+	kept | diff before -
 }
 
 @test "problems: a client with some keys notes successes, sets the limit, and checks its job" {
@@ -326,7 +402,7 @@ count_entries() { # KEY
 	add a
 	RAFT_TLS=$RAFT_TLS/own each --drain --warn-after=2h -- true
 	raft-status --work -J | holds '.warn_after_ms == 7200000'
-	[ "$(count_entries @each-job/g/succeeded)" -eq 1 ]
+	has_success
 
 	export RAFT_TLS=$RAFT_TLS/own
 	run -1 raft-once --every=1d sync -- false

@@ -318,7 +318,10 @@ survey_list(struct survey *s, struct listing *l, const struct keys *keys)
 			break;
 		case LISTING_POSITIONS:
 			if (add_groups(l, keys, KEY_POSITIONS))
-				replace_groups(l, s);
+				l->stage = LISTING_GROUPS;
+			break;
+		case LISTING_GROUPS:
+			replace_groups(l, s);
 			break;
 		}
 	}

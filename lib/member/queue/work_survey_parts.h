@@ -135,6 +135,7 @@ struct listing {
 		LISTING_RUNNING,
 		LISTING_SELECTIONS,
 		LISTING_POSITIONS,
+		LISTING_GROUPS,
 	} stage;
 	size_t folder_number, job;
 	size_t cost; /* Of this step. */

@@ -369,6 +369,7 @@ copy_workers(const struct copying *c)
 {
 	const struct job_group *const g = c->group;
 	const struct queue_lease *const old = old_group_worker(g);
+	const struct queue_lease *const upgraded = old_group_new_worker(g);
 	struct queue *const q = c->queue;
 	struct slice waiting = slice_of("");
 	char key[JOB_KEY_BYTES];
@@ -376,16 +377,15 @@ copy_workers(const struct copying *c)
 	q->lease_count = g->lease_count;
 	q->leases = mem_dup(g->leases, g->lease_count * sizeof *g->leases);
 	q->lease_order = mem_alloc(g->lease_count, sizeof *q->lease_order);
-	for (size_t i = 0; i < g->lease_count; i++) {
+	for (size_t i = 0; i < g->lease_count; i++)
 		q->lease_order[i] = i;
-		if (old != NULL && waiting.len == 0 && !g->leases[i].is_old)
-			waiting = job_key_of_lease(key, q->name,
-						   g->names[i].name);
-	}
 	if (g->lease_count > 1)
 		qsort_r(q->lease_order, g->lease_count, sizeof *q->lease_order,
 			compare_names, g->names);
 	q->old_worker = old != NULL ? queue_worker(q, old->index) : NULL;
+	if (old != NULL && upgraded != NULL)
+		waiting = job_key_of_lease(key, q->name,
+					   g->names[upgraded - g->leases].name);
 	find_key(c, &q->waiting_lease, waiting, 0);
 }
 
