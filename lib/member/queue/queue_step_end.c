@@ -19,6 +19,7 @@ struct ending {
 	struct job_range range;
 	const struct queue_outcome *outcome;
 	const struct queue_lease *worker; /* NULL: its lease is gone. */
+	bool precedes_success; /* The same report has a later success. */
 };
 
 static bool
@@ -131,17 +132,29 @@ is_silent(const struct queue_outcome *o)
 	       (o->end == END_UNSTARTED && o->message.len == 0);
 }
 
+/* When the job first failed. A report tells only the order of its runs. A
+ * failure before a success gets the time that the head's `ok_began_ms` gives
+ * that success, so that it does not seem to have followed the success. */
+static uint64_t
+first_failure_ms(const struct draft *d, const struct ending *e, rk_index job)
+{
+	const struct job_row *const row = job_rows_find(d->view->rows, job);
+
+	if (row != NULL && row->first_ms != 0)
+		return row->first_ms;
+	return e->precedes_success && e->range.since_ms < d->in->now_ms
+		       ? e->range.since_ms
+		       : d->in->now_ms;
+}
+
 static void
 record_job(struct draft *d, const struct ending *e, rk_index job,
 	   struct queue_record record)
 {
-	const struct job_row *const row = job_rows_find(d->view->rows, job);
 	struct job_entry data = {.bytes = 0};
 
 	if (record.counts.failed > 0)
-		record.first_ms = row != NULL && row->first_ms != 0
-					  ? row->first_ms
-					  : d->in->now_ms;
+		record.first_ms = first_failure_ms(d, e, job);
 	if (record.state == RECORD_WAITING && is_failure(record.end))
 		record.wait_ms = wait_ms_of(d, e->worker, record.counts.failed);
 	/* Without its data, a job that waits shows its loss when it is due. */
@@ -249,19 +262,19 @@ note_run(struct draft *d, const struct ending *e)
 	queue_head_set_team(h, team);
 }
 
-/* Apply an outcome to the worker's ranges; with `is_any`, whatever claim it
- * names. False: the draft is spent, and some jobs may be left. */
+/* Apply the outcome of `e` to the worker's ranges; with `is_any`, whatever
+ * claim it names. False: the draft is spent, and some jobs may be left. */
 static bool
-apply(struct draft *d, const struct queue_lease *w,
-      const struct queue_outcome *o, bool is_any)
+apply(struct draft *d, struct ending e, bool is_any)
 {
+	const struct queue_outcome *const o = e.outcome;
+	const struct queue_lease *const w = e.worker;
 	const struct queue_head *const h = &d->plan.head;
 	size_t i = queue_head_seek(h, o->first);
 	bool is_noted = false;
 
 	while (i < h->range_count && h->ranges[i].first <= o->last) {
 		const struct job_range r = h->ranges[i];
-		struct ending e = {.outcome = o, .worker = w};
 
 		if (r.worker != w->index || (r.claim != o->claim && !is_any) ||
 		    (r.first < o->first && h->range_count >= RANGES_MOST)) {
@@ -304,16 +317,28 @@ draft_report(struct draft *d, const struct queue_take *take)
 	const struct queue_lease *const lease =
 		queue_view_lease(d->view, take->lease);
 	struct draft_worker *const w = draft_worker(d, take->lease);
+	size_t last_success = 0;
 	bool is_whole = true;
 
 	if (w == NULL)
 		return;
+	for (size_t i = 0; i < take->outcome_count; i++) {
+		if (take->outcomes[i].end == END_DONE)
+			last_success = i;
+	}
 	for (size_t i = 0;
-	     i < take->outcome_count && w->range_count > 0 && is_whole; i++)
-		is_whole = apply(d, lease, &take->outcomes[i], false);
+	     i < take->outcome_count && w->range_count > 0 && is_whole; i++) {
+		const struct ending e = {.outcome = &take->outcomes[i],
+					 .worker = lease,
+					 .precedes_success = i < last_success};
+
+		is_whole = apply(d, e, false);
+	}
 	if (w->is_unsettled && w->range_count > 0)
 		restart_clock(d, take->lease);
 	if (take->leaves && is_whole)
-		w->has_left |= apply(d, lease, &rest, true);
+		w->has_left |= apply(
+			d, (struct ending){.outcome = &rest, .worker = lease},
+			true);
 	w->is_unsettled |= take->leaves || !is_whole;
 }
