@@ -131,7 +131,8 @@ queue_view_lost_row(const struct queue_view *v, rk_index from)
 	const struct job_row *row;
 
 	while ((row = queue_view_uncopied(v, from, v->log.first)) != NULL &&
-	       queue_head_find(v->head, row->job) != NULL)
+	       (queue_head_find(v->head, row->job) != NULL ||
+		row->state == RECORD_UNREADABLE))
 		from = row->job + 1;
 	return row;
 }

@@ -99,7 +99,8 @@ const struct job_row *queue_view_uncopied(const struct queue_view *v,
 					  rk_index from, rk_index to);
 
 /* The first waiting job from `from` on that nobody has claimed, and whose data
- * were forgotten; or NULL. */
+ * were forgotten; or NULL. A job whose record is erased is not lost, but to be
+ * cancelled. */
 const struct job_row *queue_view_lost_row(const struct queue_view *v,
 					  rk_index from);
 
