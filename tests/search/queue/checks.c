@@ -149,8 +149,9 @@ checks_tick(struct world *w)
 	const struct group *const g = &w->group;
 
 	for (unsigned i = 0; i < 2 && w->job_count > 0; i++)
-		checks_state(w, &w->jobs[world_pick(
-					w, 0, (unsigned)w->job_count - 1)]);
+		checks_state(
+			w,
+			&w->jobs[world_pick(w, 0, (unsigned)w->job_count - 1)]);
 	check_holders(w);
 	world_need(w, g->has_forced_cut || !queue_view_is_lost(&g->view), NULL,
 		   "only a forced cut loses jobs");
@@ -176,9 +177,10 @@ check_keys(const struct world *w, const struct job *j)
 	world_need(w, state < JOB_STATE_DONE || row.record == 0, j,
 		   "only failed and cancelled jobs keep a record");
 	/* A leader may have fallen after the first entry of a retry. */
-	world_need(w, row.copy == 0 || row.state == RECORD_FAILED ||
-			      row.state == RECORD_UNREADABLE, j,
-		   "a job that has ended keeps no copy");
+	world_need(w,
+		   row.copy == 0 || row.state == RECORD_FAILED ||
+			   row.state == RECORD_UNREADABLE,
+		   j, "a job that has ended keeps no copy");
 }
 
 void
@@ -198,7 +200,8 @@ checks_end(struct world *w)
 		wronged += is_failed && j->kind == JOB_GOOD;
 		world_need(w,
 			   w->scene != SCENE_POISON || j->kind == JOB_POISON ||
-				   group_row(w, j).counts.lost < QUEUE_LOST_MOST,
+				   group_row(w, j).counts.lost <
+					   QUEUE_LOST_MOST,
 			   j, "a poison job takes no other with it");
 	}
 	/* Without a number of tries, a team's first job gets no second one. */

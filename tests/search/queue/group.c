@@ -38,9 +38,9 @@ group_row(const struct world *w, const struct job *j)
 	const struct job_row *const row =
 		job_rows_find(&w->group.rows, j->index);
 
-	return row != NULL ? *row
-			   : (struct job_row){.job = j->index,
-					      .kind = ROW_OTHER};
+	return row != NULL
+		       ? *row
+		       : (struct job_row){.job = j->index, .kind = ROW_OTHER};
 }
 
 bool

@@ -59,7 +59,9 @@ leader_fall(struct world *w)
 	world_tell(w, "the leader falls");
 	lose_flight(l);
 	l->held.count = 0;
-	l->copying.before = 0;
+	l->cut_before = 0;
+	l->cut = (struct queue_cut){.copy_most = 0};
+	l->stalled_until = world_chance(w, 10) ? w->now + 6 : 0;
 	l->has_seen_erasures = l->is_quiet = false;
 	for (size_t i = 0; i < w->worker_count; i++)
 		w->workers[i].expiry = w->now + TTL_TICKS;
@@ -202,7 +204,8 @@ propose_write(struct world *w, const struct queue_plan *p,
 		format_record(w, write, &e);
 	} else if (e.job != NULL && !e.is_deletion) {
 		world_need(w,
-			   group_data(w, e.job, write->kind == WRITE_COPY_FAILED,
+			   group_data(w, e.job,
+				      write->kind == WRITE_COPY_FAILED,
 				      &e.data) &&
 				   !e.job->is_erased,
 			   e.job, "only data that exist are copied");
@@ -221,8 +224,10 @@ show_job(struct world *w, const struct job_range *r, struct job *j,
 
 	if (!r->is_cancelled) {
 		if (j->is_erased || !group_data(w, j, false, &data)) {
-			world_need(w, j->is_erased || j->may_be_skipped || j->has_succeeded, j,
-				   "a claimed job has its data");
+			world_need(w,
+				   j->is_erased || j->may_be_skipped ||
+					   j->has_succeeded,
+				   j, "a claimed job has its data");
 			return;
 		}
 		world_need(w, data == j->data || j->has_succeeded, j,
@@ -296,7 +301,7 @@ collect_requests(struct leader *l, struct step_input *s)
 {
 	s->in.takes = s->takes = mem_alloc(l->held.count, sizeof *s->takes);
 	s->in.changes = s->changes =
-		mem_alloc(l->held.count + 1, sizeof *s->changes);
+		mem_alloc(l->held.count, sizeof *s->changes);
 	for (size_t i = 0; i < l->held.count; i++) {
 		struct request *const r = &l->held.items[i];
 
@@ -307,8 +312,6 @@ collect_requests(struct leader *l, struct step_input *s)
 		else if (r->is_admitted)
 			s->takes[s->in.take_count++] = &r->take;
 	}
-	if (l->copying.before != 0)
-		s->changes[s->in.change_count++] = &l->copying;
 }
 
 static void
@@ -317,9 +320,13 @@ collect_erased(const struct world *w, struct step_input *s)
 	s->in.erased = s->erased;
 	for (size_t i = 0; i < w->job_count; i++) {
 		const struct job *const j = &w->jobs[i];
+		/* Of a forgotten job, only a copy can have been erased. */
+		const rk_index entry = j->index >= w->group.view.log.first
+					       ? j->index
+					       : group_row(w, j).copy;
 
-		if (j->is_erased && j->index >= w->group.view.log.first)
-			s->erased[s->in.erased_count++] = j->index;
+		if (j->is_erased && entry != 0)
+			s->erased[s->in.erased_count++] = entry;
 	}
 }
 
@@ -371,6 +378,7 @@ step(struct world *w)
 	size_t count;
 
 	open_input(w, &s);
+	s.in.cut = w->leader.cut;
 	if (world_chance(w, 10))
 		check_wake(w, s.in);
 	g->has_failed_read = false;
@@ -383,6 +391,8 @@ step(struct world *w)
 		propose_write(w, &p, &p.writes[i]);
 	queue_plan_close(&p);
 	close_input(&s);
+	if (count == 0)
+		w->leader.cut = (struct queue_cut){.copy_most = 0};
 	return count > 0;
 }
 
@@ -393,7 +403,7 @@ leader_tick(struct world *w)
 
 	admit(w);
 	end_leases(w);
-	if (!may_step(l))
+	if (!may_step(l) || w->now < l->stalled_until)
 		return;
 	l->is_quiet = !step(w) && !w->group.has_failed_read;
 	l->has_seen_erasures |= l->is_quiet;
@@ -402,11 +412,6 @@ leader_tick(struct world *w)
 			i++;
 		else
 			world_remove_request(&l->held, i);
-	}
-	if (l->copying.before != 0 && !continue_change(&l->copying)) {
-		leader_propose(w, (struct entry){.kind = ENTRY_CUT,
-						 .before = l->copying.before});
-		l->copying.before = 0;
 	}
 }
 

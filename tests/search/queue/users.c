@@ -1,4 +1,4 @@
-/* users.c - what users and retention do to a group. */
+/* users.c - what users do to a group. */
 
 #include <inttypes.h>
 
@@ -106,29 +106,6 @@ change_setbacks(struct world *w, enum change_verb verb)
 
 /* ---- entries ---- */
 
-/* A cut stops at the first entry that the group needs. */
-static void
-begin_cut(struct world *w)
-{
-	const unsigned most = (unsigned)queue_head_first(&w->group.head);
-
-	if (w->leader.copying.before == 0)
-		w->leader.copying = (struct queue_change){
-			.verb = VERB_COPY,
-			.kinds = 1U << ROW_WAITING,
-			.before = world_chance(w, 50) ? most
-						      : world_pick(w, 1, most)};
-}
-
-static void
-force_cut(struct world *w)
-{
-	const rk_index before = pick_recent(w)->index + world_pick(w, 0, 1);
-
-	leader_propose(
-		w, (struct entry){.kind = ENTRY_FORCED_CUT, .before = before});
-}
-
 static void
 erase(struct world *w)
 {
@@ -174,10 +151,6 @@ users_disturb(struct world *w)
 		change_setbacks(w, VERB_RETRY);
 	if (world_chance(w, 2))
 		change_setbacks(w, VERB_CANCEL);
-	if (world_chance(w, 3))
-		begin_cut(w);
-	if (has->has_forced_cuts && world_chance(w, 2))
-		force_cut(w);
 	if (has->has_erasures && world_chance(w, 5))
 		erase(w);
 	if (has->has_edits && world_chance(w, 5))

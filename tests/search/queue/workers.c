@@ -43,16 +43,15 @@ send(struct world *w, struct worker *k, uint64_t most)
 {
 	static const unsigned delays[] = {0, 0, 0, 1, 3};
 	const size_t count = k->outcome_count - k->confirmed_count;
-	struct request r = {
-		.worker = k,
-		.sent = w->now,
-		.due = w->now + delays[world_pick(w, 0, 4)],
-		.take = {.lease = k->lease,
-			 .outcome_count = count,
-			 .most = most,
-			 .leaves = k->is_leaving && !is_running(k)},
-		.claim = k->claim.number,
-		.reported_count = k->outcome_count};
+	struct request r = {.worker = k,
+			    .sent = w->now,
+			    .due = w->now + delays[world_pick(w, 0, 4)],
+			    .take = {.lease = k->lease,
+				     .outcome_count = count,
+				     .most = most,
+				     .leaves = k->is_leaving && !is_running(k)},
+			    .claim = k->claim.number,
+			    .reported_count = k->outcome_count};
 
 	memcpy(r.outcomes, k->outcomes + k->confirmed_count,
 	       count * sizeof *r.outcomes);
@@ -69,7 +68,10 @@ ask(struct world *w, struct worker *k)
 	if (k->asked == 0 && k->claim.number != 0)
 		add_outcome(k, 1, UINT32_MAX, END_RETURNED);
 	k->asked = w->now;
-	send(w, k, world_chance(w, 10) ? 1 : w->options.batch * runs[world_pick(w, 0, 3)]);
+	send(w, k,
+	     world_chance(w, 10)
+		     ? 1
+		     : w->options.batch * runs[world_pick(w, 0, 3)]);
 }
 
 /* ---- replies ---- */
@@ -114,7 +116,8 @@ workers_hear(struct world *w, const struct request *r,
 	}
 	if (r->sent + TTL_TICKS > k->deadline)
 		k->deadline = r->sent + TTL_TICKS;
-	if (r->claim == k->claim.number && r->reported_count <= k->outcome_count)
+	if (r->claim == k->claim.number &&
+	    r->reported_count <= k->outcome_count)
 		confirm(w, k, r->reported_count);
 	if (r->take.most > 0 && r->sent == k->asked && !k->is_leaving) {
 		k->claim = *claim;

@@ -129,6 +129,7 @@ disturb(struct world *w)
 	if (w->scene == SCENE_FAULTS) {
 		workers_disturb(w);
 		users_disturb(w);
+		retention_disturb(w);
 	}
 }
 
@@ -143,6 +144,7 @@ tick(struct world *w)
 	workers_tick(w);
 	deliver(w);
 	group_read_row(w);
+	retention_tick(w);
 	leader_tick(w);
 	if (world_has_bad_network(w))
 		disturb(w);
@@ -262,7 +264,8 @@ print_tallies(const uint64_t *tallies, uint64_t count, uint64_t ms)
 	};
 
 	printf("# tally {\"kind\":\"queue\",\"seconds\":%" PRIu64
-	       ",\"counts\":{\"worlds\":%" PRIu64, ms / 1000, count);
+	       ",\"counts\":{\"worlds\":%" PRIu64,
+	       ms / 1000, count);
 	for (size_t i = 0; i < TALLY_KINDS; i++)
 		printf(",\"%s\":%" PRIu64, names[i], tallies[i]);
 	printf("}}\n");

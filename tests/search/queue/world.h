@@ -77,10 +77,10 @@ struct claim {
 
 struct worker {
 	char host;
-	rk_index lease;       /* 0: it is not applied yet. */
-	unsigned expiry;      /* The tick at which the leader ends the lease. */
-	unsigned deadline;    /* The same, by the worker's own clock. */
-	unsigned asked;       /* When it last asked for jobs; 0: it has some. */
+	rk_index lease;    /* 0: it is not applied yet. */
+	unsigned expiry;   /* The tick at which the leader ends the lease. */
+	unsigned deadline; /* The same, by the worker's own clock. */
+	unsigned asked;    /* When it last asked for jobs; 0: it has some. */
 	unsigned frozen_until, cut_off_until;
 	bool is_alive, is_leaving, must_stop;
 	/* The jobs [running, waiting) run; those after them have not begun. */
@@ -153,7 +153,11 @@ struct leader {
 	struct entry *flight;
 	size_t flight_count, flight_cap;
 	struct requests held;
-	struct queue_change copying; /* Before a cut, unless `before` is 0. */
+	/* Retention wants to forget the entries before this one; or 0. */
+	rk_index cut_before;
+	bool is_cut_forced;
+	struct queue_cut cut;   /* What it has last asked the steps for. */
+	unsigned stalled_until; /* It makes no step, as on a full disk. */
 	bool has_seen_erasures;
 	bool is_quiet; /* Its last step had all it needed, and wrote nothing. */
 };
@@ -266,8 +270,14 @@ void workers_disturb(struct world *w);
 
 void users_append(struct world *w);
 
-/* Cancel, retry, drop, erase, edit, pause or cut, now and then. */
+/* Cancel, retry, drop, erase, edit or pause, now and then. */
 void users_disturb(struct world *w);
+
+/* ---- retention.c ---- */
+
+/* Begin a cut, now and then; and prepare it, until it can be proposed. */
+void retention_disturb(struct world *w);
+void retention_tick(struct world *w);
 
 /* ---- checks.c ---- */
 

@@ -45,12 +45,12 @@ keys_and_record_give_the_kind(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < LEN(cases); i++) {
-		job_rows_put(&t,
-			     (struct job_row){.job = 1,
-					      .record = cases[i].record,
-					      .failed = cases[i].failed,
-					      .copy = cases[i].copy,
-					      .state = (uint8_t)cases[i].state});
+		job_rows_put(
+			&t, (struct job_row){.job = 1,
+					     .record = cases[i].record,
+					     .failed = cases[i].failed,
+					     .copy = cases[i].copy,
+					     .state = (uint8_t)cases[i].state});
 		assert_int_equal(job_rows_find(&t, 1)->kind, cases[i].kind);
 	}
 	job_rows_close(&t);

@@ -41,7 +41,8 @@ record_round_trip(void **state)
 		"signal 9" COUNTS " wait=2000 waits\n\nweb1\n\n",
 		"stopped 2147483647" COUNTS " aside\n\n\nmail\n",
 		"lost -2147483648" COUNTS " cancelled\n\n\n\n",
-		"returned 0" COUNTS " team=ffffffffa1b27c1e since=5 waits\n\n\n\n",
+		"returned 0" COUNTS
+		" team=ffffffffa1b27c1e since=5 waits\n\n\n\n",
 		"unstarted 0" COUNTS " again\n\nweb1\n\nno such file",
 	};
 
@@ -53,8 +54,9 @@ record_round_trip(void **state)
 static void
 words_and_lines_reach_their_fields(void **state)
 {
-	const struct queue_record r = parsed(
-		"signal -9" COUNTS " wait=2000 team=7c since=5 waits\n\nh\nk\nm");
+	const struct queue_record r =
+		parsed("signal -9" COUNTS
+		       " wait=2000 team=7c since=5 waits\n\nh\nk\nm");
 
 	(void)state;
 	assert_true(r.state == RECORD_WAITING && r.end == END_SIGNAL);
@@ -81,10 +83,10 @@ no_retry_is_stored_as_a_status(void **state)
 static void
 old_records_are_read(void **state)
 {
-	struct queue_record r =
-		parsed("running 0 failed=1 lost=0 stopped=0 retry=44 time=17 "
-		       "ran=5000 setback spared\n"
-		       "@each/@workers/a=b/web1-12-5f0c1e=991\nweb1\nmail\nbusy");
+	struct queue_record r = parsed(
+		"running 0 failed=1 lost=0 stopped=0 retry=44 time=17 "
+		"ran=5000 setback spared\n"
+		"@each/@workers/a=b/web1-12-5f0c1e=991\nweb1\nmail\nbusy");
 
 	(void)state;
 	assert_true(r.state == RECORD_OLD && r.end == END_RUNNING);
@@ -92,7 +94,8 @@ old_records_are_read(void **state)
 	assert_true(r.old.ran_ms == 5000 && !r.old.is_held);
 	assert_true(r.old.has_setback && r.old.is_spared);
 	assert_slice(r.message, "busy");
-	r = parsed("status 7" COUNTS " wait=2000 team=00000000a1b27c1e\n\nh\n\n");
+	r = parsed("status 7" COUNTS
+		   " wait=2000 team=00000000a1b27c1e\n\nh\n\n");
 	assert_true(r.state == RECORD_OLD && r.old.lease == 0);
 	assert_true(r.wait_ms == 2000 && r.counts.team == 0xa1b27c1e);
 	assert_true(parsed("running 0" COUNTS " held\n\n\n\n").old.is_held);
@@ -139,7 +142,8 @@ take_may_name_each_end_but_running(void **state)
 
 	(void)state;
 	for (enum run_end e = END_DONE; e < END_RUNNING; e++) {
-		assert_true(queue_record_read_end(queue_record_end_name(e), &end));
+		assert_true(
+			queue_record_read_end(queue_record_end_name(e), &end));
 		assert_int_equal(end, e);
 	}
 	assert_false(queue_record_read_end("running", &end));

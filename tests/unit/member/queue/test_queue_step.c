@@ -2,7 +2,8 @@
  *
  * The log ends at entry 99. The head is entry 90, which is also the number of
  * new claims; older claims have 80. The leases are the entries from 50 on. The
- * time is 1000. A search that finds no new job moves `next` to 100. tests/search/queue tests whole histories. */
+ * time is 1000. A search that finds no new job moves `next` to 100.
+ * tests/search/queue tests whole histories. */
 
 #include "unit.h"
 
@@ -28,7 +29,10 @@
 
 #define OUTCOME(first, last, end)                                              \
 	{                                                                      \
-		OLD_CLAIM, first, last, end, 0, {NULL, 0}                      \
+		OLD_CLAIM, first, last, end, 0,                                \
+		{                                                              \
+			NULL, 0                                                \
+		}                                                              \
 	}
 
 struct situation {
@@ -58,6 +62,7 @@ struct situation {
 		rk_index job; /* 0: all. */
 		rk_index seen;
 	} change;
+	struct queue_cut cut;
 	rk_index erased;
 	bool is_paused, is_full;
 	/* The writes, then the results. The head lacks its times and teams,
@@ -327,9 +332,9 @@ static const struct situation situations[] = {
 		     "head 3 next=3 known=1; changed 1 up to 1"},
 	{"copy_includes_claimed_jobs", "j",
 	 "next=2 known=1|1:1 worker=50 claim=80 due",
-	 {{1, RECORD(1, 0, "waits"), .record = OLDER}}, .change = {VERB_COPY, WAITING},
-	 .expected = "copy 1; head 2 next=2 known=1|1:1 worker=50 claim=80 due; "
-		     "changed 1"},
+	 {{1, RECORD(1, 0, "waits"), .record = OLDER}},
+	 .cut = {.copy_from = 1, .copy_to = 2, .copy_most = 9},
+	 .expected = "copy 1; head 2 next=2 known=1|1:1 worker=50 claim=80 due"},
 
 	/* ---- two cancelled jobs keep their records ---- */
 	{"known_passes_the_oldest_cancelled_job_first", "jjj", "next=4 known=1",
@@ -366,10 +371,10 @@ static const struct situation situations[] = {
 	 "next=2 known=1", {{1, ERASED, .record = OLDER}}, .takes = {{50, 1}},
 	 .expected = "record 1 cancelled 0/0/0; head 100 next=100 known=1; "
 		     "unsettled"},
-	{"forgotten_due_job_without_a_copy_shows_its_loss", "-",
+	{"forgotten_due_job_without_a_copy_stops_the_group", "-j",
 	 "next=2 known=1", {{1, RECORD(1, 0, "waits"), .record = OLDER}},
 	 .takes = {{50, 1}},
-	 .expected = "head 1 next=100 known=1|1:1 failed=1; unsettled"},
+	 .expected = "idle"},
 	{"group_with_forgotten_jobs_grants_nothing", "--j", "next=2 known=1",
 	 .takes = {{50, 1}},
 	 .expected = "idle"},
@@ -419,7 +424,8 @@ find(void *user, rk_index from, rk_index to, struct job_entry *e)
 			return SEARCH_LATER;
 		if (c == '.')
 			continue;
-		*e = (struct job_entry){from, c == 'L' ? 3U << 20 : 9, c == 'x'};
+		*e = (struct job_entry){from, c == 'L' ? 3U << 20 : 9,
+					c == 'x'};
 		return SEARCH_FOUND;
 	}
 	return SEARCH_NONE;
@@ -455,8 +461,8 @@ read_head(struct fixture *f)
 
 	bytes_printf(&text, "1 %s", f->situation->head);
 	replace_all(&text, '|', '\n');
-	assert_true(
-		queue_head_parse(&f->head, (struct slice){text.data, text.len}));
+	assert_true(queue_head_parse(&f->head,
+				     (struct slice){text.data, text.len}));
 	bytes_close(&text);
 }
 
@@ -522,15 +528,16 @@ make_input(struct fixture *f)
 {
 	const struct situation *const s = f->situation;
 
-	f->in = (struct queue_input){
-		.takes = f->take_list,
-		.changes = f->change_list,
-		.change_count = s->change.kinds != 0 || s->change.job != 0,
-		.erased = &s->erased,
-		.erased_count = s->erased != 0,
-		.claim = HEAD_INDEX,
-		.cancelled_kept = 2,
-		.now_ms = NOW_MS};
+	f->in = (struct queue_input){.takes = f->take_list,
+				     .changes = f->change_list,
+				     .change_count = s->change.kinds != 0 ||
+						     s->change.job != 0,
+				     .erased = &s->erased,
+				     .erased_count = s->erased != 0,
+				     .cut = s->cut,
+				     .claim = HEAD_INDEX,
+				     .cancelled_kept = 2,
+				     .now_ms = NOW_MS};
 	for (size_t i = 0; i < LEN(s->takes) && s->takes[i].lease != 0; i++) {
 		const struct queue_outcome *const o = s->takes[i].outcomes;
 
