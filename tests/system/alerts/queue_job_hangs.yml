@@ -21,7 +21,7 @@ tests:
               summary: A job of queue mail of cluster a has run for too long.
               description: >-
                 Run raft-status --work: it shows the job, its host and its worker's
-                process. raftkit-recipes(7) says how to end a job that hangs. If jobs
+                process. To end a job that hangs, run raft-each --cancel. If jobs
                 need that long, allow it with raft-each --warn-after.
 
   - name: the cluster's findings count, as queues have limits of their own

@@ -114,28 +114,3 @@ with_tasks() { # HOST COMMAND
 	on host2 'systemctl stop tasks'
 	[ "$(on host1 'raft-dump --latest -k result/last --raw')" = 0 ]
 }
-
-@test "queues: end-job ends one job with its children, and the job beside it goes on" {
-	export RECIPE='Ending a job that hangs'
-	local index pid command
-	put_file /usr/local/sbin/end-job host2
-	put_program host2 send 'name=$(cat); echo "$name" >>/mnt/runs
-		flock "/mnt/$name" sh -c "until [ -e /mnt/go ]; do sleep 0.1; done"
-		touch "/mnt/$name.done"'
-	index=$(on host1 'raft-append -k mail hangs')
-	on host1 'raft-append -k mail slow'
-	on host2 'raft-each -g mail -k mail -j2 send >/var/log/mail.service.log 2>&1 &'
-	wait_for has_runs 2
-	wait_for on host1 "raft-status --work -v 2>&1 |
-		grep 'queue mail: job $index runs on $(name_of host2), ' >/mnt/line"
-	pid=$(sed -E 's/.*, pid ([0-9]+),.*/\1/' "$MNT/line")
-
-	run -1 on host2 "end-job 1$index $pid"
-	command=$(block 'end-job 63' | sed "s/^host2# //; s/63 4242/$index $pid/")
-	on host2 "$command"
-	wait_for on host1 "raft-each -g mail --failed | grep 'signal 9 *hangs'"
-	wait_for flock -n "$MNT/hangs" true
-	touch "$MNT/go"
-	wait_for test -e "$MNT/slow.done"
-	has_runs 2
-}
