@@ -87,7 +87,7 @@ load each
 	start_worker -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
 	wait_for grep -x 5 "$OUT"
 	# The job is done when the group has only the range of the first worker.
-	wait_for eval 'raft-dump --latest --raw -k @each/a | grep -Ex "[0-9]+ next=[0-9]+ [^ ]+"'
+	wait_for eval '[ "$(raft-each -g a --list -J | jq -r .data | paste -sd,)" = 1,2,3 ]'
 	kill "$worker" "$first"
 	wait "$worker" "$first" || [ "$?" -eq 143 ]
 	raft-forget --yes --force --before="$index"
@@ -177,24 +177,19 @@ load each
 	raft-append -k a a2
 	run -0 --separate-stderr raft-each -g g -k a --drain -- cat
 	[ "$output" = a2 ]
-	[[ $stderr == *"entries before $next are skipped"* ]]
+	[[ $stderr == *"now works on -k a, from entry $next on"* ]]
 	run -0 --separate-stderr raft-each -g g -k a --drain -- cat
 	[ -z "$stderr" ]
 	run -125 raft-each -g g -k b --drain -- cat
 }
 
 @test "raft-each: a worker takes nothing more once its group works on something else" {
-	local keys
 	cluster_start 1
-	keys=$(url_of 1)/v1/keys
-	raft-append -k a a1
+	raft-append -k a a1 a2
 	start_worker -g g -k a -- sh -c 'cat >>"$OUT"' 2>"$OUT.err"
-	wait_for grep a1 "$OUT"
-	# It was removed while nobody could see this worker.
-	curl -fsS -X DELETE "$keys/@each-selection/g?reserved=1"
-	raft-append -k a a2
 	wait_for grep a1a2 "$OUT"
-	curl -fsS -X PUT -d '-k b' "$keys/@each-selection/g?reserved=1"
+	wait_for prints_nothing raft-each -g g --list -J
+	raft-each -g g -k b --new-key --drain -- true
 	raft-append -k a a3
 	wait_for eval '! kill -0 "$worker"'
 	wait "$worker" || [ "$?" -eq 125 ]

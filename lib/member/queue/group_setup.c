@@ -275,8 +275,10 @@ group_setup_join(struct node *n, const struct job_group *g,
 		return create(n, g, wish, b, err);
 	if (check_head(g, err))
 		return err->code;
+	/* The group may have worked on other keys before. */
 	if (g->selection_index == 0) {
 		put_selection(g, wish, b);
+		wish->has_changed_keys = true;
 		return RK_OK;
 	}
 	if (s != NULL) {
