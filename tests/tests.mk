@@ -16,7 +16,7 @@ BATS := $(wildcard tests/programs/*.bats tests/programs/library/*.bats)
 # tag `full', and runs only with FULL=1.
 MAIN_BATS = $(patsubst %,tests/programs/%.bats,raft-append raft-append-keys raft-append-text \
 	raft-backup raft-bench raft-bench-tls raft-cluster raft-dump raft-dump-follow raft-dump-healthy \
-	raft-each raft-each-groups raft-each-kills raft-each-latest raft-each-leases raft-forget \
+	raft-each raft-each-groups raft-each-jobs raft-each-kills raft-each-latest raft-each-leases raft-forget \
 	raft-lock raft-lock-kept raft-lock-lost \
 	raft-member raft-node raft-node-program raft-once raft-setup raft-ship \
 	raft-snapshot raft-status raft-append-resume invitations commands http keys later queue-routes cluster-failover cluster-snapshot library readme \

@@ -7,7 +7,7 @@ load helpers
 
 # METHOD, ROUTE, the TARGET that is asked, the SCOPE that it needs, whether it is open
 # to a client that is LIMITED to web/*, and the STATUS of those who may ask. The body
-# is `{}`, that of a lock, or none for a worker's routes.
+# is `{}`, that of a lock, or none for the routes of queues.
 # Each GET is also sent as a HEAD.
 requests() {
 	cat <<-'EOF'
@@ -49,6 +49,14 @@ requests() {
 		POST /v1/take/{group} /v1/take/web/g?worker=w append yes 412
 		POST /v1/take/{group} /v1/take/db/g?worker=w append no 412
 		GET /v1/work = read no 200
+		GET /v1/jobs/{group} /v1/jobs/web/none read yes 404
+		GET /v1/jobs/{group} /v1/jobs/db/done read no 200
+		GET /v1/jobs/{group} /v1/jobs/db/done?state=failed read no 200
+		GET /v1/jobs/{group} /v1/jobs/db/done?index=1 read no 404
+		POST /v1/jobs/{group} /v1/jobs/web/none?do=remove append yes 404
+		POST /v1/jobs/{group} /v1/jobs/db/none?do=remove append no 404
+		POST /v1/jobs/{group} /v1/jobs/db/done?do=retry append no 200
+		POST /v1/jobs/{group} /v1/jobs/db/done?do=cancel&index=1 append no 404
 		GET /v1/query = read no 404
 		POST /v1/query = read no 404
 		GET /v1/status = read no 200
@@ -141,6 +149,7 @@ begin() {
 	leader=$(url_of "$(leader_id)") follower=$(url_of "$(follower_id)")
 	leader=https://${leader#*://} follower=https://${follower#*://}
 	raft-append -k db/first secret
+	raft-each -q -g db/done -k db/first --drain -- true
 	own=$(raft-append --print=index -k web/first mine)
 }
 
@@ -158,7 +167,7 @@ plan() { # ID NAME PROVES SCOPE LIMITED REFUSED
 		print "url = " url $3 "\noutput = /dev/null\n" login
 		print "write-out = \"%{http_code}\\n\"\ncacert = " tls "/ca.pem"
 		print method == "HEAD" ? "head" : "request = " method
-		if (method ~ /^P|LOCK/ && $2 !~ /workers|take/)
+		if (method ~ /^P|LOCK/ && $2 !~ /workers|take|jobs/)
 			print "data = " (method ~ /LOCK/ ? "{\"ID\":\"a\"}" : "{}")
 		print status, name, proves, method, url $3 >"wanted"
 	}
@@ -408,6 +417,50 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	gets 200 web -d '' "$at/workers/web/g?key=web/*"
 	# The route of older workers, which go on if it is missing.
 	gets 404 web -d '' "$at/claims/web/g"
+}
+
+@test "access: a queue's keys let a client follow all jobs, but cancel only its own" {
+	local at failed other mine
+	cd "$BATS_TEST_TMPDIR"
+	SAFE=1 cluster_start 1
+	at=https://${RAFT_ENDPOINTS#*://}/v1/jobs/senders
+	raft-cert -q client "$RAFT_TLS" web --keys='mail/*'
+	raft-cert -q client "$RAFT_TLS" part --keys=mail/a
+	raft-cert -q client "$RAFT_TLS" owner --keys='mail/*,senders,senders/*'
+	failed=$(raft-append -k mail/b bad)
+	expect_status 1 raft-each -g senders -k 'mail/*' --drain --message -- sh -c 'echo why >&2; false'
+	other=$(raft-append --tls="$RAFT_TLS/part" -k mail/a other)
+	mine=$(web raft-append -k mail/a mine)
+
+	[ "$(web raft-each -g senders --list -J | jq -r .data | paste -sd,)" = bad,other,mine ]
+	as web "$at?count" | holds '.count == 2'
+	as web "$at?index=$failed" | holds '.number == 1 and .message == null'
+	as owner "$at?index=$failed" | holds '.message == "why"'
+	run -1 web raft-each -g senders --await "$failed"
+	run -8 web raft-each -g senders --cancel "$other"
+	run -8 web raft-each -g senders --cancel "$failed"
+	run -3 web raft-each -g senders --cancel 999999
+	lacks 8 senders raft-each -g senders --retry
+	lacks 8 senders raft-each -g senders --drop --all
+	lacks 8 senders raft-each -g senders --remove
+	web raft-each -g senders --cancel "$mine"
+
+	# With some of the keys, a client can only ask about the jobs of those.
+	as part "$at?index=$other" | holds '.state == "queued"'
+	gets 403 part "$at?index=$failed"
+	gets 403 part "$at?index=$failed&state=failed"
+	gets 403 part "$at"
+	gets 403 part "$at?count"
+	gets 403 part "$at?do=cancel&index=$other" -X POST
+	raft-each --tls="$RAFT_TLS/owner" -g senders --cancel "$other"
+	[ "$(raft-each -g senders --list -J | jq -r .state | paste -sd,)" = failed,cancelled,cancelled ]
+
+	# Neither new keys nor a removal give the jobs of the old keys away.
+	raft-each -g senders -k mail/a --new-key --drain -- true
+	prints_nothing as part "$at?state=failed"
+	raft-each -g senders --remove
+	gets 404 part "$at?state=failed"
+	as owner "$at?state=failed" | holds '.data == "bad"'
 }
 
 @test "access: a prefix does not give the failed jobs of a group of that name" {

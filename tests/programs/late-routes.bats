@@ -216,15 +216,35 @@ run_each_job_once() {
 	run_each_job_once
 }
 
-@test "POST /v1/keys: raft-each --drop reports the jobs that it has dropped" {
+@test "POST /v1/jobs/{group}: raft-each --drop reports the jobs that it has dropped" {
 	before=make_waiting command='raft-each -g g --waiting --drop $(<indexes) 2>&1'
 	other='raft-append a' state='raft-each -g g --waiting -J | wc -l'
 	compare
 }
 
-@test "POST /v1/keys: raft-each --retry puts jobs back once" {
+@test "POST /v1/jobs/{group}: raft-each --retry puts jobs back once" {
 	before=make_failed command='raft-each -g g --retry 2>&1' other='raft-append a'
 	state='raft-each -g g -k jobs --newline --drain -- cat'
+	compare
+}
+
+@test "POST /v1/jobs/{group}: raft-each --retry does not put back a job that has failed again" {
+	before=make_failed command='raft-each -q -g g --retry'
+	other='raft-each -g g -k jobs --tries=1 --drain -- false || true'
+	state='raft-each -g g --list -J | jq .state'
+	compare
+}
+
+@test "POST /v1/jobs/{group}: raft-each --cancel cancels only its job" {
+	before='raft-each -g g -k jobs --drain -- true; raft-append -k jobs 1 >index'
+	command='raft-each -g g --cancel "$(<index)" 2>&1' other='raft-append -k jobs 2'
+	state='raft-each -g g -k jobs --newline --drain -- cat'
+	compare
+}
+
+@test "POST /v1/jobs/{group}: raft-each --remove does not remove a later group of that name" {
+	before='raft-each -g g -k jobs --drain -- true' command='raft-each -g g --remove 2>&1'
+	other='raft-each -g g -k jobs --drain -- true' state='raft-status --groups -J | jq .group'
 	compare
 }
 

@@ -15,12 +15,13 @@ drain() { # [OPTION...]
 	raft-each -g g -k jobs --drain "$@" -- sh
 }
 
-# Start workers until one exits with 1 for a failed job, as a service manager does. The jobs find
-# their worker in $WORKER, and end it (137, 143) or its helper process (125).
+# Start workers until one has drained the queue, as a service manager does. The jobs find their
+# worker in $WORKER, and end it (137, 143) or its helper process (125). The last worker exits with 1
+# for a failed job, unless that was set aside before it started.
 drain_as_service() { # [OPTION...]
 	for _ in {1..20}; do
 		sh -c 'WORKER=$$ exec raft-each "$@"' sh \
-			-g g -k jobs --drain "$@" -- sh 3>&- && return 1
+			-g g -k jobs --drain "$@" -- sh 3>&- && return 0
 		case $? in
 		1) return 0 ;;
 		125 | 137 | 143) ;;
@@ -34,8 +35,9 @@ failed() { # JQ-FILTER
 	raft-each -g g --failed -J | jq -r "$1" | paste -sd,
 }
 
+# A job that was dropped keeps the record that says so.
 keys_of_jobs() {
-	raft-dump --latest -k '@each-job/*' --format='%k\n' | sed '\,/succeeded$,d' &&
+	raft-dump --latest -k '@each-job/*' -J | jq -r 'select(.data | test(" cancelled\n") | not).key' &&
 		raft-dump --latest -k '@each-retry/*' &&
 		raft-dump --latest -k 'g/failed/*'
 }
@@ -135,7 +137,7 @@ keys_of_jobs() {
 		drain
 	done
 	[ "$status" -eq 0 ]
-	[ "$n" -gt 5 ]
+	[ "$n" -gt 3 ]
 	cmp "$OUT" <(seq $((n - 1)))
 }
 

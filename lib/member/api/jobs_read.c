@@ -116,36 +116,60 @@ has_state(unsigned states, enum job_state state)
 	return (states >> state & 1) != 0;
 }
 
-/* Set `p->states`, or refuse the request. Failed and waiting jobs can be listed
- * without a head or a selection, and the failed ones outlast their group. */
+static unsigned
+wanted_states(const struct jobs_read *j)
+{
+	if (j->choice.states != 0)
+		return j->choice.states;
+	if (j->choice.jobs != NULL)
+		return ALL_STATES;
+	return j->counts ? JOB_LIST_UNFINISHED : JOB_LIST_LISTED;
+}
+
+static bool
+wants_only_set_back(const struct pass *p)
+{
+	return (p->states & ~JOB_LIST_SET_BACK) == 0;
+}
+
+/* Whether the client may make this request; examine() checks each job, too. If
+ * not, the request is refused. */
+static bool
+check_rights(struct pass *p)
+{
+	const struct jobs_choice *const c = &p->jobs->choice;
+	struct inbound_request *const r = p->read->held.request;
+
+	if (p->rights.has_keys || (c->jobs != NULL && c->states == 0) ||
+	    (p->rights.has_records &&
+	     (c->jobs != NULL || wants_only_set_back(p))))
+		return true;
+	if (wants_only_set_back(p))
+		jobs_request_refuse_name(p->node, r, p->jobs->group);
+	else
+		jobs_request_refuse_keys(p->node, r, p->jobs->group);
+	return false;
+}
+
+/* Failed and waiting jobs can be listed without a head or a selection, and the
+ * failed ones outlast their group. False: the request was refused. */
 static bool
 check_group(struct pass *p)
 {
-	const struct jobs_choice *const c = &p->jobs->choice;
 	const struct job_group *const g = p->source.group;
-	struct inbound_request *const r = p->read->held.request;
-	const bool exists = job_table_exists(g);
-	bool is_set_back;
 	struct rk_error err;
 
-	p->states = c->states != 0    ? c->states
-		    : c->jobs != NULL ? ALL_STATES
-		    : p->jobs->counts ? JOB_LIST_UNFINISHED
-				      : JOB_LIST_LISTED;
-	is_set_back =
-		(p->states & ~JOB_LIST_SET_BACK) == 0 && p->rights.has_records;
-	if (c->jobs == NULL && !p->rights.has_keys && !is_set_back) {
-		jobs_request_refuse_keys(p->node, r, g->name);
-		return false;
-	}
-	if (is_set_back && !exists)
+	if (wants_only_set_back(p) && p->rights.has_records) {
+		if (job_table_exists(g))
+			return true;
 		p->states &= 1U << JOB_STATE_FAILED;
-	if (is_set_back && (exists || c->after > 0 ||
-			    (p->states != 0 && g->rows.block_count > 0)))
-		return true;
+		if (p->states != 0 &&
+		    (g->rows.block_count > 0 || p->jobs->choice.after > 0))
+			return true;
+	}
 	if (group_setup_check(g, &err) == RK_OK)
 		return true;
-	queue_call_refuse(p->node, r, &err);
+	queue_call_refuse(p->node, p->read->held.request, &err);
 	return false;
 }
 
@@ -360,7 +384,9 @@ make_pass(struct node *n, struct read *read, struct rk_error *err)
 				err) ||
 	    jobs_request_open(n, p.jobs->group, &p.source, &p.gap, err))
 		return PROGRESS_UNREAD;
-	progress = check_group(&p) ? advance(&p) : PROGRESS_ANSWERED;
+	p.states = wanted_states(p.jobs);
+	progress = check_rights(&p) && check_group(&p) ? advance(&p)
+						       : PROGRESS_ANSWERED;
 	if (p.source.error.code)
 		*err = p.source.error;
 	else if (progress == PROGRESS_UNREAD)

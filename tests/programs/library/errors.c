@@ -185,18 +185,22 @@ work(struct rk_client *c)
 	const struct rk_failed_jobs every = {.count = 0};
 	const struct rk_job *job;
 	struct rk_worker *w;
+	rk_index failed;
 	uint64_t count;
 
 	KEPT(rk_worker_open(c, "group", &options, &w, e));
 	KEPT(rk_worker_next(c, w, RK_WORKER_FOREVER, &job, e));
 	KEPT(rk_worker_done(c, w, e));
 	KEPT(rk_worker_next(c, w, RK_WORKER_FOREVER, &job, e));
+	failed = job->index;
 	KEPT(rk_worker_failed(c, w, RK_JOB_STATUS, 1, "no", e));
 	KEPT(rk_worker_close(c, w, e));
+	KEPT(rk_group_jobs(c, "group", NULL, &count, e));
 	KEPT(rk_group_failed(c, "group", &every, e));
 	KEPT(rk_group_retry(c, "group", &every, &count, e));
 	KEPT(rk_group_drop(c, "group", &every, &count, e));
 	KEPT(rk_group_waiting(c, "group", RK_WAITING_DROP, &every, &count, e));
+	KEPT(rk_group_cancel(c, "group", failed, 0, NULL, e));
 	KEPT(rk_group_pause(c, "group", e));
 	KEPT(rk_group_resume(c, "group", e));
 	KEPT(rk_group_remove(c, "group", e));

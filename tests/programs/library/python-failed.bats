@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# python-failed: raftkit.failed(), retry() and drop(); see python_calls.py.
+# python-failed: raftkit.jobs(), failed() and the calls that change jobs; see python_calls.py.
 
 load examples
 
@@ -10,6 +10,22 @@ call() { # FUNCTION
 
 @test "python: failed jobs are listed with their bytes and reasons, put back and dropped" {
 	call failed_jobs
+}
+
+@test "python: a failed job has its time, host and key, and cannot be retried without its group" {
+	call failed_fields
+}
+
+@test "python: jobs are listed, counted, awaited and cancelled" {
+	call followed_jobs
+}
+
+@test "python: the example of the manual cancels a job that does not end in time" {
+	cluster_start 1
+	awk '/^### Following a job/ { on = 1 } on && /^```/ && ++on > 2 { exit } on == 2 && !/^```/' \
+		"$ROOT/man/raftkit-python.7.md" >follow.py
+	raft-each -g greeters -k names --drain -- true
+	[ "$(python3 follow.py)" = cancelled ]
 }
 
 @test "python: retry() and drop() change no job for an empty list or a wrong argument" {
