@@ -127,10 +127,14 @@ runs_each_unfinished_job_once() {
 	queue_holds workers '.key == "jobs/*" and .left == 7 and .failed == 2'
 	queue_holds held '.left == 1 and [.workers[].host, .claims[].host] == ["host1", "host1"]'
 	raft-append -k held new
-	raft-each -q -g held -k held --newline -- cat >ran 2>worker.trace 3>&- &
+	raft-each -g held -k held --newline -- cat >ran 2>worker.trace 3>&- &
 	pids+=("$!")
+	wait_for grep 'still has a worker of an older version: host1' worker.trace
+	[ ! -s ran ]
+	raft-dump --latest -k '@each/@workers/held/host1-*' --format='%k\n' >leases
+	get "/v1/keys/$(head -n 1 leases)?reserved=1" -f -X DELETE -o body
 	wait_for grep -x new ran
-	[ "$(<ran)" = new ]
+	[ "$(paste -sd , ran)" = claimed-3,new ]
 
 	queue_holds paused '.paused and .left == 1 and .warn_after_ms == 93600000'
 	raft-each -g paused --resume

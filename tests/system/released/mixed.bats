@@ -118,39 +118,6 @@ setup() {
 	work_with_our_library
 }
 
-# Workers of both versions serve one group, which the programs in OTHER manage.
-share_queue() { # MEMBER OTHER
-	local bin workers=()
-	PATH=$1:$PATH cluster_start 1
-	"$1/raft-each" -g g -k jobs --drain -- true
-	"$2/raft-each" -g g --pause
-	seq 100 | raft-append -k jobs --print=none
-	for bin; do
-		"$bin/raft-each" -g g -k jobs --ttl=1h --tries=2 --backoff=100ms --drain -- \
-			sh -c 'n=$(cat); echo "$n" >>tries; [ "$n" != 50 ]' 2>>said 3>&- &
-		workers+=("$!")
-	done
-	wait_for awk '/is paused/ { n++ } END { exit n < 2 }' said
-	[ ! -e tries ]
-	"$2/raft-each" -g g --resume
-	# Only a worker of this version reports the failed job with its status.
-	for bin; do
-		if [ "$bin" = "$OLD" ]; then wait "${workers[0]}"; else expect_status 1 wait "${workers[0]}"; fi
-		workers=("${workers[@]:1}")
-	done
-	sort -n tries | cmp - <(seq 100 | sed 50p)
-	"$2/raft-each" -g g --retry
-	[ "$("$1/raft-each" -g g -k jobs --drain -- cat)" = 50 ]
-}
-
-@test "mixed: workers of both versions share the queue of a released leader" {
-	share_queue "$OLD" "$NEW"
-}
-
-@test "mixed: workers of both versions share the queue of our leader" {
-	share_queue "$NEW" "$OLD"
-}
-
 @test "mixed: each version restores the backups of the other, and fencing goes on" {
 	local bin
 	start_counting 1
@@ -196,7 +163,7 @@ share_queue() { # MEMBER OTHER
 @test "mixed: raft-forget spares jobs if the program or the leader is released" {
 	local job last
 	PATH=$OLD:$PATH cluster_start 1
-	raft-each -g g -k jobs --drain -- true
+	"$OLD/raft-each" -g g -k jobs --drain -- true
 	raft-append --print=none early
 	job=$(raft-append -k jobs a b | sed -n 1p)
 	last=$(raft-append last)
@@ -226,14 +193,14 @@ share_queue() { # MEMBER OTHER
 	run -3 "$OLD/raft-dump" -k 'audit/*' -i $((seen + 1)):
 }
 
-@test "mixed: each version's worker takes over the job of the other" {
+@test "mixed: our worker takes over the job of a released one" {
 	local job='cat >>out; kill -9 "$WORKER"; sleep 1000' bin
 	cluster_start 1
 	raft-append -k jobs 1
 	for bin in "$OLD" "$NEW"; do
 		run -137 sh -c 'WORKER=$$ exec "$@"' sh "$bin/raft-each" -g g -k jobs --ttl=3s -- sh -c "$job"
 	done
-	"$OLD/raft-each" -g g -k jobs --drain -- sh -c 'cat >>out'
+	raft-each -g g -k jobs --drain -- sh -c 'cat >>out'
 	[ "$(cat out)" = 111 ]
 }
 

@@ -7,8 +7,8 @@ RELEASED = $(MAIN_RELEASED) $(if $(SANITIZE),,tests/system/released/abi.sh) \
 	$(patsubst %,tests/system/released/%.bats,interface setup kept wrong_sums newer \
 	0.6.0 0.7.0 0.8.0 0.9.0 0.10.0 version-7 groups past-rules features ship-upgrade ship-many)
 
-# This runs the last release's programs, which it builds from this repository's history.
-MIXED = tests/system/released/mixed.bats
+# These run the last release's programs, which they build from this repository's history.
+MIXED = tests/system/released/mixed.bats tests/system/released/mixed-queues.bats
 
 check-released check-mixed:
 	@sh tests/tools/deps.sh build test full
