@@ -472,9 +472,9 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	raft-cert -q client "$RAFT_TLS" group --keys='web,web/*'
 	raft-cert -q client "$RAFT_TLS" source --keys='db/*,web/*'
 	raft-cert -q client "$RAFT_TLS" named --keys='web/failed/*'
-	# Without a group, this is a key like any other.
-	web raft-append -k web/failed/1 mine
-	[ "$(web raft-dump --raw)" = mine ]
+	# Without a group, the client has this key, but nobody may write it.
+	run -2 web raft-append -k web/failed/1 mine
+	gets 404 web "$at/v1/keys/web/failed/1"
 	one=$(raft-append -k db/pay secret1) two=$(raft-append -k db/pay secret2)
 	expect_status 1 raft-each -g web -k db/pay --drain --message -- sh -c 'cat >&2; exit 1'
 	raft-each -g web --retry "$two"

@@ -193,7 +193,7 @@ load each
 	raft-append -k a a3
 	wait_for eval '! kill -0 "$worker"'
 	wait "$worker" || [ "$?" -eq 125 ]
-	grep "works on -k b, not on -k a" "$OUT.err"
+	grep "the group g has changed its keys" "$OUT.err"
 	[ "$(cat "$OUT")" = a1a2 ]
 }
 

@@ -166,6 +166,21 @@ report_with_curl() { # INDEX END
 	prints_nothing raft-each -g g -k jobs --drain -- cat
 }
 
+@test "--cancel: is refused if it would split a head that has too many ranges" {
+	local first keys
+	cd "$BATS_TEST_TMPDIR"
+	cluster_start 1
+	keys=$(url_of 1)/v1/keys
+	first=$(seq 32768 | raft-append -k jobs | sed -n 1p)
+	curl -fsS -d '-k jobs' "$keys/@each-selection/g?reserved"
+	awk -v first="$first" 'BEGIN { print first, "next=" first + 32768, "known=1"
+		for (i = first; i < first + 32768; i += 2) print i ":" i + 1 }' >head
+	curl -fsS --data-binary @head "$keys/@each/g?reserved"
+	run -7 raft-each -g g --cancel "$first"
+	[[ $output == *'16384 ranges, which is the limit'* ]]
+	is_in queued "$first"
+}
+
 @test "--waiting: names --list if jobs are only queued, as one is that was put back" {
 	begin 1
 	run -0 raft-each -g g --waiting -J

@@ -203,14 +203,11 @@ check_change(struct node *n, const struct change_call *c)
 		reply_error(n, r, PROBLEM_NO_LEADER, &err);
 		return false;
 	}
-	if (rights.has_name ||
-	    (c->action == ACTION_CANCEL
-		     ? rights.has_keys
-		     : c->action != ACTION_REMOVE && rights.has_records))
-		return c->action != ACTION_CANCEL ||
-		       check_cancel(n, c, rights.has_name);
-	jobs_request_refuse_name(n, r, c->call.group);
-	return false;
+	if (c->action == ACTION_CANCEL && (rights.has_name || rights.has_keys))
+		return check_cancel(n, c, rights.has_name);
+	if (c->action != ACTION_REMOVE && rights.has_records)
+		return true;
+	return queue_call_check_name(n, r, c->call.group);
 }
 
 /* ---- answering ---- */

@@ -145,9 +145,8 @@ check_rights(struct pass *p)
 	     (c->jobs != NULL || wants_only_set_back(p))))
 		return true;
 	if (wants_only_set_back(p))
-		jobs_request_refuse_name(p->node, r, p->jobs->group);
-	else
-		jobs_request_refuse_keys(p->node, r, p->jobs->group);
+		return queue_call_check_name(p->node, r, p->jobs->group);
+	queue_call_refuse_keys(p->node, r, p->jobs->group);
 	return false;
 }
 
@@ -215,7 +214,7 @@ examine(struct pass *p, rk_index job, enum job_state *state,
 	if (p->rights.has_keys)
 		jobs_request_refuse_absent(p->node, r, &p->source, job);
 	else
-		jobs_request_refuse_keys(p->node, r, p->jobs->group);
+		queue_call_refuse_keys(p->node, r, p->jobs->group);
 	return PROGRESS_ANSWERED;
 }
 

@@ -173,35 +173,3 @@ jobs_request_rights(struct node *n, const struct inbound_request *r,
 	rights->has_records = rights->has_name || (has_folder && !rc);
 	return RK_OK;
 }
-
-void
-jobs_request_refuse_name(struct node *n, struct inbound_request *r,
-			 const char *group)
-{
-	struct key_pattern folder;
-	char key[JOB_KEY_BYTES];
-	struct rk_error ignored;
-	struct who client;
-
-	inbound_client(r, &client);
-	job_key_join(key, "", group, "/*");
-	if (queue_call_check_name(n, r, group) &&
-	    (key_pattern_read(&folder, key, &ignored) ||
-	     rights_check_pattern(n, r, &client, &folder, true)))
-		reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
-			      "the client lacks the name of the group %s",
-			      group);
-}
-
-void
-jobs_request_refuse_keys(struct node *n, struct inbound_request *r,
-			 const char *group)
-{
-	struct who client;
-
-	inbound_client(r, &client);
-	reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
-		      "%s lacks keys that the group %s works on",
-		      client.name[0] != '\0' ? client.name : "the client",
-		      group);
-}

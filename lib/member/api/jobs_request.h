@@ -47,10 +47,4 @@ RK_CHECKED enum rk_code jobs_request_rights(struct node *n,
 					    struct jobs_rights *rights,
 					    struct rk_error *err);
 
-/* Answer that the client lacks the group's name; or that it lacks its keys. */
-void jobs_request_refuse_name(struct node *n, struct inbound_request *r,
-			      const char *group);
-void jobs_request_refuse_keys(struct node *n, struct inbound_request *r,
-			      const char *group);
-
 #endif /* MEMBER_API_JOBS_REQUEST_H */

@@ -52,13 +52,31 @@ bool
 queue_call_check_name(struct node *n, struct inbound_request *r,
 		      const char *group)
 {
+	struct key_pattern folder = {.is_prefix = true};
 	char key[JOB_KEY_BYTES];
 	struct who client;
 
 	inbound_client(r, &client);
-	return client.keys[0] == '\0' ||
-	       rights_check_key(n, r, &client,
-				job_key_join(key, KEY_POSITIONS, group, ""));
+	if (client.keys[0] == '\0')
+		return true;
+	folder.len = job_key_join(key, KEY_ATTEMPTS, group, "/").len;
+	memcpy(folder.text, key, folder.len);
+	return rights_check_key(n, r, &client,
+				job_key_join(key, KEY_POSITIONS, group, "")) &&
+	       rights_check_pattern(n, r, &client, &folder, true);
+}
+
+void
+queue_call_refuse_keys(struct node *n, struct inbound_request *r,
+		       const char *group)
+{
+	struct who client;
+
+	inbound_client(r, &client);
+	reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
+		      "%s lacks keys that the group %s works on",
+		      client.name[0] != '\0' ? client.name : "the client",
+		      group);
 }
 
 bool

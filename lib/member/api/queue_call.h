@@ -43,7 +43,8 @@ struct queue_call {
 bool queue_call_read_group(struct node *n, struct inbound_request *r,
 			   char group[LIMIT_KEY_BYTES + 1]);
 
-/* Whether the client has the group's name. If not, answer `r`. */
+/* Whether the client has the group's name, and all keys below it. If not,
+ * answer `r`. */
 bool queue_call_check_name(struct node *n, struct inbound_request *r,
 			   const char *group);
 
@@ -51,6 +52,10 @@ bool queue_call_check_name(struct node *n, struct inbound_request *r,
  */
 bool queue_call_check_selection(struct node *n, struct inbound_request *r,
 				const char *group);
+
+/* Answer that the client lacks keys that the group selects. */
+void queue_call_refuse_keys(struct node *n, struct inbound_request *r,
+			    const char *group);
 
 /* Read a parameter that is a count or a duration of at most `most`. If it is
  * missing, `*value` stays. */
