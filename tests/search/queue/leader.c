@@ -397,7 +397,7 @@ step(struct world *w)
 }
 
 void
-leader_tick(struct world *w)
+leader_take_turn(struct world *w)
 {
 	struct leader *const l = &w->leader;
 

@@ -145,7 +145,7 @@ tick(struct world *w)
 	deliver(w);
 	group_read_row(w);
 	retention_tick(w);
-	leader_tick(w);
+	leader_take_turn(w);
 	if (world_has_bad_network(w))
 		disturb(w);
 	leader_commit(w, world_chance(w, 30)

@@ -248,7 +248,7 @@ void group_read_row(struct world *w);
 void leader_propose(struct world *w, struct entry e);
 void leader_commit(struct world *w, size_t count);
 void leader_fall(struct world *w);
-void leader_tick(struct world *w);
+void leader_take_turn(struct world *w);
 
 /* Let a claim follow the last entry in flight, which seems to be a job. */
 void leader_ride(struct world *w);
