@@ -107,14 +107,31 @@ queue_view_state(const struct queue_view *v, rk_index job)
 
 /* ---- all jobs ---- */
 
-/* An old worker has made a copy of each job that waits. */
-const struct job_row *
-queue_view_uncopied(const struct queue_view *v, rk_index from, rk_index to)
+/* The first job of [from, to) that a fallen leader has set aside, and whose
+ * data are under no key yet; or NULL. */
+static const struct job_row *
+find_half_failed(const struct queue_view *v, rk_index from, rk_index to)
 {
 	const struct job_row *row;
 
-	while (!v->head->is_old &&
-	       (row = job_rows_next_uncopied(v->rows, from, to)) != NULL) {
+	while (v->rows->newest_record > v->head_index &&
+	       (row = job_rows_next(v->rows, from, 1U << ROW_CANCELLED)) !=
+		       NULL &&
+	       row->job < to) {
+		if (row->state == RECORD_FAILED && row->copy == 0 &&
+		    queue_view_has_left_head(v, row))
+			return row;
+		from = row->job + 1;
+	}
+	return NULL;
+}
+
+static const struct job_row *
+find_waiting(const struct queue_view *v, rk_index from, rk_index to)
+{
+	const struct job_row *row;
+
+	while ((row = job_rows_next_uncopied(v->rows, from, to)) != NULL) {
 		const struct job_range *const r =
 			queue_head_find(v->head, row->job);
 
@@ -123,6 +140,19 @@ queue_view_uncopied(const struct queue_view *v, rk_index from, rk_index to)
 		from = row->job + 1;
 	}
 	return NULL;
+}
+
+/* An old worker has made a copy of each job that waits. */
+const struct job_row *
+queue_view_uncopied(const struct queue_view *v, rk_index from, rk_index to)
+{
+	const struct job_row *failed, *waiting;
+
+	if (v->head->is_old)
+		return NULL;
+	failed = find_half_failed(v, from, to);
+	waiting = find_waiting(v, from, failed != NULL ? failed->job : to);
+	return waiting != NULL ? waiting : failed;
 }
 
 const struct job_row *

@@ -94,7 +94,8 @@ const struct queue_lease *queue_view_lease(const struct queue_view *v,
 					   rk_index index);
 
 /* The first waiting job of [from, to) that needs its entry, as it has no copy
- * and is not being cancelled; or NULL. */
+ * and is not being cancelled; or NULL. So does a failed job whose failed key
+ * the next step has yet to write. */
 const struct job_row *queue_view_uncopied(const struct queue_view *v,
 					  rk_index from, rk_index to);
 

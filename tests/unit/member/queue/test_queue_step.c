@@ -336,6 +336,14 @@ static const struct situation situations[] = {
 	 .cut = {.copy_from = 1, .copy_to = 2, .copy_most = 9},
 	 .expected = "copy 1; head 2 next=2 known=1|1:1 worker=50 claim=80 due"},
 
+	/* ---- cuts ---- */
+	{"idle_group_moves_over_other_entries", "....j", "next=1 known=1",
+	 .cut = {.idle_from = 1, .idle_to = 5},
+	 .expected = "head 5 next=5 known=1"},
+	{"job_that_a_forced_cut_takes_becomes_a_free_range", ".j",
+	 "next=1 known=1", .cut = {1, 2, .proves_loss = true},
+	 .expected = "head 2 next=3 known=1|2:2"},
+
 	/* ---- two cancelled jobs keep their records ---- */
 	{"known_passes_the_oldest_cancelled_job_first", "jjj", "next=4 known=1",
 	 {{1, RECORD(0, 0, "cancelled"), .record = OLDER},
@@ -665,13 +673,37 @@ step_gives_what_is_expected(void **state)
 	job_rows_close(&f.rows);
 }
 
+static void
+job_needs_its_entry_until_its_failed_key_is_written(void **state)
+{
+	struct situation s = {
+		.log = "jj",
+		.head = "next=3 known=1|1:1 worker=50 claim=80 due",
+		.keys = {{1, RECORD(2, 0, "aside"), .record = NEWER},
+			 {2, RECORD(1, 0, "waits"), .record = OLDER}}};
+	struct fixture f = {.situation = &s};
+
+	(void)state;
+	make_view(&f);
+	assert_int_equal(queue_view_uncopied(&f.view, 1, 3)->job, 1);
+	assert_int_equal(queue_view_uncopied(&f.view, 2, 3)->job, 2);
+	assert_null(queue_view_uncopied(&f.view, 1, 1));
+	s.keys[0].failed = NEWER + 1;
+	read_rows(&f);
+	assert_null(queue_view_uncopied(&f.view, 1, 2));
+	queue_head_close(&f.head);
+	job_rows_close(&f.rows);
+}
+
 int
 main(void)
 {
 	static struct situation copies[LEN(situations)];
-	struct CMUnitTest tests[LEN(situations)];
+	struct CMUnitTest tests[LEN(situations) + 1] = {
+		[LEN(situations)] = cmocka_unit_test(
+			job_needs_its_entry_until_its_failed_key_is_written)};
 
-	for (size_t i = 0; i < LEN(tests); i++) {
+	for (size_t i = 0; i < LEN(situations); i++) {
 		copies[i] = situations[i];
 		tests[i] = (struct CMUnitTest){
 			.name = copies[i].name,
