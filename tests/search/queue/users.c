@@ -17,7 +17,7 @@ users_append(struct world *w)
 		[SCENE_FAULTS] = {JOB_FLAKY, JOB_FLAKY, JOB_BAD, JOB_BAD},
 		[SCENE_ALONE] = {JOB_FLAKY, JOB_FLAKY, JOB_BAD, JOB_BAD},
 		[SCENE_BROKEN] = {JOB_BAD, JOB_BAD},
-		[SCENE_POISON] = {JOB_POISON, JOB_FLAKY},
+		[SCENE_POISON] = {JOB_POISON, JOB_FLAKY, JOB_FLAKY},
 	};
 
 	while (w->weather.has_other_keys && world_chance(w, 40))

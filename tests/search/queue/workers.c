@@ -163,6 +163,17 @@ runs_kind(const struct worker *k, enum job_kind kind)
 	return false;
 }
 
+/* Some poison jobs fail first, so that they are claimed with other due jobs. */
+static bool
+kills_worker(const struct world *w, const struct worker *k)
+{
+	const struct job *const j = k->claim.jobs[k->running].job;
+
+	return j->kind == JOB_POISON &&
+	       (j->failures > 0 || w->options.backoff_ms == 0 ||
+		j->index % 4 == 0);
+}
+
 static enum run_end
 choose_end(struct world *w, const struct worker *k)
 {
@@ -170,7 +181,7 @@ choose_end(struct world *w, const struct worker *k)
 		return END_STOPPED;
 	if (w->scene == SCENE_BROKEN && k->host == 'b')
 		return END_STATUS;
-	if (runs_kind(k, JOB_BAD))
+	if (runs_kind(k, JOB_BAD) || runs_kind(k, JOB_POISON))
 		return w->scene == SCENE_FAULTS && world_chance(w, 10)
 			       ? END_NO_RETRY
 			       : END_STATUS;
@@ -184,7 +195,7 @@ finish(struct world *w, struct worker *k)
 	const enum run_end end = choose_end(w, k);
 	const bool has_failed = end != END_DONE && end != END_STOPPED;
 
-	if (runs_kind(k, JOB_POISON)) {
+	if (kills_worker(w, k)) {
 		k->is_alive = false;
 		return;
 	}

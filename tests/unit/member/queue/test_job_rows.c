@@ -117,6 +117,7 @@ put(struct model *m, rk_index job)
 	struct job_row row = {.job = job,
 			      .record = ++m->newest_record,
 			      .failed = kind == ROW_FAILED,
+			      .copy = job / 300 % 2 == 0 || below(m, 2) == 0,
 			      .due_ms = below(m, TIMES_MS),
 			      .state = states[kind]};
 
@@ -162,6 +163,19 @@ compare_next(struct model *m, rk_index from)
 	assert_row(m, job_rows_next(&m->rows, from, kinds), job);
 }
 
+static void
+compare_uncopied(struct model *m, rk_index from)
+{
+	const rk_index to = from + below(m, JOBS + 2 - from);
+	rk_index job = from;
+
+	while (job < to && (!is_of(&m->all[job], 1U << ROW_WAITING) ||
+			    m->all[job].copy != 0))
+		job++;
+	assert_row(m, job_rows_next_uncopied(&m->rows, from, to),
+		   job < to ? job : JOBS + 1);
+}
+
 /* A block that is skipped may give the time of a row before `from`. */
 static void
 compare_due(struct model *m, rk_index from)
@@ -201,6 +215,7 @@ compare(struct model *m)
 	compare_due(m, 1);
 	for (unsigned i = 0; i < 10; i++) {
 		compare_next(m, 1 + below(m, JOBS));
+		compare_uncopied(m, 1 + below(m, JOBS));
 		compare_due(m, 1 + below(m, JOBS));
 	}
 }
