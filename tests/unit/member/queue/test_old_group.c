@@ -272,6 +272,8 @@ static const struct old_job {
 	 " wait=60000 team=aa", "waiting 2 0 0 r c"},
 	{DONE, "rc", "running 0 failed=0 lost=2 stopped=0", "",
 	 "waiting 0 0 0 r c"},
+	{DONE, "rc", "status 7 " FRESH, " wait=1 team=aa spared",
+	 "waiting 1 0 0 r c"},
 	{DONE, "cu", "", "", "waiting 0 0 0 r c"},
 	/* Its data were being moved. */
 	{DONE, "rfc", "status 7 failed=3 lost=0 stopped=0", "",
