@@ -197,6 +197,9 @@ job_list_put(struct job_source *s, rk_index job, enum job_state state,
 	has_data = job_source_data(s, job, state == JOB_STATE_FAILED, &data);
 	if (has_data && state == JOB_STATE_FAILED)
 		f.since_ms = data.time_ms;
+	if (has_data && data.type != RK_ENTRY_DATA &&
+	    f.record.state == RECORD_UNREADABLE)
+		f.origin.key[0] = '\0';
 	bytes_append_char(out, '{');
 	json_put_u64(out, "index", job);
 	json_put_word(out, "state", queue_view_state_name(state));
