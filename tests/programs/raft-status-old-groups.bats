@@ -68,7 +68,7 @@ put_record() { # INDEX FIRST-LINE [CONDITION]
 	problems_are stuck
 }
 
-@test "old group: jobs with a backoff are stalled only if none has succeeded after them" {
+@test "old group: jobs with a backoff are an outage only if none has succeeded after them" {
 	claim failing
 	for index in "$job" $((job + 1)) $((job + 2)); do
 		put_record "$index" 'status 1 failed=3 lost=0 stopped=0 retry=0 time=1 wait=18000000 team=aa setback'
@@ -76,9 +76,9 @@ put_record() { # INDEX FIRST-LINE [CONDITION]
 	done
 	put @each/g "$((job + 4)) next=$((job + 4))"
 	queue '.left == 3 and .workers[0].failing and (.retrying | length == 3)'
-	problems_are
+	problems_are outage
 	ahead 250
-	problems_are stalled
+	problems_are outage
 	put @each-job/g/succeeded 10
 	ahead 320
 	problems_are

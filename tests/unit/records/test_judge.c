@@ -233,8 +233,8 @@ static const struct {
 	 {NEWLY(3, 3, MINUTE), FAILING, .succeeded_ms = NOW}},
 	{"a sound worker", "", {NEWLY(3, 3, MINUTE), WORKING}},
 	{"two tries", "", {NEWLY(3, 2, MINUTE), FAILING}},
-	{"an older worker may have had a success",
-	 "",
+	{"an older worker notes a success after failures",
+	 "outage",
 	 {NEWLY(3, 3, MINUTE), FAILING, OLD}},
 
 	{"ten jobs keep failing for 59 minutes, and another has succeeded",
