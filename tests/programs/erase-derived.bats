@@ -100,7 +100,7 @@ finish_worker() {
 	job=$(raft-append -k jobs secret)
 	fail_jobs removed jobs
 	raft-each -g removed --remove
-	own=$(raft-append -k "builds/failed/$job" mine)
+	own=$(leave_failed_key builds "$job" mine)
 	raft-forget -J --erase "$job" | holds '.remaining == []'
 	wait_for no_file_has secret
 	# Now there is nothing to compare it with.
@@ -145,7 +145,9 @@ finish_worker() {
 	local job key
 	cluster_start 1
 	raft-each -g g -k jobs --drain -- true
+	make_group_old g jobs
 	job=$(raft-append -k jobs secret)
+	leave_failed_key builds "$job" mine
 	raft-forget --erase "$job"
 	for key in g/failed @each-retry/g @each-job/g; do
 		[ "$(curl -sS -o /dev/null -w '%{http_code}' -X PUT -d secret \

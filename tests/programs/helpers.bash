@@ -111,6 +111,22 @@ wait_for() { # COMMAND [ARG...]
 	done
 }
 
+# Leave the key GROUP/failed/INDEX behind, without its group. Print its entry's index.
+leave_failed_key() { # GROUP INDEX DATA
+	raft-each -q -g "$1" -k "$1/none" --drain -- true &&
+		raft-append -k "$1/failed/$2" "$3" &&
+		raft-each -q -g "$1" --remove
+}
+
+# Replace a drained group by one of 0.10.0, whose keys clients may write. Its failed keys stay.
+make_group_old() { # GROUP KEY [CURL-OPTION...]
+	local keys next
+	keys=$(url_of 1)/v1/keys
+	raft-each -q -g "$1" --remove &&
+		next=$(curl -fsS "${@:3}" -d "-k $2" "$keys/@each-selection/$1?reserved=1") &&
+		curl -fsS "${@:3}" -d "$next next=$next" "$keys/@each/$1?reserved=1"
+}
+
 # Run COMMAND with a wall clock that is wrong by DAYS.
 skewed() { # DAYS COMMAND [ARG...]
 	[ -e "$RAFTKIT_TESTS/skewed.so" ] || return
