@@ -136,8 +136,9 @@ has_all_of() { # GROUP FILE
 }
 
 @test "mixed: a released worker finishes its job, and then leaves its group to ours" {
+	local job
 	cluster_start 1
-	raft-append -k jobs --print=none 1
+	job=$(raft-append -k jobs 1)
 	"$OLD/raft-each" -g g -k jobs --newline -- \
 		sh -c 'cat >>ran; until [ -e enough ]; do sleep 0.1; done' 3>&- &
 	workers+=("$!")
@@ -145,7 +146,7 @@ has_all_of() { # GROUP FILE
 	raft-each -g g -k jobs --newline -- cat >>ran 2>said 3>&- &
 	workers+=("$!")
 	wait_for grep "older version: $(uname -n) ${workers[0]}" said
-	run -7 raft-each -g g --retry
+	run -7 raft-each -g g --cancel "$job"
 	run -125 "$OLD/raft-each" -g g -k jobs -- true
 	[[ $output == *'0.10.0'*'upgrade raftkit on this host'* ]]
 	touch enough
