@@ -41,9 +41,10 @@ put() { # KEY DATA
 	work_is '[.queues[].left]' '[103,3]'
 	work_is '.queues[1].oldest' \
 		"$(raft-dump -J -k mail/c | jq -s '.[0].time')"
-	put @each-retry/mailers/7 again
+	raft-append -k mailers/failed/7 again
+	raft-each -g mailers --retry 7
 	work_is '[.queues[].left]' '[103,4]'
-	curl -fsS -X DELETE "$RAFT_ENDPOINTS/v1/keys/@each-retry/mailers/7?reserved=1"
+	raft-each -g mailers --cancel 7
 
 	raft-append --print=none --in=1d -k mail/d later
 	work_is '[.delayed, .queues[].left]' '[1,103,3]'

@@ -83,7 +83,6 @@ check_keys_new(void)
 	memcpy(sim_keys, usual_keys, sizeof sim_keys);
 	if (world_now()->plan.has_group) {
 		sim_keys[0] = SIM_FAILED_JOB;
-		sim_keys[3] = "h/failed/7"; /* There is no such group. */
 		sim_keys[4] = KEY_SELECTIONS "g";
 	}
 	return k;
@@ -237,7 +236,8 @@ check_limits(const struct check_keys *k, rk_index index)
 	for (i = 0; i < k->count; i++) {
 		const struct version *v = find(&k->keys[i], index);
 
-		count += v && !v->is_deletion;
+		count += v && !v->is_deletion &&
+			 strcmp(sim_keys[i], SIM_FAILED_JOB) != 0;
 		leases += v && !v->is_deletion && v->ttl_ms;
 	}
 	check_that(CHECK_KEYS_FIT,

@@ -458,6 +458,13 @@ on_refused(struct keeper *k, const struct parcel *p)
 static void
 on_write(struct keeper *k, const struct parcel *p)
 {
+	/* The key of the failed job is refused while its group does not exist.
+	 */
+	if (p->status == 400 &&
+	    strstr((const char *)p->body, SIM_FAILED_JOB " is the key of")) {
+		fail(k);
+		return;
+	}
 	switch (p->status) {
 	case 200:
 		on_written(k, p);

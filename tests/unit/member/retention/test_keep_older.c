@@ -680,6 +680,8 @@ only_the_deleted_failed_jobs_of_a_group_go(void **state)
 	struct alone *f = *state;
 
 	keep(f, "logs/*=1d");
+	put(f, "@each/g", "1000 next=1000");
+	put(f, "@each/other", "1000 next=1000");
 	put(f, "g/failed/1", "dropped;");
 	put(f, "g/failed/2", "waiting;");
 	put(f, "other/failed/1", "own;");
@@ -688,7 +690,8 @@ only_the_deleted_failed_jobs_of_a_group_go(void **state)
 			 200);
 	put(f, "logs/web", "old;");
 	put(f, "logs/web", "newest");
-	put(f, "@each/g", "1000 next=1000");
+	assert_int_equal(
+		alone_ask(f, "DELETE /v1/keys/@each/other?reserved", ""), 200);
 	after(f, DAY_MS + 1);
 	assert_int_equal(count(f, "old;"), 0);
 	assert_int_equal(count(f, "dropped;"), 0);

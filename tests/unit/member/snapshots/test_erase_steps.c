@@ -169,6 +169,8 @@ repeated_request_finishes_with_a_job_set_aside_meanwhile(void **state)
 	rk_index copy = 0;
 	char what[80];
 
+	assert_int_equal(
+		alone_ask(f, "PUT /v1/keys/@each/g?reserved", "1 next=1"), 200);
 	snprintf(what, sizeof what, "PUT /v1/keys/g/failed/%" PRIu64,
 		 last - 19);
 	is_slow = true;
@@ -244,6 +246,8 @@ job_that_is_put_back_after_an_attempt_is_erased(void **state)
 	rk_index job, retry;
 	char text[80], body[80];
 
+	assert_int_equal(
+		alone_ask(f, "PUT /v1/keys/@each/g?reserved", "1 next=1"), 200);
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/jobs", "secret"), 200);
 	job = machine_applied(f->node->machine);
 	snprintf(text, sizeof text, "PUT /v1/keys/g/failed/%" PRIu64, job);
