@@ -348,7 +348,7 @@ say_problems() {
 	# shellcheck disable=SC2016 # For that shell.
 	raft-each -q -g g -k q --message -- sh -c '[ "$(cat)" = bad ] || exec sleep 120; echo why >&2; false' 3>&- &
 	worker=$!
-	wait_for eval 'raft-dump --latest --raw -k "@each-job/g/*" | grep ^running'
+	wait_for eval "raft-each -g g --list -J | holds -s 'map(.state) == [\"failed\", \"running\"]'"
 	leader=$(url_of 1)
 	leader=https://${leader#*://}
 	raft-status -q --metrics=.
