@@ -47,9 +47,11 @@ failed() { # JQ-FILTER
 	raft-each -g g --failed -J | jq -r "$1" | paste -sd,
 }
 
-# Without the key in which workers note their successes.
+# Without the records of cancelled jobs, which a group keeps.
 keys_of_jobs() {
-	raft-dump --latest -k '@each-job/*' --format='%k\n' | sed '\,/succeeded$,d' && raft-dump --latest -k '@each-retry/*'
+	raft-dump --latest -J -k '@each-job/*' |
+		jq -r 'select(.data | split("\n")[0] | endswith(" cancelled") | not) | .key' &&
+		raft-dump --latest -k '@each-retry/*'
 }
 
 # shellcheck disable=SC2034 # For the tests.
