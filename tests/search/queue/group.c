@@ -165,9 +165,14 @@ apply_data(struct world *w, const struct entry *e)
 static void
 apply_edit(struct world *w, const struct entry *e)
 {
-	if (group_row(w, e->job).kind != ROW_FAILED ||
-	    (e->job->is_erased && !e->is_deletion))
+	const struct job_row row = group_row(w, e->job);
+
+	if (row.kind != ROW_FAILED || (e->job->is_erased && !e->is_deletion))
 		return;
+	/* The next step writes this key again, from the job's entry. */
+	if (e->is_deletion && row.copy == 0 &&
+	    queue_view_has_left_head(&w->group.view, &row))
+		e->job->data = 0;
 	if (e->is_deletion)
 		e->job->may_be_cancelled = true;
 	else
