@@ -112,8 +112,7 @@ trap : TERM
 if is_leased; then
 	"$@" <"$work/data" 9>&-
 	echo $? >"$work/status"
-fi
-kill -s KILL 0'
+fi'
 
 # Run the command, and send a heartbeat each second. A command that must end gets
 # SIGTERM, and SIGKILL five seconds later. Without the lease, it is killed at once.
