@@ -152,6 +152,20 @@ has_connections() { # ID COUNT
 	first_line '.ranges[0].lost == 1'
 }
 
+@test "take: a job that has lost three workers is set aside with the last one's host" {
+	local host
+	start 1
+	raft-append -k jobs a
+	for host in web1 web2 web3; do
+		join "host=$host"
+		take 'wait=1s'
+		jobs_are a
+		curl -fsS -X DELETE "$url/v1/keys/@each/@workers/g/$worker?reserved"
+	done
+	wait_for reply_holds "$url/v1/work" '.queues[0].failed == 1'
+	raft-each -g g --failed -J | holds '.host == "web3"'
+}
+
 @test "take: lines may end in CR LF, and a message is cut to its first line" {
 	start 1
 	raft-append -k jobs a b

@@ -85,6 +85,7 @@ free_group(struct job_table *t, struct job_group *g)
 	clear_group(g);
 	mem_free(g->leases);
 	mem_free(g->names);
+	mem_free(g->ended);
 	mem_free(g);
 }
 
@@ -207,6 +208,11 @@ remove_lease(struct job_group *g, size_t i)
 {
 	const size_t after = --g->lease_count - i;
 
+	if (g->names[i].is_read) {
+		g->ended = mem_grow(g->ended, &g->ended_cap, g->ended_count + 1,
+				    sizeof *g->ended);
+		g->ended[g->ended_count++] = g->leases[i];
+	}
 	mem_free(g->names[i].name);
 	memmove(g->names + i, g->names + i + 1, after * sizeof *g->names);
 	memmove(g->leases + i, g->leases + i + 1, after * sizeof *g->leases);
@@ -486,6 +492,24 @@ read_leases(struct node *n, struct job_group *g, struct rk_error *err)
 	return RK_OK;
 }
 
+/* Keep only the ended leases that the head still names. */
+static void
+drop_ended_leases(struct job_group *g)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < g->ended_count; i++) {
+		size_t k = 0;
+
+		while (k < g->head.range_count &&
+		       g->head.ranges[k].worker != g->ended[i].index)
+			k++;
+		if (k < g->head.range_count)
+			g->ended[kept++] = g->ended[i];
+	}
+	g->ended_count = kept;
+}
+
 enum rk_code
 job_table_read(struct node *n, struct job_group *g, struct portion portion,
 	       struct rk_error *err)
@@ -497,6 +521,7 @@ job_table_read(struct node *n, struct job_group *g, struct portion portion,
 	if (read_selection(n, g, &keys, err) || read_head(n, g, &keys, err) ||
 	    read_leases(n, g, err))
 		return err->code;
+	drop_ended_leases(g);
 	if (g->rows.counts[ROW_UNREAD] == 0)
 		return RK_OK;
 	return read_rows(n, g, &g->urgent_from, true, portion, err);

@@ -30,12 +30,14 @@ struct job_group {
 		bool is_read;
 	} * names; /* One for each lease. */
 	size_t lease_count;
+	struct queue_lease *ended; /* As in struct queue_view. */
+	size_t ended_count;
 	bool is_paused;
 
 	struct queue *queue; /* That of services/queues.c; or NULL. */
 
 	/* The rest is private. */
-	size_t lease_cap, name_cap;
+	size_t lease_cap, name_cap, ended_cap;
 	rk_index urgent_from; /* Urgent rows before this job are read. */
 	struct job_group *chain, *next_listed;
 	bool is_listed;

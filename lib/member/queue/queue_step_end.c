@@ -183,6 +183,20 @@ has_succeeded_before(const struct draft *d, const struct job_range *r,
 	return r->is_due && (row == NULL || row->kind != ROW_WAITING);
 }
 
+static const char *
+host_of(const struct draft *d, const struct ending *e)
+{
+	const struct queue_view *const v = d->view;
+
+	if (e->worker != NULL)
+		return e->worker->host;
+	for (size_t i = 0; i < v->ended_count; i++) {
+		if (v->ended[i].index == e->range.worker)
+			return v->ended[i].host;
+	}
+	return "";
+}
+
 /* This is the only rule for tries. */
 static void
 end_jobs(struct draft *d, const struct ending *e)
@@ -198,8 +212,7 @@ end_jobs(struct draft *d, const struct ending *e)
 		end_done(d, r);
 		return;
 	}
-	if (e->worker != NULL)
-		record.host = slice_of(e->worker->host);
+	record.host = slice_of(host_of(d, e));
 	record.state = fate_of(d, e, record.counts);
 	if (record.state == RECORD_AGAIN) {
 		draft_add_range(d, (struct job_range){.first = r->first,

@@ -56,6 +56,10 @@ struct queue_view {
 	const struct job_rows *rows;
 	const struct queue_lease *leases; /* Ascending. */
 	size_t lease_count;
+	/* Leases that have ended with a claim, as far as the member knows them.
+	 */
+	const struct queue_lease *ended;
+	size_t ended_count;
 	struct queue_log log;
 	bool is_paused;
 	bool is_full; /* Jobs have as many keys as they may. */
