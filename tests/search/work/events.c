@@ -15,9 +15,10 @@
 #define LINE_BYTES 256
 
 static const char *const names[EVENT_KINDS] = {
-	"adding", "added", "healed", "halted", "calm",    "start",
-	"exit",   "begin", "step",   "end",    "cleaned", "locked",
-	"told",   "aside", "wrote",  "back",   "came",
+	"adding", "added",     "healed",  "halted",  "calm",
+	"cancel", "cancelled", "start",   "exit",    "begin",
+	"step",   "end",       "cleaned", "locked",  "told",
+	"aside",  "wrote",     "back",    "dropped", "came",
 };
 
 int

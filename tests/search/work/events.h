@@ -15,10 +15,13 @@
 enum what {
 	/* Of the round. */
 	EVENT_ADDING, /* The job may be in the log from now on, ... */
-	EVENT_ADDED,  /* ... and is. */
+	EVENT_ADDED, /* ... and is; at the index `run`, unless it is delayed. */
 	EVENT_HEALED, /* No more faults. */
 	EVENT_HALTED, /* The host is lost or frozen. */
 	EVENT_CALM, /* No fault or pause, and the cluster has just answered. */
+	/* Of cancel.sh. */
+	EVENT_CANCEL,    /* A cancel of the job may take effect from now on. */
+	EVENT_CANCELLED, /* raft-each --cancel has ended, with `status`. */
 	/* Of a host. */
 	EVENT_START, /* The program. */
 	EVENT_EXIT,  /* It has ended, with `status`; `run`: see below. */
@@ -28,12 +31,13 @@ enum what {
 	EVENT_END,     /* It is about to end, with `status`. */
 	EVENT_CLEANED, /* The command of --after has run. */
 	/* From the log, in its order. */
-	EVENT_LOCKED, /* `fence` was written, at `ms`. */
-	EVENT_TOLD,   /* What raft-once tells: see struct event. */
-	EVENT_ASIDE,  /* The job has failed for good. */
-	EVENT_WROTE,  /* The command of `run` wrote, while it had its lock. */
-	EVENT_BACK,   /* --retry has put the job back. */
-	EVENT_CAME,   /* The delayed job, which was due at `run`, at `ms`. */
+	EVENT_LOCKED,  /* `fence` was written, at `ms`. */
+	EVENT_TOLD,    /* What raft-once tells: see struct event. */
+	EVENT_ASIDE,   /* The job has failed for good. */
+	EVENT_WROTE,   /* The command of `run` wrote, while it had its lock. */
+	EVENT_BACK,    /* --retry has put the job back; `status`: see below. */
+	EVENT_DROPPED, /* The job is cancelled; 0: an entry that is no job. */
+	EVENT_CAME,    /* The delayed job, which was due at `run`, at `ms`. */
 	EVENT_KINDS
 };
 
@@ -57,6 +61,10 @@ struct event {
 /* EVENT_TOLD has in `fence` the index of the record, in `status` one of these,
  * in `run` the number of the try, and in `ms` since when. */
 enum { TOLD_OTHER, TOLD_DONE, TOLD_FAILED };
+
+/* EVENT_BACK has in `status` who wrote it. A worker of release 0.10.0 also puts
+ * a job back that is to wait for its next try. */
+enum { BACK_BY_LEADER, BACK_BY_OLD_CLIENT };
 
 /* EVENT_EXIT has in `run` what the program has printed. */
 enum { SAID_NOTHING, SAID_OTHER };

@@ -1,13 +1,13 @@
 #!/bin/sh
 # forget.sh - --keep spares a group's jobs, and the group reports their forced loss.
 #
-#   forget.sh PROGRAMS DIR CIRCUMSTANCES
+#   forget.sh PROGRAMS
 #
 # The group has only drained an empty queue. Prints the first violation, and
 # nothing else.
 set -eu
 
-PATH=$1:$PATH with=${3-}
+PATH=$1:$PATH
 export RAFT_TIMEOUT=1m
 
 drain() {
@@ -46,13 +46,8 @@ drain
 last=$(raft-append --print=index -k new/jobs a b c | tail -n 1)
 # More than the members keep.
 seq -f %065000g 100 | raft-append -q --print=none
-case $with in
-*released*) ;; # A leader of the last release spares no jobs without a rule.
-*)
-	await 'no group holds the log' is_held
-	[ "$(raft-dump -q -k new/jobs --raw | xargs)" = 'a b c' ] || fail '--keep has removed them'
-	;;
-esac
+await 'no group holds the log' is_held
+[ "$(raft-dump -q -k new/jobs --raw | xargs)" = 'a b c' ] || fail '--keep has removed them'
 await 'they are still there' forget_jobs
 await 'some member still has them' are_gone
 drain

@@ -29,6 +29,8 @@
 /* How long services wait before they start again. */
 #define AGAIN_MS 1000
 
+#define CURL_WORKER "cmd/files/share/doc/raftkit/examples/http/worker.sh"
+
 #define PROGRAMS_MOST (WORKS * COPIES_MOST)
 
 /* The first process of the host. */
@@ -37,7 +39,7 @@ struct init {
 	rk_id id;
 	struct prng prng;
 	int control, events;
-	bool is_frozen;
+	bool is_frozen, has_old_workers;
 	struct program {
 		const struct work *work;
 		uint64_t copy;   /* From 0. */
@@ -105,14 +107,29 @@ put(const char *name, uint64_t value)
 	setenv(name, text, 1);
 }
 
-/* The host of a released member also has the workers of that release. */
-static const char *
-programs_of(const struct init *i, const struct work *w)
+/* Write the program and its arguments, up to its command. */
+static void
+compose(const struct init *i, const struct program *p, char text[2 * WORK_TEXT])
 {
-	if (i->site->with.has[WITH_RELEASED] && i->id == i->site->odd &&
-	    w->kind == WORK_EACH)
-		return RELEASED_PROGRAMS;
-	return i->site->programs;
+	const struct work *w = p->work;
+	const bool is_old = i->has_old_workers && w->kind == WORK_EACH;
+	char suffix[24] = "";
+
+	if (p->job != 0)
+		snprintf(suffix, sizeof suffix, ".%" PRIu64, p->job);
+	if (i->id == w->curl_host && !is_old)
+		snprintf(text, 2 * WORK_TEXT,
+			 "sh " CURL_WORKER " w%" PRIu64 " '%s'", w->number,
+			 w->parameters);
+	else
+		snprintf(text, 2 * WORK_TEXT, "%s/%s%s%s%s --",
+			 is_old ? RELEASED_PROGRAMS : i->site->programs,
+			 work_program(w),
+			 work_is_forced(w, p->launch) ? " --force" : "",
+			 w->options, suffix);
+	/* A seeded bug is in a library that only this version can use. */
+	if (is_old)
+		unsetenv("LD_LIBRARY_PATH");
 }
 
 /* In the child: a shell need not know more than words. */
@@ -120,22 +137,19 @@ _Noreturn static void
 become(const struct init *i, const struct program *p)
 {
 	const struct work *w = p->work;
-	char suffix[24] = "", text[3 * WORK_TEXT];
+	char program[2 * WORK_TEXT], text[4 * WORK_TEXT];
 
-	if (p->job != 0)
-		snprintf(suffix, sizeof suffix, ".%" PRIu64, p->job);
 	put("WORK_JOB", p->job);
 	put("WORK_LAUNCH", p->launch);
 	snprintf(text, sizeof text, "%s/tls/w%" PRIu64, i->site->dir,
 		 w->number);
 	if (i->site->with.has[WITH_CERTS])
 		setenv("RAFT_TLS", text, 1);
+	setenv("CURL_HOME", text, 1);
+	compose(i, p, program);
 	dup2(p->said, STDERR_FILENO);
-	snprintf(text, sizeof text,
-		 "set -f; exec %s/%s%s%s%s -- %s/work-job %" PRIu64 "%s",
-		 programs_of(i, w), work_program(w),
-		 work_is_forced(w, p->launch) ? " --force" : "", w->options,
-		 suffix, i->site->helpers, w->number, w->command);
+	snprintf(text, sizeof text, "set -f; exec %s %s/work-job %" PRIu64 "%s",
+		 program, i->site->helpers, w->number, w->command);
 	execl("/bin/sh", "sh", "-c", text, (char *)NULL);
 	_exit(127);
 }
@@ -193,6 +207,19 @@ child_of(pid_t parent)
 	return pid;
 }
 
+/* Only the first host restarts its workers. When those join, the leader must
+ * end the old ones of the other hosts. */
+static void
+upgrade(struct init *i)
+{
+	i->has_old_workers = false;
+	for (const struct program *p = i->programs;
+	     i->id == 1 && p < i->programs + i->count; p++) {
+		if (p->pid != 0 && p->work->kind == WORK_EACH)
+			kill(p->pid, SIGTERM);
+	}
+}
+
 static void
 obey(struct init *i)
 {
@@ -202,6 +229,10 @@ obey(struct init *i)
 
 	if (read(i->control, &order, sizeof order) != sizeof order)
 		_exit(0);
+	if (order.upgrades) {
+		upgrade(i);
+		return;
+	}
 	if (order.to_all) {
 		i->is_frozen = order.number == SIGSTOP;
 		/* All but this process. */
@@ -215,7 +246,8 @@ obey(struct init *i)
 	if (found == NULL)
 		return;
 	/* The guard is the program's only child. With -j this is one of the
-	 * slots, so these are struck as well. */
+	 * slots, so these are struck as well; and so is any child of a worker
+	 * of curl. */
 	pid = order.to_guard ? child_of(found->pid) : found->pid;
 	if (pid > 0)
 		kill(pid, order.number);
@@ -262,6 +294,8 @@ live(struct init *i)
 	setenv("WORK_BIN", i->site->programs, 1);
 	put("WORK_HOST", i->id);
 	setenv("RAFT_ENDPOINTS", i->site->endpoints, 1);
+	setenv("TMPDIR", i->site->dir, 1);
+	setenv("no_proxy", "*", 1);
 	/* The programs have the clock of the host's member. */
 	if (i->site->with.has[WITH_CLOCK]) {
 		snprintf(path, sizeof path, "%s/%" PRIu64 ".clock",
@@ -293,7 +327,9 @@ live(struct init *i)
 void
 host_start(struct host *h, const struct site *site)
 {
-	struct init init = {.site = site, .id = h->id};
+	struct init init = {.site = site,
+			    .id = h->id,
+			    .has_old_workers = site->has_old_workers};
 	int ends[2];
 	pid_t pid;
 

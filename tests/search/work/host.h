@@ -28,6 +28,7 @@ struct site {
 	char endpoints[128]; /* Where the hosts find the members. */
 	char as_client[192]; /* Begins a command that finds them there, too. */
 	rk_id odd; /* It has the released member, or the wrong clock. */
+	bool has_old_workers; /* Groups still use the released raft-each. */
 };
 
 struct host {
@@ -42,10 +43,11 @@ void host_start(struct host *h, const struct site *site);
 void host_lose(struct host *h);
 
 /* A signal to the program of this launch, or if that has ended to any; or to
- * its guard, if `to_guard`; or to all processes, if `to_all`. */
+ * its guard, if `to_guard`; or to all processes, if `to_all`. With `upgrades`,
+ * no signal: the host starts the workers of this version from now on. */
 struct order {
 	int number;
-	bool to_guard, to_all;
+	bool to_guard, to_all, upgrades;
 	uint64_t launch;
 };
 

@@ -41,6 +41,7 @@ struct job {
 	struct event jobs[JOBS_MOST]; /* One for each entry. */
 	size_t count;
 	int events;
+	pid_t worker;
 	uint64_t most_ms;
 	bool has_entries, writes, is_stubborn, is_apart, has_poison, is_cleanup;
 	bool is_uneven;
@@ -126,17 +127,31 @@ write_run(const struct job *j)
 	return system(command) == 0;
 }
 
-/* $RAFT_IF has the worker's key, which ends in HOST-PID-RANDOM. */
+/* A worker starts its command through a guard. 0: the worker is gone. */
+static pid_t
+find_worker(void)
+{
+	char path[32];
+	int pid = 0;
+	FILE *file;
+
+	snprintf(path, sizeof path, "/proc/%d/stat", getppid());
+	file = fopen(path, "re");
+	if (file == NULL)
+		return 0;
+	if (fscanf(file, "%*d (%*[^)]) %*c %d", &pid) != 1 || pid == 1)
+		pid = 0;
+	fclose(file);
+	return pid;
+}
+
 static void
 take_poison(const struct job *j)
 {
-	size_t i;
-	int pid;
-
-	for (i = 0; j->has_poison && i < j->count; i++) {
-		if (job_is_poison(j->jobs[i].job) &&
-		    sscanf(getenv("RAFT_IF"), "%*[^-]-%d", &pid) == 1) {
-			kill(pid, SIGKILL);
+	for (size_t i = 0; j->has_poison && i < j->count; i++) {
+		if (job_is_poison(j->jobs[i].job)) {
+			if (j->worker != 0)
+				kill(j->worker, SIGKILL);
 			_exit(1);
 		}
 	}
@@ -222,6 +237,7 @@ main(int argc, char **argv)
 		tell(&j, EVENT_CLEANED, 0);
 		return 0;
 	}
+	j.worker = find_worker();
 	if (j.is_stubborn)
 		signal(SIGTERM, SIG_IGN);
 	status = j.is_apart ? work_apart(&j) : work(&j);

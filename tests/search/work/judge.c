@@ -14,6 +14,10 @@
 /* The command of --after has failed, or was too slow. */
 #define STATUS_UNCLEAN 122
 
+/* raft-each --cancel: the job has succeeded; or it is none of the group. */
+#define STATUS_TOO_LATE 7
+#define STATUS_NO_JOB   3
+
 /* A host may still start a program for so long after the order to halt. */
 #define HALT_MS 1000
 
@@ -23,6 +27,9 @@ struct run {
 	bool has_ended;
 	uint64_t status;
 	bool is_overtaken; /* A later holder began before it ended. */
+	/* It was interrupted by a cancel, and the job is no longer its own. */
+	bool is_over;
+	unsigned steps; /* Since then. */
 };
 
 /* A lock that a program had once, or a worker's key. */
@@ -110,6 +117,25 @@ is_set_aside(const struct judge *j, const struct event *about)
 	return find_in_log(j, EVENT_ASIDE, about, UINT64_MAX) != NULL;
 }
 
+static bool
+is_dropped(const struct judge *j, const struct event *about)
+{
+	return find_in_log(j, EVENT_DROPPED, about, UINT64_MAX) != NULL;
+}
+
+/* Whether a cancel of the job was begun before the event `end`. */
+static bool
+has_cancel(const struct judge *j, const struct event *about,
+	   const struct event *end)
+{
+	for (const struct event *e = j->events->rows; e < end; e++) {
+		if (e->what == EVENT_CANCEL && e->work == about->work &&
+		    e->job == about->job)
+			return true;
+	}
+	return false;
+}
+
 /* Whether a command has done this job by now. */
 static bool
 is_done(const struct judge *j, uint64_t work, uint64_t job)
@@ -127,8 +153,10 @@ is_done(const struct judge *j, uint64_t work, uint64_t job)
 static bool
 is_finished(const struct judge *j, uint64_t work, uint64_t job)
 {
-	return is_done(j, work, job) ||
-	       is_set_aside(j, &(struct event){.work = work, .job = job});
+	const struct event about = {.work = work, .job = job};
+
+	return is_done(j, work, job) || is_set_aside(j, &about) ||
+	       is_dropped(j, &about);
 }
 
 /* Whether --retry has put the job back, and it has not ended since. */
@@ -142,7 +170,7 @@ is_back(const struct judge *j, uint64_t work, uint64_t job)
 		find_in_log(j, EVENT_ASIDE, &about, UINT64_MAX);
 
 	return back != NULL && aside != NULL && back->fence > aside->fence &&
-	       !is_done(j, work, job);
+	       !is_done(j, work, job) && !is_dropped(j, &about);
 }
 
 /* Whether the holder that made the entry `index` found a record from the
@@ -239,12 +267,13 @@ is_last_run(const struct judge *j, const struct run *run)
 	return true;
 }
 
-/* A worker hands a failed job to the cluster before it gives up the range. If
- * it is lost between the two, the next worker may run the job twice: as one
- * that was put back, and as part of that range. */
+/* A worker of release 0.10.0 hands a failed job to the cluster before it gives
+ * up the range. If it is lost between the two, the next one may run the job
+ * twice: as one that was put back, and as part of that range. */
 static bool
 may_come_with_lost_range(const struct judge *j, const struct event *e)
 {
+	const struct event *back = find_in_log(j, EVENT_BACK, e, UINT64_MAX);
 	const struct run *r;
 	unsigned successes = 0;
 	bool was_left = false;
@@ -258,8 +287,23 @@ may_come_with_lost_range(const struct judge *j, const struct event *e)
 		else
 			was_left |= r->status != 0 && is_last_run(j, r);
 	}
-	return successes == 1 && was_left &&
-	       find_in_log(j, EVENT_BACK, e, UINT64_MAX) != NULL;
+	return successes == 1 && was_left && back != NULL &&
+	       back->status == BACK_BY_OLD_CLIENT;
+}
+
+/* Whether a cancel of one of its jobs may have ended the run before `now`. Its
+ * worker then returns the others, and keeps its lease. */
+static bool
+may_be_interrupted(const struct judge *j, const struct run *run,
+		   const struct event *now)
+{
+	for (const struct run *r = j->runs; r < j->runs + j->run_count; r++) {
+		if (r->begin.host == run->begin.host &&
+		    r->begin.run == run->begin.run &&
+		    has_cancel(j, &r->begin, now))
+			return true;
+	}
+	return false;
 }
 
 static void
@@ -273,10 +317,11 @@ check_others(struct judge *j, const struct event *e)
 			continue;
 		r->is_overtaken |= !r->has_ended && r->begin.fence < e->fence;
 		/* The worker at which it failed may still be working. */
-		if ((w->is_retried || w->postpones) && r->has_ended &&
-		    r->status != 0)
+		if (w->kind == WORK_EACH && r->has_ended && r->status != 0)
 			continue;
-		if (r->begin.fence != e->fence)
+		if (may_be_interrupted(j, r, e))
+			r->is_over = true;
+		else if (r->begin.fence != e->fence)
 			hold_of(j, &r->begin)->is_over = true;
 		else if (w->kind != WORK_EACH ||
 			 (r->has_ended && r->status == 0 &&
@@ -305,11 +350,42 @@ check_newer(struct judge *j, const struct event *e)
 	}
 }
 
+/* Whether the host of a run was lost or frozen between the start of its program
+ * and the event `end`. */
+static bool
+was_halted(const struct judge *j, const struct event *begin,
+	   const struct event *end)
+{
+	for (const struct event *e = j->events->rows; e < end; e++) {
+		if (e->what == EVENT_HALTED && e->host == begin->host &&
+		    e->ms + HALT_MS >= begin->launch / 1000)
+			return true;
+	}
+	return false;
+}
+
+/* Whether --cancel has succeeded for the job before this event. */
+static bool
+is_cancelled(const struct judge *j, const struct event *begin)
+{
+	for (const struct event *e = j->events->rows; e < begin; e++) {
+		if (e->what == EVENT_CANCELLED && e->status == 0 &&
+		    e->work == begin->work && e->job == begin->job)
+			return true;
+	}
+	return false;
+}
+
+/* A cancelled job never starts, unless its worker was frozen just before. */
 static void
 on_begin(struct judge *j, const struct event *e)
 {
 	const struct work *w = work_of(j, e);
+	const bool is_over = is_cancelled(j, e);
 
+	if (is_over && !was_halted(j, e, e))
+		report(j, VIOLATION_CANCEL, e,
+		       "job %" PRIu64 " began after its cancel", e->job);
 	if (w->kind == WORK_LATEST)
 		check_newer(j, e);
 	else
@@ -324,7 +400,7 @@ on_begin(struct judge *j, const struct event *e)
 		check_order(j, e);
 	j->runs = mem_grow(j->runs, &j->run_cap, j->run_count + 1,
 			   sizeof *j->runs);
-	j->runs[j->run_count++] = (struct run){.begin = *e};
+	j->runs[j->run_count++] = (struct run){.begin = *e, .is_over = is_over};
 }
 
 /* Whether the host of a run was lost or frozen between the start of its program
@@ -336,16 +412,11 @@ is_excused(const struct judge *j, const struct event *begin,
 	const struct event *e = j->events->rows;
 
 	for (; e < j->events->rows + j->events->count; e++) {
-		if (e->host != begin->host)
-			continue;
-		if (e->what == EVENT_HALTED && e < step &&
-		    e->ms + HALT_MS >= begin->launch / 1000)
-			return true;
-		if (e->what == EVENT_EXIT && e->launch == begin->launch &&
-		    e->status == STATUS_UNCLEAN)
+		if (e->what == EVENT_EXIT && e->host == begin->host &&
+		    e->launch == begin->launch && e->status == STATUS_UNCLEAN)
 			return true;
 	}
-	return false;
+	return was_halted(j, begin, step);
 }
 
 /* Earlier holders of the slot have cleaned up when this one takes its steps. */
@@ -381,6 +452,19 @@ on_cleaned(struct judge *j, const struct event *e)
 }
 
 static void
+check_interrupted(struct judge *j, const struct event *step)
+{
+	for (struct run *r = j->runs; r < j->runs + j->run_count; r++) {
+		if (r->is_over && r->begin.host == step->host &&
+		    r->begin.run == step->run && ++r->steps == STEPS_MOST + 1)
+			report(j, VIOLATION_CANCEL, step,
+			       "it goes on with job %" PRIu64
+			       " after a cancel has taken that away",
+			       r->begin.job);
+	}
+}
+
+static void
 on_step(struct judge *j, const struct event *e)
 {
 	struct hold *h;
@@ -389,6 +473,7 @@ on_step(struct judge *j, const struct event *e)
 		return;
 	if (work_of(j, e)->has_after)
 		check_cleaned(j, e);
+	check_interrupted(j, e);
 	h = hold_of(j, e);
 	h->steps += h->is_over;
 	if (h->is_over && h->steps == STEPS_MOST + 1)
@@ -578,12 +663,33 @@ on_exit(struct judge *j, const struct event *e)
 		check_hasty(j, e);
 	if (w->kind != WORK_EACH && w->kind != WORK_LATEST)
 		return;
-	/* Status 1 also means that a group is drained, with a failed job. */
+	/* From raft-each -g, status 1 also means that the group is drained,
+	 * with a failed job. */
 	if (w->is_draining &&
-	    (e->status == 0 || (w->kind == WORK_EACH && e->status == 1)))
+	    (e->status == 0 || (w->kind == WORK_EACH && e->status == 1 &&
+				e->host != w->curl_host)))
 		check_drained(j, e);
 	else if (e->status == 0)
 		report(j, VIOLATION_STATUS, e, "status 0 without --drain");
+}
+
+static void
+on_cancelled(struct judge *j, const struct event *e)
+{
+	if (e->status == 0 && !is_dropped(j, e))
+		report(j, VIOLATION_STATUS, e,
+		       "job %" PRIu64 " is not cancelled in the log", e->job);
+	if (e->status == STATUS_TOO_LATE && !is_done(j, e->work, e->job))
+		report(j, VIOLATION_STATUS, e,
+		       "--cancel says that job %" PRIu64 " has succeeded",
+		       e->job);
+	/* Only the end of a job can be forgotten. */
+	if (e->status == STATUS_NO_JOB && !is_done(j, e->work, e->job))
+		report(j, VIOLATION_STATUS, e,
+		       "--cancel does not know job %" PRIu64, e->job);
+	for (struct run *r = j->runs; r < j->runs + j->run_count; r++)
+		r->is_over |= e->status == 0 && r->begin.work == e->work &&
+			      r->begin.job == e->job;
 }
 
 /* ---- what nobody does ---- */
@@ -611,7 +717,7 @@ waiting_since(const struct judge *j, const struct work *w, size_t since)
 		if (work_has(w, about.job) && !job_is_delayed(about.job) &&
 		    j->added[about.job] > 0 && j->added[about.job] <= since &&
 		    !has_begun(j, w->number, about.job) &&
-		    !is_set_aside(j, &about))
+		    !is_set_aside(j, &about) && !is_dropped(j, &about))
 			return about.job;
 	}
 	return 0;
@@ -670,16 +776,17 @@ has_failed_run(const struct judge *j, const struct event *e)
 	return false;
 }
 
-/* --retry puts a job back once for each time that it was set aside. With
- * --backoff a worker does so, too, after a run that has failed; and so does a
- * failing host, in place of setting the job aside. */
+/* --retry puts a job back once for each time that it was set aside. A worker of
+ * release 0.10.0 does so, too, after a run that has failed: with --backoff, or
+ * on a failing host, in place of setting the job aside. */
 static void
 check_back(struct judge *j, const struct event *e)
 {
 	const struct event *aside = find_in_log(j, EVENT_ASIDE, e, e->fence);
 	const struct event *back = find_in_log(j, EVENT_BACK, e, e->fence);
 
-	if ((work_of(j, e)->postpones || aside == NULL) && has_failed_run(j, e))
+	if (e->status == BACK_BY_OLD_CLIENT &&
+	    (work_of(j, e)->postpones || aside == NULL) && has_failed_run(j, e))
 		return;
 	if (aside == NULL || (back != NULL && back->fence > aside->fence))
 		report(j, VIOLATION_REPEATED, e,
@@ -818,6 +925,10 @@ check_log(struct judge *j)
 			check_tries(j, e);
 		if (e->what == EVENT_BACK)
 			check_back(j, e);
+		if (e->what == EVENT_DROPPED &&
+		    !has_cancel(j, e, j->events->rows + j->events->count))
+			report(j, VIOLATION_CANCEL, e,
+			       "nobody has cancelled job %" PRIu64, e->job);
 		if (e->what == EVENT_CAME)
 			check_delay(j, e);
 	}
@@ -966,6 +1077,8 @@ look_at(struct judge *j, size_t i)
 		j->calm_count = 0;
 	if (e->what == EVENT_CALM)
 		on_calm(j, i);
+	if (e->what == EVENT_CANCELLED)
+		on_cancelled(j, e);
 	if (e->what == EVENT_BEGIN)
 		on_begin(j, e);
 	if (e->what == EVENT_STEP)
@@ -1016,6 +1129,7 @@ violation_name(enum violation v)
 		[VIOLATION_UNDONE] = "never done",
 		[VIOLATION_CLEANUP] = "wrong cleanup",
 		[VIOLATION_IDLE] = "idle worker",
+		[VIOLATION_CANCEL] = "wrong cancel",
 	};
 
 	return names[v];

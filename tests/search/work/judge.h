@@ -35,6 +35,8 @@ enum violation {
 	VIOLATION_UNDONE,   /* Never done, and not set aside. */
 	VIOLATION_CLEANUP,  /* --after ran early, late, twice or never. */
 	VIOLATION_IDLE,     /* A host runs nothing beside a waiting job. */
+	VIOLATION_CANCEL, /* It runs after its cancel, or nobody asked for one.
+			   */
 	VIOLATION_COUNT
 };
 

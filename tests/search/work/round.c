@@ -12,6 +12,9 @@
  * given: one group gets a long job and a few bad ones, and a time without
  * faults replaces all strikes but the last. An idle worker has no excuse then.
  *
+ * With `released`, the member and the workers are upgraded between two strikes,
+ * or after the last.
+ *
  * Each host is also a member of the cluster. To be run as the first process of
  * namespaces of its own (network, mounts, processes);
  * tests/search/net/history.sh does that.
@@ -33,6 +36,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "copy.h"
+#include "groups.h"
 #include "host.h"
 #include "judge.h"
 #include "raftkit_keys.h"
@@ -70,11 +74,11 @@ struct round {
 	bool is_uneven;
 	uint64_t patience_ms;
 	int events, verdicts;
-	FILE *deleter, *asker; /* The output of delete.sh and ask.sh. */
+	FILE *deleter, *asker, *canceller; /* The output of their scripts. */
 	struct copy *copy;
 	struct rk_client *client; /* For when all must be known. */
 	struct events all;
-	struct events asides; /* Each EVENT_ASIDE that the copy has. */
+	struct groups groups; /* What the copy says about them. */
 	bool is_broken;       /* Whatever comes. */
 	size_t undone;        /* At the last look. */
 	rk_index first;       /* Of the log, when it was last read. */
@@ -104,6 +108,7 @@ feed(struct round *r, struct rk_client *client)
 	struct rk_batch batch = {
 		.entries = &data, .count = 1, .session = r->session};
 	struct rk_keyed keyed = {.key = key};
+	struct event added = {.what = EVENT_ADDED};
 	struct rk_appended done;
 	struct rk_error err;
 	rk_index there;
@@ -129,9 +134,13 @@ feed(struct round *r, struct rk_client *client)
 			rk_client_append_keyed(client, &batch, &keyed, &done,
 					       &there, &err) == RK_OK;
 	}
-	if (r->is_fed)
-		tell(r, EVENT_ADDED, r->job);
-	return r->is_fed;
+	if (!r->is_fed)
+		return false;
+	added.job = r->job;
+	if (!job_is_delayed(r->job) && done.run_count > 0)
+		added.run = done.runs[0].first;
+	events_write(r->events, &added, 1);
+	return true;
 }
 
 /* Put failed jobs back, by two programs at the same time. Either may be killed
@@ -150,7 +159,9 @@ retry(struct round *r)
 			 "%s/raft-each -g $g --retry && "
 			 "echo [\\\"$g\\\",$from,$(wc -l <$d/answers)] "
 			 ">>$d/retries & done 2>/dev/null; wait",
-			 r->site.dir, w->number, r->site.programs);
+			 r->site.dir, w->number,
+			 r->site.has_old_workers ? RELEASED_PROGRAMS
+						 : r->site.programs);
 		if (w->is_retried && system(command) < 0)
 			abort();
 	}
@@ -285,6 +296,40 @@ await_script(struct round *r, FILE *output)
 		cluster_fail(&r->cluster, "%.*s", (int)strcspn(line, "\n"),
 			     line);
 	pclose(output);
+}
+
+static FILE *
+start_canceller(const struct round *r)
+{
+	char as[64] = "CANCELLED='";
+
+	for (const struct work *w = r->site.works; w < r->site.works + WORKS;
+	     w++) {
+		if (w->is_cancelled)
+			sprintf(as + strlen(as), " %" PRIu64 ":%" PRIu64,
+				w->number, w->key);
+	}
+	sprintf(as + strlen(as), "' JOB_KEYS=%d", JOB_KEYS);
+	return start_script(r, as, "cancel.sh");
+}
+
+/* Upgrade the released member, if there is one, and then the workers. Jobs can
+ * be cancelled from then on. */
+static void
+upgrade(struct round *r)
+{
+	struct member *const m = cluster_member(&r->cluster, r->site.odd);
+
+	if (m->is_released) {
+		cluster_note(&r->cluster, "-- upgrade");
+		member_kill(&r->cluster, m, SIGTERM);
+		m->is_released = r->site.has_old_workers = false;
+		member_start(&r->cluster, m);
+		for (size_t i = 0; i < HOSTS; i++)
+			host_order(&r->hosts[i],
+				   (struct order){.upgrades = true});
+	}
+	r->canceller = start_canceller(r);
 }
 
 /* ---- faults ---- */
@@ -556,12 +601,6 @@ parse_entry(const struct rk_entry *entry, struct event *e)
 		e->what = EVENT_LOCKED;
 	} else if (parse_name(key, "@once/", e)) {
 		parse_record(text, e);
-	} else if (sscanf(key, "w%" SCNu64 "/failed/", &e->work) == 1 &&
-		   sscanf(text, "job %" SCNu64, &e->job) == 1) {
-		e->what = EVENT_ASIDE;
-	} else if (sscanf(key, "@each-retry/w%" SCNu64, &e->work) == 1 &&
-		   sscanf(text, "job %" SCNu64, &e->job) == 1) {
-		e->what = EVENT_BACK;
 	} else if (strcmp(key, DELAYED_KEY) == 0 &&
 		   sscanf(text, "job %" SCNu64 " %" SCNu64, &e->job, &e->run) ==
 			   2) {
@@ -584,19 +623,6 @@ on_entry(void *user, const struct rk_entry *entry)
 	if (parse_entry(entry, &e))
 		events_add(&r->all, &e);
 	return true;
-}
-
-/* Remember each time that a job was set aside. Retention may forget that entry
- * once the job is put back, but the judge needs all of them. */
-static void
-note_aside(void *user, const struct rk_entry *entry)
-{
-	struct round *r = user;
-	struct event e;
-
-	if (entry->repeat == 0 && parse_entry(entry, &e) &&
-	    e.what == EVENT_ASIDE)
-		events_add(&r->asides, &e);
 }
 
 static bool
@@ -636,8 +662,7 @@ static bool
 load(struct round *r)
 {
 	/* Entries of keys that begin with @ must be asked for. */
-	const struct rk_key_read keys[] = {
-		{.key = NULL}, {.key = "@once/*"}, {.key = "@each-retry/*"}};
+	const struct rk_key_read keys[] = {{.key = NULL}, {.key = "@once/*"}};
 	const struct rk_key_read kept = {.key = RK_KEPT_KEY};
 	struct rk_read all = {.from = 1};
 	bool ok = events_load(&r->all, r->site.events);
@@ -658,8 +683,9 @@ load(struct round *r)
 			rc = rk_client_read_keys(r->client, &all, &kept,
 						 on_copy, r, &err);
 	} while (rc == RK_ABSENT && r->site.with.has[WITH_RULES]);
-	for (i = 0; i < r->asides.count; i++)
-		events_add(&r->all, &r->asides.rows[i]);
+	ok = ok && copy_update(r->copy, r->client);
+	for (i = 0; i < r->groups.events.count; i++)
+		events_add(&r->all, &r->groups.events.rows[i]);
 	arrange(&r->all, start);
 	return ok && !rc;
 }
@@ -755,6 +781,7 @@ finish(struct round *r)
 	copy_save_last(r->copy);
 	await_script(r, r->deleter);
 	await_script(r, r->asker);
+	await_script(r, r->canceller);
 	do {
 		began_ms = clock_now_ms();
 		nap_ms(FEED_MS);
@@ -771,7 +798,7 @@ finish(struct round *r)
 		await(r, is_idle);
 	for (i = 0; i < HOSTS; i++)
 		host_lose(&r->hosts[i]);
-	if (load(r) && copy_update(r->copy, r->client))
+	if (load(r))
 		judge(&r->all, r->site.works, on_violation, r);
 	else
 		cluster_fail(&r->cluster, "the log cannot be read");
@@ -823,7 +850,7 @@ prepare(struct round *r)
 		    &r->client, &err) != RK_OK ||
 	    !cluster_wait_healthy(c, r->patience_ms))
 		return false;
-	r->copy = copy_new(c, note_aside, r);
+	r->copy = copy_new(c, groups_observe, &r->groups);
 	setup_lead(c, &r->site);
 	return true;
 }
@@ -831,12 +858,18 @@ prepare(struct round *r)
 static void
 run(struct round *r)
 {
+	/* The number of strikes before the upgrade; 0: it comes first. */
+	const uint64_t old_strikes = r->site.has_old_workers && !r->is_uneven
+					     ? 1 + r->site.seed / 2 % STRIKES
+					     : 0;
 	uint64_t n;
 	rk_id id;
 
 	prng_init(&r->prng, r->site.seed);
 	rk_session_new(r->session);
 	r->is_fed = true;
+	if (old_strikes == 0)
+		upgrade(r);
 	/* The first period begins when all hosts have. */
 	r->site.start_ms = clock_now_ms() - PERIOD_MS + FEED_MS;
 	for (id = 1; id <= HOSTS; id++) {
@@ -849,8 +882,11 @@ run(struct round *r)
 		stay_calm(r);
 	setup_set_clock(&r->cluster, &r->site, true);
 	pass(r, NULL, prng_range(&r->prng, 0, 2000));
-	for (n = r->is_uneven ? STRIKES - 1 : 0; n < STRIKES; n++)
+	for (n = r->is_uneven ? STRIKES - 1 : 0; n < STRIKES; n++) {
 		strike(r, n);
+		if (n + 1 == old_strikes)
+			upgrade(r);
+	}
 	setup_set_clock(&r->cluster, &r->site, false);
 	/* This client has the certificate of the signer. That is not valid
 	 * while its clock is ahead, if it was restarted: see raft-cert(1). */
@@ -881,18 +917,20 @@ report(const struct round *r, uint64_t ms)
 	if (r->cluster.failures > 0 || r->cluster.is_verbose)
 		for (w = r->site.works; w < r->site.works + WORKS; w++)
 			printf("# w%" PRIu64 ", %" PRIu64 " x %" PRIu64
-			       " hosts: %s%s -- work-job%s\n",
+			       " hosts: %s%s -- work-job%s; curl on "
+			       "host%" PRIu64 "\n",
 			       w->number, w->copies, w->hosts, work_program(w),
-			       w->options, w->command);
+			       w->options, w->command, w->curl_host);
 	printf("%sok - seed %" PRIu64 " with %s: %s, %s, %s: %" PRIu64
 	       " commands, %" PRIu64 " jobs, %" PRIu64 " put back, %" PRIu64
-	       " entries forgotten, %" PRIu64 " backups\n",
+	       " cancelled, %" PRIu64 " entries forgotten, %" PRIu64
+	       " backups\n",
 	       r->cluster.failures > 0 ? "not " : "", r->site.seed,
 	       r->site.with.names, work_program(&r->site.works[0]),
 	       work_program(&r->site.works[1]), work_program(&r->site.works[2]),
 	       r->counts[EVENT_BEGIN], r->counts[EVENT_ADDED],
-	       r->counts[EVENT_BACK], r->first > 0 ? r->first - 1 : 0,
-	       r->backups);
+	       r->counts[EVENT_BACK], r->counts[EVENT_DROPPED],
+	       r->first > 0 ? r->first - 1 : 0, r->backups);
 	printf("# tally {\"kind\":\"work\",\"seconds\":%" PRIu64
 	       ",\"failures\":%d,\"counts\":{\"rounds\":1,\"programs\":%" PRIu64
 	       ",\"commands\":%" PRIu64 ",\"jobs\":%" PRIu64

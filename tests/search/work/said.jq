@@ -22,10 +22,14 @@ def table($at): reduce $log[:$at][] as $e ({}; apply($e));
 def below($prefix):
 	.[keys[] | select(startswith($prefix))] | .name = .key[$prefix | length:];
 
-def word($n): .data | split(" ")[$n];
+def words: .data // "" | split("\n")[0] // "" | split(" ");
+
+def word($n): words[$n];
+
+def has_word($word): any(words[]; . == $word);
 
 def field($name):
-	[.data | split(" ")[] | split("=") | select(.[0] == $name) | .[1]][0];
+	[words[] | split("=") | select(.[0] == $name) | .[1]][0];
 
 def number: if . then tonumber else . end;
 
@@ -45,24 +49,61 @@ def is_job($pattern): .type == "data" and (.key // "" |
 	elif $pattern[-1:] == "*" then startswith($pattern[:-1])
 	else . == $pattern end);
 
-# A position is `FIRST next=NEXT FROM:TO@WORKER...`.
+# A head is `FIRST next=NEXT known=...`, with a line `FROM:TO ...` for each range and
+# `team id=...` for each team. That of release 0.10.0 is `FIRST next=NEXT FROM:TO@WORKER...`.
+def is_old: field("known") | not;
+
+def lines: .data | split("\n")[1:][] | {data: .};
+
+def ranges($at): [field("next"), $at],
+	(if is_old then words[2:][] | split("@")[0] else lines | word(0) end |
+	 select(. != "team") | split(":")) | map(tonumber);
+
+def is_failing($team): any(lines | select(word(0) == "team" and field("id") == $team);
+	(field("failures") // "0" | tonumber) >= if has_word("succeeded") then 2 else 1 end);
+
+# The jobs that have keys, each with its state; null: its keys do not decide that.
+def states($name): . as $keys |
+	[below("@each-job/\($name)/", "@each-retry/\($name)/", "\($name)/failed/").name |
+	 select(test("^[0-9]+$"))] | unique[] |
+	$keys["@each-job/\($name)/\(.)"] as $record |
+	$keys["\($name)/failed/\(.)"].index as $failed |
+	$keys["@each-retry/\($name)/\(.)"].index as $copy |
+	{job: tonumber, record: $record.index, state: ($record |
+		if has_word("waits") then "waiting"
+		elif has_word("aside") then if $failed then "failed" else "cancelled" end
+		elif has_word("cancelled") then
+			if $failed > .index then "failed" else "cancelled" end
+		elif $copy > $failed and (has_word("again") | not) then "waiting"
+		elif $failed then "failed"
+		else null end)};
+
+# A record that is newer than the head has taken its job out of it.
+def has_left($head): .state and (($head | is_old) or .record > $head.index or
+	.job >= ($head | field("next") | tonumber));
+
+# A member of release 0.10.0 counts keys, and so may count a job twice.
 def queue($name; $at):
-	(.["@each/" + $name] // {data: "1 next=1"}) as $position |
-	[($position | [field("next"), $at]),
-	 ($position.data | split(" ")[2:][] | split("@")[0] | split(":")) |
-	 map(tonumber)] as $ranges |
+	(.["@each/" + $name] // {data: "1 next=1"}) as $head |
+	[states($name)] as $states |
+	(($head | is_old) and ($with | contains("released"))) as $may_be_old |
 	(.["@each-selection/" + $name].data |
 	 if . == "all entries" then "" else ltrimstr("-k ") end) as $key |
+	[select($key) | $head | ranges($at) | $log[.[0] - 1:.[1]][] |
+	 select((.repeat | not) and is_job($key)).index] as $in_head |
 	{kind: "queue", $name, state: "ok", $key,
-	position: ($position | word(0) | tonumber),
-	left: (if $key then [below("@each-retry/\($name)/"),
-		($ranges[] | $log[.[0] - 1:.[1]][] |
-		 select((.repeat | not) and is_job($key)))] | length
-		else null end),
-	failed: ([below("\($name)/failed/")] | length),
+	position: ($head | word(0) | tonumber),
+	counts: ([[($in_head - [$states[] | select(has_left($head)).job] +
+		    [$states[] | select(.state == "waiting").job] | unique),
+		   ($states | map(select(.state == "failed")))],
+		  (select($may_be_old) |
+		   [$in_head + [below("@each-retry/\($name)/")], [below("\($name)/failed/")]]) |
+		  map(length) | if $key then . else .[0] = null end]),
 	paused: has("@each-job/\($name)/paused"),
 	workers: [below("@each/@workers/\($name)/") |
-		{host: word(0), pid: (word(1) | number), failing: (word(2) == "failing")}]};
+		field("team") as $team |
+		{host: word(0), pid: (word(1) | number),
+		failing: (word(2) == "failing" or ($head | is_failing($team)))}]};
 
 def rows($at; $times):
 	jobs($times),
@@ -77,6 +118,8 @@ def rows($at; $times):
 def shows($model): . as $row | all($model | to_entries[];
 	if .key == "overdue" then
 		(.value | index($row.overdue)) or ($with | contains("clock"))
+	elif .key == "counts" then any(.value[]; . == [$row.left, $row.failed])
+	elif .key == "workers" then ($row.workers | sort) == (.value | sort)
 	else $row[.key] == .value end);
 
 def are($models): length == ($models | length) and

@@ -30,6 +30,19 @@ make_certificate(const struct site *site, const char *name, const char *options)
 	return system(command) == 0;
 }
 
+/* Let curl use the certificate, if that directory is its $CURL_HOME. */
+static bool
+configure_curl(const struct site *site, const char *name)
+{
+	char command[512];
+
+	snprintf(command, sizeof command,
+		 "cd %s/tls/%s && printf '%%s %%s.pem\\n' cacert $PWD/ca "
+		 "cert $PWD/cert key $PWD/key >.curlrc",
+		 site->dir, name);
+	return system(command) == 0;
+}
+
 /* A worker without -k needs all keys. */
 static bool
 certify_work(const struct site *site, const struct work *w)
@@ -41,15 +54,16 @@ certify_work(const struct site *site, const struct work *w)
 			 "'--keys=jobs/*,w%" PRIu64 "*,wrote/%" PRIu64 "'",
 			 w->number, w->number);
 	snprintf(name, sizeof name, "w%" PRIu64, w->number);
-	return make_certificate(site, name, keys);
+	return make_certificate(site, name, keys) && configure_curl(site, name);
 }
 
 static void
-add_endpoint(char list[128], const char *address)
+add_endpoint(char list[128], const char *scheme, const char *address)
 {
 	size_t len = strlen(list);
 
-	snprintf(list + len, 128 - len, "%s%s", len > 0 ? "," : "", address);
+	snprintf(list + len, 128 - len, "%s%s%s", len > 0 ? "," : "", scheme,
+		 address);
 }
 
 static void
@@ -60,9 +74,10 @@ list_endpoints(const struct cluster *c, struct site *site)
 
 	for (id = 1; id <= HOSTS; id++) {
 		wires_address(id, address);
-		add_endpoint(own, address);
+		add_endpoint(own, "", address);
 		cluster_endpoint(c, id, address);
-		add_endpoint(site->endpoints, address);
+		add_endpoint(site->endpoints, c->is_safe ? "https://" : "",
+			     address);
 	}
 	setenv("RAFT_ENDPOINTS", own, 1);
 	if (c->has_nginx)
@@ -94,6 +109,7 @@ setup_open(struct cluster *c, struct site *site)
 	/* The last member is the witness, and that is of this version. */
 	site->odd = 1 + site->seed % (has[WITH_RELEASED] ? HOSTS - 1 : HOSTS);
 	c->members[site->odd - 1].is_released = has[WITH_RELEASED];
+	site->has_old_workers = has[WITH_RELEASED];
 	c->members[HOSTS - 1].is_witness = has[WITH_WITNESS];
 	if (!cluster_open(c))
 		return false;
@@ -116,7 +132,7 @@ setup_lead(struct cluster *c, const struct site *site)
 	struct rk_error err;
 	rk_id from, leader;
 
-	if ((site->with.has[WITH_RELEASED] || c->has_clocks) &&
+	if ((site->has_old_workers || c->has_clocks) &&
 	    !cluster_member(c, site->odd)->is_witness)
 		(void)!rk_client_transfer(c->patient, site->odd, false, &from,
 					  &leader, &err);

@@ -96,7 +96,8 @@ is_last(const struct events *all, const struct event *e)
 	const struct event *l;
 
 	for (l = all->rows; l < all->rows + all->count; l++) {
-		if ((l->what == e->what || l->what == EVENT_BACK) &&
+		if ((l->what == e->what || l->what == EVENT_BACK ||
+		     l->what == EVENT_DROPPED) &&
 		    l->work == e->work && l->job == e->job &&
 		    l->fence > e->fence)
 			return false;

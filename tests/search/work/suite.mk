@@ -2,7 +2,7 @@
 #
 # They are those of the histories in tests/search/net, whose objects this links.
 WORK_OBJ := $(patsubst %,$B/tests/search/work/%.o,round host works events judge shown \
-		with setup copy) \
+		with setup copy groups) \
 	$(patsubst %,$B/tests/search/net/%.o,safe wires distance cluster heal leaders nemesis \
 		storm strike loss archive history replica call backups check_keys rules)
 WORK_BIN := $(patsubst %,$B/tests/work-%,round job test_judge)

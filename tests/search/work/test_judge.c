@@ -523,20 +523,26 @@ job_that_is_put_back_twice_is_found(void **state)
 }
 
 static void
+back_by_old_worker(struct fixture *f, uint64_t job, uint64_t index)
+{
+	add(f, (struct event){.what = EVENT_BACK,
+			      .work = EACH,
+			      .job = job,
+			      .fence = index,
+			      .status = BACK_BY_OLD_CLIENT});
+}
+
+static void
 job_is_left_to_another_host_only_after_a_failure(void **state)
 {
 	struct fixture *f = *state;
 
 	add_jobs(f, 1, 2);
 	run(f, EACH, 10, 1, 1);
-	add(f,
-	    (struct event){
-		    .what = EVENT_BACK, .work = EACH, .job = 1, .fence = 11});
+	back_by_old_worker(f, 1, 11);
 	assert_int_equal(count_found(f, VIOLATION_REPEATED), 0);
 	run(f, EACH, 10, 2, 0);
-	add(f,
-	    (struct event){
-		    .what = EVENT_BACK, .work = EACH, .job = 2, .fence = 12});
+	back_by_old_worker(f, 2, 12);
 	assert_int_equal(count_found(f, VIOLATION_REPEATED), 1);
 }
 
@@ -557,16 +563,14 @@ job_that_a_worker_does_twice_is_found(void **state)
 	expect(*state, VIOLATION_REPEATED);
 }
 
-/* Job 1 fails at the worker 10, which postpones it. */
+/* Job 1 fails at the worker 10, which is an old one and postpones it. */
 static void
 postpone(struct fixture *f)
 {
 	f->works[EACH - 1].postpones = true;
 	add_jobs(f, 1, 2);
 	run(f, EACH, 10, 1, 1);
-	add(f,
-	    (struct event){
-		    .what = EVENT_BACK, .work = EACH, .job = 1, .fence = 11});
+	back_by_old_worker(f, 1, 11);
 }
 
 static void
@@ -593,6 +597,135 @@ job_done_twice_is_found_if_its_first_worker_went_on(void **state)
 	run(f, EACH, 20, 1, 0);
 	assert_int_equal(count_found(f, VIOLATION_REPEATED), 1);
 }
+
+static void
+leader_has_none_of_the_excuses_of_an_old_worker(void **state)
+{
+	struct fixture *f = *state;
+
+	postpone(f);
+	f->events.rows[f->events.count - 1].status = BACK_BY_LEADER;
+	assert_int_equal(count_found(f, VIOLATION_REPEATED), 1);
+	run(f, EACH, 20, 1, 0);
+	run(f, EACH, 20, 1, 0);
+	assert_int_equal(count_found(f, VIOLATION_REPEATED), 2);
+}
+
+/* The worker 10 takes more steps with the job than a busy machine explains. */
+static void
+keep_working(struct fixture *f, uint64_t job)
+{
+	for (unsigned i = 0; i <= STEPS_MOST; i++)
+		tell(f, EVENT_STEP, EACH, 10, job, 0);
+}
+
+static void
+another_worker_may_repeat_a_failure_but_no_success(void **state)
+{
+	struct fixture *f = *state;
+
+	run(f, EACH, 10, 1, 1);
+	run(f, EACH, 11, 1, 0);
+	run(f, EACH, 10, 2, 0);
+	keep_working(f, 3);
+	expect(f, NOTHING);
+	run(f, EACH, 11, 2, 0);
+	keep_working(f, 4);
+	expect(f, VIOLATION_TOGETHER);
+}
+
+/* ---- cancels ---- */
+
+static void
+tell_of_job_1(struct fixture *f, enum what what, uint64_t status)
+{
+	add(f, (struct event){
+		       .what = what, .work = EACH, .job = 1, .status = status});
+}
+
+static void
+cancel(struct fixture *f)
+{
+	tell_of_job_1(f, EVENT_CANCEL, 0);
+	tell_of_job_1(f, EVENT_DROPPED, 0);
+	tell_of_job_1(f, EVENT_CANCELLED, 0);
+}
+
+static void
+cancelled_job_is_not_lost_but_must_not_begin(void **state)
+{
+	add_jobs(*state, 1, 1);
+	cancel(*state);
+	expect(*state, NOTHING);
+	run(*state, EACH, 10, 1, 0);
+	expect(*state, VIOLATION_CANCEL);
+}
+
+static void
+frozen_host_may_begin_a_cancelled_job_but_not_go_on(void **state)
+{
+	struct fixture *f = *state;
+
+	add(f, (struct event){.what = EVENT_HALTED, .host = 10 % HOSTS + 1});
+	cancel(f);
+	tell(f, EVENT_BEGIN, EACH, 10, 1, 0);
+	expect(f, NOTHING);
+	keep_working(f, 1);
+	expect(f, VIOLATION_CANCEL);
+}
+
+static void
+command_that_outlasts_its_cancel_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	tell(f, EVENT_BEGIN, EACH, 10, 1, 0);
+	cancel(f);
+	keep_working(f, 2);
+	expect(f, NOTHING);
+	keep_working(f, 1);
+	expect(f, VIOLATION_CANCEL);
+}
+
+static void
+other_job_of_a_cancelled_batch_may_move_but_not_run_twice_at_a_time(
+	void **state)
+{
+	struct fixture *f = *state;
+
+	tell(f, EVENT_BEGIN, EACH, 10, 1, 0);
+	tell(f, EVENT_BEGIN, EACH, 10, 2, 0);
+	f->events.rows[1].run = f->events.rows[0].run;
+	tell_of_job_1(f, EVENT_CANCEL, 0);
+	run(f, EACH, 11, 2, 0);
+	keep_working(f, 3);
+	expect(f, NOTHING);
+	keep_working(f, 1);
+	expect(f, VIOLATION_CANCEL);
+}
+
+static void
+cancel_that_nobody_asked_for_is_found(void **state)
+{
+	add_jobs(*state, 1, 1);
+	tell_of_job_1(*state, EVENT_DROPPED, 0);
+	expect(*state, VIOLATION_CANCEL);
+}
+
+static void
+untrue_status_of_a_cancel_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	tell_of_job_1(f, EVENT_CANCELLED, 7);
+	tell_of_job_1(f, EVENT_CANCELLED, 3);
+	run(f, EACH, 10, 1, 0);
+	tell_of_job_1(f, EVENT_CANCELLED, 7);
+	tell_of_job_1(f, EVENT_CANCELLED, 0);
+	assert_int_equal(count_found(f, VIOLATION_STATUS), 3);
+}
+
+/* ---- order ---- */
 
 static void
 job_that_a_worker_leaves_for_later_is_found(void **state)
@@ -913,6 +1046,14 @@ main(void)
 		TEST(job_that_a_worker_does_twice_is_found),
 		TEST(job_that_a_lost_worker_has_postponed_may_run_twice_but_no_more),
 		TEST(job_done_twice_is_found_if_its_first_worker_went_on),
+		TEST(leader_has_none_of_the_excuses_of_an_old_worker),
+		TEST(another_worker_may_repeat_a_failure_but_no_success),
+		TEST(cancelled_job_is_not_lost_but_must_not_begin),
+		TEST(frozen_host_may_begin_a_cancelled_job_but_not_go_on),
+		TEST(command_that_outlasts_its_cancel_is_found),
+		TEST(other_job_of_a_cancelled_batch_may_move_but_not_run_twice_at_a_time),
+		TEST(cancel_that_nobody_asked_for_is_found),
+		TEST(untrue_status_of_a_cancel_is_found),
 		TEST(job_that_a_worker_leaves_for_later_is_found),
 		TEST(jobs_of_a_lost_worker_may_come_later),
 		TEST(host_without_the_newest_entry_is_found),

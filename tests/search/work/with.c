@@ -13,7 +13,7 @@ static const struct {
 	uint64_t percent;
 	const char *rules_out;
 } circumstances[WITH_COUNT] = {
-	[WITH_RELEASED] = {"released", 90, ""},
+	[WITH_RELEASED] = {"released", 60, ""},
 	[WITH_WITNESS] = {"witness", 35, ""},
 	/* A proxy cannot pass on the certificate of a client. */
 	[WITH_NGINX] = {"nginx", 25, "certs"},

@@ -7,7 +7,8 @@
 #include <stdint.h>
 
 enum circumstance {
-	WITH_RELEASED, /* One host runs the last release. */
+	WITH_RELEASED, /* One member and all groups begin with the last release.
+			*/
 	WITH_WITNESS,
 	WITH_NGINX,   /* Hosts reach the members only through it. */
 	WITH_CERTS,   /* Each work has a certificate for its own keys. */

@@ -9,6 +9,8 @@
 
 #include "base/prng.h"
 
+#define BACKOFF "200ms"
+
 static bool
 one_in(struct prng *p, uint64_t n)
 {
@@ -126,9 +128,29 @@ draw_waits(struct work *w, struct prng *p)
 	w->postpones = w->tries > 1 && one_in(p, 2);
 	w->is_paused = one_in(p, 2);
 	if (w->postpones)
-		add(w->options, " --backoff=200ms");
+		add(w->options, " --backoff=" BACKOFF);
 	if (one_in(p, 2))
 		add(w->options, " --grace=1s");
+}
+
+/* A worker of curl cannot end a process in another session, and would be too
+ * slow as the only one. */
+static void
+draw_clients(struct work *w, struct prng *p)
+{
+	w->is_cancelled = !one_in(p, 3);
+	if (w->hosts == 1 || w->is_apart)
+		return;
+	w->curl_host = prng_range(p, 1, HOSTS + 1);
+	add(w->parameters, "ttl=%" PRIu64 "ms", w->ttl_ms);
+	if (w->key < JOB_KEYS)
+		add(w->parameters, "&key=jobs/%" PRIu64, w->key);
+	else if (!w->is_for_all)
+		add(w->parameters, "&key=jobs/*");
+	if (w->tries > 1)
+		add(w->parameters, "&tries=%" PRIu64, w->tries);
+	if (w->postpones)
+		add(w->parameters, "&backoff=" BACKOFF);
 }
 
 void
@@ -147,9 +169,10 @@ works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 				   .copies = 1};
 		while (kind != NULL && strcmp(kind, kinds[w->kind]) != 0)
 			w->kind = (w->kind + 1) % WORK_KINDS;
-		if (w->kind != WORK_LATEST)
-			add(w->options, " --ttl=%" PRIu64 "ms",
-			    prng_range(&p, 3000, 5000));
+		if (w->kind != WORK_LATEST) {
+			w->ttl_ms = prng_range(&p, 3000, 5000);
+			add(w->options, " --ttl=%" PRIu64 "ms", w->ttl_ms);
+		}
 		if (one_in(&p, 2))
 			add(w->options, " -t3s");
 		if (w->kind == WORK_LOCK)
@@ -163,8 +186,10 @@ works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 			    one_in(&p, 3);
 		if (w->writes)
 			add(w->command, " writes");
-		if (w->kind != WORK_LATEST && one_in(&p, 2))
-			add(w->command, one_in(&p, 2) ? " stubborn" : " apart");
+		if (w->kind != WORK_LATEST && one_in(&p, 2)) {
+			w->is_apart = !one_in(&p, 2);
+			add(w->command, w->is_apart ? " apart" : " stubborn");
+		}
 	}
 	for (w = works; w < works + WORKS; w++) {
 		if (w->kind == WORK_EACH)
@@ -177,6 +202,10 @@ works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 	for (w = works; w < works + WORKS; w++) {
 		if (w->kind == WORK_EACH)
 			draw_waits(w, &p);
+	}
+	for (w = works; w < works + WORKS; w++) {
+		if (w->kind == WORK_EACH)
+			draw_clients(w, &p);
 	}
 }
 

@@ -69,17 +69,22 @@ struct work {
 	bool is_forcing;  /* Some calls of raft-once have --force. */
 	bool is_draining; /* --drain */
 	uint64_t tries;   /* --tries */
+	uint64_t ttl_ms;  /* --ttl */
 	uint64_t key;     /* Only jobs of this key; JOB_KEYS: of all. */
 	bool is_for_all;  /* Also of those without a key. */
 	bool has_slots;   /* -j */
 	uint64_t holders; /* --slots; 0: not given. */
 	bool has_after;   /* --after */
 	bool writes;      /* The command appends an entry. */
+	bool is_apart;    /* The command works in another session. */
 	bool postpones;   /* It has --backoff. */
 	bool is_paused;   /* The round pauses it for moments. */
 	bool is_retried;  /* The round calls raft-each --retry. */
-	char options[WORK_TEXT]; /* All of them, and a name, as words. */
-	char command[WORK_TEXT]; /* The options of work-job. */
+	bool is_cancelled;  /* The round cancels some of its jobs. */
+	uint64_t curl_host; /* Its workers are made of curl; 0: none's are. */
+	char parameters[WORK_TEXT]; /* Those of their join. */
+	char options[WORK_TEXT];    /* All of them, and a name, as words. */
+	char command[WORK_TEXT];    /* The options of work-job. */
 };
 
 /* All of one kind, `lock`, `once`, `each` or `latest`; NULL: of any. */
