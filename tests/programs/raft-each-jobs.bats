@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # raft-each --list, --await and --cancel, and the route /v1/jobs.
 
-# shellcheck disable=SC2016 # The command's own shell expands them.
+# shellcheck disable=SC2016,SC2154 # The command's own shell expands them; the helpers set these.
 
 load helpers
 load each
@@ -41,9 +41,9 @@ report_with_curl() { # INDEX END
 }
 
 @test "--list: shows each job that is not done, with its state" {
-	local done failed waiting running queued cancelled
+	local good failed waiting running queued cancelled
 	begin 1
-	done=$(raft-append -k jobs true) failed=$(raft-append -k jobs 'exit 3')
+	good=$(raft-append -k jobs true) failed=$(raft-append -k jobs 'exit 3')
 	waiting=$(raft-append -k jobs false)
 	raft-append -k other x
 	running=$(raft-append -k jobs 'touch runs; exec sleep 100')
@@ -56,8 +56,8 @@ report_with_curl() { # INDEX END
 	[ "$(listed_as '"\(.state) \(.tries)"')" = 'failed 1,waiting 1,running 0,cancelled 0,queued 0' ]
 	[ "$(listed_as '.host != null')" = true,true,true,false,false ]
 	[ "$(listed_as '.since[:19] + "Z" | fromdate > now - 1000')" = true,true,true,true,true ]
-	[ "$(listed_as .data "$queued" "$done" "$done")" = true,null ]
-	[ "$(listed_as 'keys_unsorted[]' "$done")" = index,state,host,since,tries,data ]
+	[ "$(listed_as .data "$queued" "$good" "$good")" = true,null ]
+	[ "$(listed_as 'keys_unsorted[]' "$good")" = index,state,host,since,tries,data ]
 	run -0 raft-each -g g --list "$running"
 	[[ ${lines[0]} =~ ^INDEX\ +STATE\ +HOST\ +SINCE\ +TRIES\ +DATA$ ]]
 	[[ ${lines[1]} =~ $running\ +running\ +"$(uname -n)"\ .*\ 0\ touch\ runs ]]
@@ -174,8 +174,8 @@ report_with_curl() { # INDEX END
 	first=$(seq 32768 | raft-append -k jobs | sed -n 1p)
 	curl -fsS -d '-k jobs' "$keys/@each-selection/g?reserved"
 	awk -v first="$first" 'BEGIN { print first, "next=" first + 32768, "known=1"
-		for (i = first; i < first + 32768; i += 2) print i ":" i + 1 }' >head
-	curl -fsS --data-binary @head "$keys/@each/g?reserved"
+		for (i = first; i < first + 32768; i += 2) print i ":" i + 1 }' >ranges
+	curl -fsS --data-binary @ranges "$keys/@each/g?reserved"
 	run -7 raft-each -g g --cancel "$first"
 	[[ $output == *'16384 ranges, which is the limit'* ]]
 	is_in queued "$first"

@@ -92,11 +92,7 @@ queue_call_check_selection(struct node *n, struct inbound_request *r,
 		return true;
 	rc = rights_allow_selection(n, client.keys, slice_of(group), &err);
 	if (rc == RK_DENIED)
-		reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
-			      "%s lacks keys that the group %s works on",
-			      client.name[0] != '\0' ? client.name
-						     : "the client",
-			      group);
+		queue_call_refuse_keys(n, r, group);
 	else if (rc)
 		reply_error(n, r, PROBLEM_NO_LEADER, &err);
 	return !rc;
