@@ -5,8 +5,8 @@
 
 #include "entry/key.h"
 #include "entry/line.h"
+#include "member/node/kept_copies.h"
 #include "member/node/node.h"
-#include "member/retention/kept_copies.h"
 
 /* A reader that is before the first entry of the log gets the entries that the
  * setting `keep` has kept, from their copies. Nothing records which entries

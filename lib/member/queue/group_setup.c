@@ -188,6 +188,35 @@ find_start(const struct node *n, rk_index from, rk_index *start,
 	return RK_OK;
 }
 
+/* Leave the group, which does not exist, with no keys but those of its kept
+ * jobs. That is done if nothing is added to `b`. */
+static enum rk_code
+prepare(struct node *n, const struct job_group *g,
+	const struct group_wish *wish, struct queue_batch *b,
+	struct rk_error *err)
+{
+	struct kept_jobs *const k = wish->kept;
+	const bool are_too_many = k->are_too_many && wish->from == 0;
+
+	if (wish->from != 0 || are_too_many ||
+	    !kept_jobs_can_resume(k, g, wish->selection)) {
+		delete_leftovers(n, g, b);
+		if (b->body.count > 0 || wish->from != 0)
+			return RK_OK;
+		kept_jobs_begin(k, wish->selection);
+	}
+	if (are_too_many) {
+		error_set(err, RK_FAILED,
+			  "the group %s cannot get the jobs that --keep has "
+			  "kept, as jobs would have more than %u keys",
+			  g->name, LIMIT_JOB_KEYS);
+		return error_hint(err, "leave them out with --from");
+	}
+	if (kept_jobs_add(k, n, g, b, err) || k->are_too_many)
+		return error_set(err, RK_NO_LEADER, "still reading kept jobs");
+	return RK_OK;
+}
+
 /* The head goes first: a group that has only a selection begins at the oldest
  * entry. */
 static enum rk_code
@@ -196,11 +225,12 @@ create(struct node *n, const struct job_group *g, struct group_wish *wish,
 {
 	struct queue_head head = {.next = 0};
 
-	if (find_start(n, wish->from, &head.next, err))
+	if (find_start(n, wish->from, &head.next, err) ||
+	    prepare(n, g, wish, b, err))
 		return err->code;
-	delete_leftovers(n, g, b);
 	if (b->body.count > 0)
 		return RK_OK;
+	kept_jobs_close(wish->kept);
 	head.known = head.next;
 	queue_batch_put_head(b, g->name, &head);
 	put_selection(g, wish, b);

@@ -7,21 +7,25 @@
 #ifndef MEMBER_QUEUE_GROUP_SETUP_H
 #define MEMBER_QUEUE_GROUP_SETUP_H
 
-#include "member/queue/queue_batch.h"
+#include "member/queue/kept_jobs.h"
 
 /* `from` of a group that begins with the next entry. */
 #define GROUP_FROM_NOW UINT64_MAX
 
 struct group_wish {
 	char selection[2 * LIMIT_KEY_BYTES]; /* records/selection_text.h */
-	rk_index from; /* For a new group; 0: its oldest entry. */
+	rk_index from; /* For a new group; 0: its oldest job, if only a copy. */
 	bool new_key;
+	/* Keep this from call to call, for all wishes of the group. */
+	struct kept_jobs *kept;
 	/* Set if this wish has done that. */
 	bool has_created, has_changed_keys;
 };
 
 /* Make the group work on the keys of the wish. RK_USAGE: it has others.
- * RK_ABSENT: `from` is not in the log. RK_FAILED: see group_setup_check(). */
+ * RK_ABSENT: `from` is not in the log. RK_FAILED: see group_setup_check(); or
+ * it would have too many kept jobs. RK_NO_LEADER: those are still searched for;
+ * call it again soon. */
 RK_CHECKED enum rk_code group_setup_join(struct node *n,
 					 const struct job_group *g,
 					 struct group_wish *wish,

@@ -70,6 +70,7 @@ release(struct node *n, struct queue *q)
 		q->next->link = q->link;
 	q->group->queue = NULL;
 	job_table_release(n, q->group);
+	kept_jobs_close(&q->kept);
 	bytes_close(&q->last_key);
 	mem_free(q);
 }
@@ -443,6 +444,7 @@ queues_close(struct node *n)
 			r->client->free(r);
 		}
 		n->queues->all = q->next;
+		kept_jobs_close(&q->kept);
 		bytes_close(&q->last_key);
 		mem_free(q);
 	}

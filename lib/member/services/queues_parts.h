@@ -17,6 +17,8 @@ struct queue {
 	rk_index gap_selection; /* The entry for which `gap` holds. */
 	bool has_news;          /* It selects an entry that is being applied. */
 	bool has_seen_erasures; /* Since the table of jobs was loaded. */
+	struct kept_jobs kept;  /* For a group that is being created. */
+	uint64_t kept_until_ms;
 	struct queue_cut cut;
 	rk_index cut_selection; /* The entry for which `cut` holds. */
 	uint64_t cut_until_ms;

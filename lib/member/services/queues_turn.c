@@ -13,6 +13,9 @@
 /* Time between attempts on a full disk, or while entries are repaired. */
 #define RETRY_MS 200
 
+/* For so long after a join, a repeat goes on with the kept jobs. */
+#define KEPT_MS 30000
+
 struct turn_state {
 	struct node *node;
 	struct queue *queue;
@@ -184,18 +187,42 @@ write_lease(const struct turn_state *t, struct queue_request *r)
 	}
 }
 
-/* True: a batch was sent. */
+static enum rk_code
+join(struct turn_state *t, struct queue_request *r, struct rk_error *err)
+{
+	r->join->wish.kept = &t->queue->kept;
+	t->queue->kept_until_ms = t->node->now_ms + KEPT_MS;
+	return group_setup_join(t->node, t->group, &r->join->wish, &t->batch,
+				err);
+}
+
+/* Keep the progress of a join that has run out of time, for its repeat. */
+static void
+await_repeat(const struct turn_state *t)
+{
+	struct queue *const q = t->queue;
+
+	if (q->kept.selection != NULL && t->node->now_ms < q->kept_until_ms)
+		wake_in(t, q->kept_until_ms - t->node->now_ms);
+	else
+		kept_jobs_close(&q->kept);
+}
+
+/* True: the turn is over, as a batch was sent, or a search goes on. */
 static bool
 set_up(struct turn_state *t, struct queue_request *r)
 {
 	struct rk_error err;
 	const enum rk_code rc =
 		r->kind == REQUEST_JOIN
-			? group_setup_join(t->node, t->group, &r->join->wish,
-					   &t->batch, &err)
+			? join(t, r, &err)
 			: group_setup_remove(t->node, t->group, r->change.seen,
 					     &t->batch, &err);
 
+	if (rc == RK_NO_LEADER) {
+		wake_in(t, 1);
+		return true;
+	}
 	if (rc) {
 		queue_batch_close(&t->batch);
 		refuse_by_code(r, &err);
@@ -647,6 +674,7 @@ queue_turn(struct node *n, struct queue *q, struct prng *prng)
 	q->gap_selection = t.group->selection_index;
 	job_source_open(&t.source, n, t.group, &q->gap);
 	decide(&t);
+	await_repeat(&t);
 	job_source_close(&t.source);
 }
 

@@ -9,8 +9,8 @@
  * gone when it reads them, it searches again for those after the `ceiling`. It
  * also holds on to their lines, so that a page is read from the disk once. */
 
-#ifndef MEMBER_RETENTION_KEPT_COPIES_H
-#define MEMBER_RETENTION_KEPT_COPIES_H
+#ifndef MEMBER_NODE_KEPT_COPIES_H
+#define MEMBER_NODE_KEPT_COPIES_H
 
 #include "disk/history/tally.h"
 #include "entry/key.h"
@@ -74,4 +74,4 @@ bool kept_copies_peek(struct kept_copies *k, rk_index from,
 bool kept_copies_line(const struct kept_copies *k, const struct node *n,
 		      rk_index at, struct line *line);
 
-#endif /* MEMBER_RETENTION_KEPT_COPIES_H */
+#endif /* MEMBER_NODE_KEPT_COPIES_H */

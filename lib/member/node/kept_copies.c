@@ -1,6 +1,6 @@
 /* kept_copies.c - find the copies of forgotten entries, in steps. */
 
-#include "member/retention/kept_copies.h"
+#include "member/node/kept_copies.h"
 
 #include <stdlib.h>
 
