@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "member/leader/service.h"
 #include "member/node/cursor.h"
 
 /* The most groups in a step. Each may need a search in the log. */
@@ -73,24 +72,6 @@ group_list_is_done(const struct group_list *list)
 }
 
 enum rk_code
-group_list_position(struct node *n, const struct group *g, struct position *p,
-		    struct rk_error *err)
-{
-	struct bytes text = {0};
-	enum rk_code rc;
-
-	if (g->position.index == 0) {
-		position_init(p, history_first(machine_history(n->machine)),
-			      g->selection.index);
-		return RK_OK;
-	}
-	rc = line_read_data(n, g->position.at, &text, err);
-	position_parse(p, text.data, text.len);
-	bytes_close(&text);
-	return rc;
-}
-
-enum rk_code
 group_list_selection(struct node *n, const struct group *g, struct selection *s,
 		     bool *is_known, struct rk_error *err)
 {
@@ -113,19 +94,4 @@ group_list_is_paused(const struct keys *keys, const char *name)
 
 	snprintf(key, sizeof key, KEY_ATTEMPTS "%s" KEY_PAUSED, name);
 	return keys_find(keys, slice_of(key), &ignored);
-}
-
-void
-group_list_write(struct node *n, const struct group *g,
-		 const struct position *p, bool uses_reserve)
-{
-	char key[2 * LIMIT_KEY_BYTES], text[POSITION_BYTES];
-	struct own_entry e = {
-		.data = {(const uint8_t *)text, position_format(p, text)}};
-
-	snprintf(key, sizeof key, KEY_POSITIONS "%s", g->name);
-	e.key = slice_of(key);
-	e.uses_reserve = uses_reserve;
-	if (!leader_is_writing(n, e.key))
-		leader_append(n, &e);
 }

@@ -6,7 +6,6 @@
 #include "disk/history/tally.h"
 #include "disk/machine/keys.h"
 #include "member/node/node.h"
-#include "records/position.h"
 
 /* A group has a position, a selection, or both. An index of 0: it has none. */
 struct group {
@@ -34,13 +33,6 @@ bool group_list_is_done(const struct group_list *list);
 bool group_list_find(const struct keys *keys, struct slice name,
 		     struct group *g);
 
-/* Read the position of a group, or the one that applies if it has none.
- * `p->next` is 0 if it is erased or malformed. */
-RK_CHECKED enum rk_code group_list_position(struct node *n,
-					    const struct group *g,
-					    struct position *p,
-					    struct rk_error *err);
-
 /* Read which entries are the group's jobs. `*is_known` is false if that is not
  * recorded, erased or malformed. */
 RK_CHECKED enum rk_code
@@ -48,11 +40,5 @@ group_list_selection(struct node *n, const struct group *g, struct selection *s,
 		     bool *is_known, struct rk_error *err);
 
 bool group_list_is_paused(const struct keys *keys, const char *name);
-
-/* On the leader: write the group's position, unless another one is in flight.
- * Workers write one only if it is still the one that they
- * have read. */
-void group_list_write(struct node *n, const struct group *g,
-		      const struct position *p, bool uses_reserve);
 
 #endif /* MEMBER_QUEUE_GROUP_LIST_H */
