@@ -182,7 +182,7 @@ state_of() { # GROUP
 @test "groups: a new group has a position before its first job" {
 	cluster_start 1
 	raft-each -k jobs -g new --drain -- true
-	[ "$(raft-dump --latest --raw -k @each/new)" = '1 next=1' ]
+	[ "$(raft-dump --latest --raw -k @each/new)" = '1 next=1 known=1' ]
 }
 
 @test "groups: a forced raft-forget is reported, also after a restart" {
@@ -227,41 +227,32 @@ state_of() { # GROUP
 	[ "$(state_of g)" = ok ]
 }
 
-@test "groups: a first worker reports jobs of which a rule has left only copies" {
-	local kept
+@test "groups: a new group runs the jobs of which a rule has left only copies" {
 	cluster_start 1 --keep=audit=1s --keep=1GiB
 	raft-append --print=none -k jobs a b
 	raft-append --print=none -k audit old
 	wait_for is_forgotten "$(raft-append -k audit new | awk '{ print $1 - 1 }')"
 	raft-each -k other -g other --drain -- false
 	[ "$(state_of other)" = ok ]
-	run -3 --separate-stderr raft-each -k jobs -g g --drain -- cat
-	[[ $stderr =~ 'raft-dump -i :'([0-9]+) ]]
-	kept=${BASH_REMATCH[1]}
-	[ "$(state_of g)" = lost ]
-	run -3 raft-each -k jobs -g g --drain -- cat
-	# As raft-each(1) says.
-	raft-dump -J -k jobs -i ":$kept" | raft-append -J --print=none
-	[ "$(raft-each -k jobs -g g --drain --skip -- cat)" = ab ]
+	raft-append --print=none -k jobs c
+	[ "$(raft-each -k jobs -g g --drain -- cat)" = abc ]
+	prints_nothing raft-each -k jobs -g g --drain -- cat
+	prints_nothing raft-each -k jobs -g late --from=now --drain -- cat
 	run -0 raft-status --work
 }
 
-@test "groups: a failed job stays in the queue until it can be set aside" {
+@test "groups: a failed job is set aside, even if it is larger than max-entry-bytes" {
 	local job
 	cluster_start 1
 	job=$(seq -f %02000g 1 | raft-append -k jobs)
+	raft-append --print=none -k jobs small
 	echo --max-entry-bytes=1KiB >"$RAFT_CLUSTER_DIR/options"
 	raft-cluster restart 1
-	raft-each -k jobs -g g --drain --tries=1 -- sh -c 'echo run >>out; exit 1' 2>err 3>&- &
-	worker=$!
-	wait_for grep "set entry $job aside: .*trying again" err
-	raft-status --work -J | holds '.left == 1'
-	: >"$RAFT_CLUSTER_DIR/options"
-	raft-cluster restart 1
-	expect_status 1 wait "$worker"
-	worker=
+	run -1 raft-each -k jobs -g g --drain --tries=1 -- sh -c 'wc -c >>out; [ "$(wc -l <out)" = 2 ]'
+	[ "$(xargs <out)" = '2000 5' ]
 	raft-each -g g --failed -J | holds ".index == $job"
-	[ "$(cat out)" = run ]
+	raft-each -g g --retry
+	[ "$(raft-each -k jobs -g g --drain -- wc -c)" = 2000 ]
 }
 
 @test "groups: --remove says that failed jobs stay, and how to delete them" {

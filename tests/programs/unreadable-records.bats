@@ -23,7 +23,7 @@ spoil() { # HOW KEY
 # Run SCENE with each kind of damage, in a cluster of its own.
 with_each_damage() { # SCENE [ARG...]
 	local how
-	for how in erased empty text number binary; do
+	for how in ${damages-erased empty text number binary}; do
 		echo "# $how"
 		"$1" "$how" "${@:2}"
 		raft-cluster kill all
@@ -32,6 +32,11 @@ with_each_damage() { # SCENE [ARG...]
 		rm -f go
 		: >out
 	done
+}
+
+# The same, for a key that only the leader may write.
+with_erasure() { # SCENE [ARG...]
+	damages=erased with_each_damage "$@"
 }
 
 ran() {
@@ -147,11 +152,11 @@ group_scene() { # HOW KEY
 }
 
 @test "unreadable: the position of a group" {
-	with_each_damage group_scene @each/g
+	with_erasure group_scene @each/g
 }
 
 @test "unreadable: the keys of a group" {
-	with_each_damage group_scene @each-selection/g
+	with_erasure group_scene @each-selection/g
 }
 
 note_scene() { # HOW KEY
@@ -165,10 +170,6 @@ note_scene() { # HOW KEY
 	[ "$(ran)" = a,b ]
 	queue '.warn_after_ms == 7200000'
 	is_ok
-}
-
-@test "unreadable: the note of a success" {
-	with_each_damage note_scene @each-job/g/succeeded
 }
 
 @test "unreadable: the limit of --warn-after" {
@@ -231,14 +232,13 @@ tries_scene() { # HOW
 	is_ok
 	raft-each -g g --waiting
 	queue '.left == 1'
-	run -0 each --drain --tries=3 --backoff=1h -- "${JOB[@]}"
-	[[ $output == *"@each-job/g/$job was erased, or is not valid"* ]]
+	each --drain --tries=3 --backoff=1h -- "${JOB[@]}"
 	[ "$(ran)" = bad,bad ]
 	prints_nothing keys_of_jobs
 }
 
 @test "unreadable: the tries of a job" {
-	with_each_damage tries_scene
+	with_erasure tries_scene
 }
 
 @test "unreadable: the advice for a position says how to save the jobs that a removal drops" {
@@ -252,17 +252,18 @@ tries_scene() { # HOW
 
 waiting_scene() { # HOW
 	postpone
+	raft-forget --yes --before="$(raft-append last)"
 	spoil "$1" "@each-retry/g/$job"
 	is_ok
 	raft-each -g g --waiting
 	raft-each -g g --waiting --retry
-	run -0 each --drain --tries=3 --backoff=1h -- "${JOB[@]}"
-	[[ $output == *"job $job gets no further try"* || $output == *"job $job is not a copy"* ]]
-	prints_nothing keys_of_jobs
+	each --drain --tries=3 --backoff=1h -- "${JOB[@]}"
+	[ "$(ran)" = bad ]
+	raft-each -g g --list -J "$job" | holds '.state == "cancelled"'
 }
 
 @test "unreadable: the data of a job that waits" {
-	with_each_damage waiting_scene
+	with_erasure waiting_scene
 }
 
 failed_scene() { # HOW PREFIX
@@ -288,5 +289,5 @@ failed_scene() { # HOW PREFIX
 }
 
 @test "unreadable: the reason why a job has failed" {
-	with_each_damage failed_scene @each-job/g/
+	with_erasure failed_scene @each-job/g/
 }

@@ -84,6 +84,8 @@ queue_loss(const struct survey *s, const struct queue *q, bool has_workers)
 	const struct queue_head *const h = &q->head;
 	bool is_possible = h->next != 0 && h->next < s->first;
 
+	if (!h->is_old && q->sums.uncopied != 0 && q->sums.uncopied < s->first)
+		return LOSS_CERTAIN;
 	for (size_t i = 0; i < h->range_count && h->ranges[i].first < s->first;
 	     i++) {
 		const struct job_range *const r = &h->ranges[i];

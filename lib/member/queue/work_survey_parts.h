@@ -73,6 +73,8 @@ struct row_sums {
 	struct job_row oldest_copy;
 	bool is_copy_ready;    /* One of those jobs has no backoff. */
 	uint64_t also_in_head; /* Waiting jobs that a range has, too. */
+	/* The first waiting job that has no copy, and is in no range; or 0. */
+	rk_index uncopied;
 	struct job_row newest_failed;
 	size_t named[2]; /* Jobs that have not failed, and that have. */
 	/* The jobs from the head's `next` on that are not new; ascending. */

@@ -337,6 +337,9 @@ add_row(const struct copying *c, const struct job_row *row)
 	}
 	if (row->kind == ROW_FAILED && row->failed > s->newest_failed.failed)
 		s->newest_failed = *row;
+	if (row->kind == ROW_WAITING && row->copy == 0 && r == NULL &&
+	    s->uncopied == 0)
+		s->uncopied = row->job;
 	if (row->kind == ROW_WAITING)
 		add_waiting(c, row, r);
 	else if (row->kind != ROW_OTHER || r == NULL)

@@ -261,7 +261,7 @@ entry_stays_in_place_until_its_group_has_done_it(void **state)
 	put(f, "@each/@workers/busy/w", "1");
 	put(f, "", "before");
 	place = last(f) + 1;
-	snprintf(text, sizeof text, "%" PRIu64 " next=99", place);
+	snprintf(text, sizeof text, "%" PRIu64 " next=%" PRIu64, place, place);
 	put(f, "@each/busy", text);
 	put(f, "@each/ahead", "99 next=99");
 	put(f, "a", "job");
