@@ -149,9 +149,7 @@ finish_worker() {
 	job=$(raft-append -k jobs secret)
 	leave_failed_key builds "$job" mine
 	raft-forget --erase "$job"
-	# Only the workers of an old group write its records and copies.
-	curl -fsS -o /dev/null -X PUT -d '1 next=1' "$(url_of 1)/v1/keys/@each/old?reserved=1"
-	for key in g/failed old/failed @each-retry/old @each-job/old; do
+	for key in g/failed @each-retry/g @each-job/g; do
 		[ "$(curl -sS -o /dev/null -w '%{http_code}' -X PUT -d secret \
 			"$(url_of 1)/v1/keys/$key/$job?reserved=1")" = 410 ]
 	done

@@ -125,11 +125,14 @@ is_full() {
 
 # bats test_tags=full
 @test "retention: on a full disk, a job without room for its copy stops the cut, or is reported lost" {
-	local small large last
-	mkdir -p "$RAFT_CLUSTER_DIR/1"
-	mount -t tmpfs -o size=200m full "$RAFT_CLUSTER_DIR/1" || skip 'needs the right to mount'
+	local large last
 	cluster_start 1
-	small=$(raft-append -k jobs small)
+	raft-cluster kill 1
+	cp -a "$RAFT_CLUSTER_DIR/1" member
+	mount -t tmpfs -o size=200m full "$RAFT_CLUSTER_DIR/1" || skip 'no file system can be mounted here'
+	cp -a member/. "$RAFT_CLUSTER_DIR/1"
+	raft-cluster up
+	raft-append --print=none -k jobs small
 	large=$(seq 150000 | raft-append -1 -k jobs)
 	raft-append --print=none -k jobs newest
 	postpone
@@ -138,7 +141,7 @@ is_full() {
 	repeat_after "$NOT_YET" is_full
 	run -7 raft-forget --yes --before="$last"
 	[[ $output == *"the group g cannot copy its waiting job, which is entry $large"* ]]
-	[ "$(field_of 1 kept)" -gt "$small" ]
+	[[ $output == *"only the entries before $large were forgotten"* ]]
 	[ "$(state_of_group)" = ok ]
 	raft-forget --yes --force --before="$last"
 	[ "$(state_of_group)" = lost ]

@@ -4,7 +4,9 @@
 
 #include "base/error.h"
 #include "base/mem.h"
+#include "member/cluster/fencing.h"
 #include "member/cluster/standing.h"
+#include "member/leader/changes.h"
 #include "member/leader/service.h"
 #include "member/node/key_table.h"
 #include "member/services/derived.h"
@@ -291,7 +293,7 @@ static bool
 can_decide(const struct node *n)
 {
 	return job_table_version(n) != 0 && leader_is_up_to_date(n) &&
-	       !derived_must_wait(n);
+	       !derived_must_wait(n) && !fencing_is_due(n);
 }
 
 /* A new leader, or one that has loaded its table, may find claims without a
@@ -368,6 +370,9 @@ queues_tick(struct node *n)
 		wake_due(n);
 	if (s->ready == NULL)
 		return;
+	/* A restored cluster must not give out the old numbers of claims. */
+	if (fencing_is_due(n) && changes_are_idle(n))
+		changes_push_idle(n, own_change(n, CHANGE_FENCE));
 	may_decide = can_decide(n);
 	portion = budget_portion(&n->budget);
 	do {
