@@ -121,9 +121,10 @@ queue_call_refuse(struct node *n, struct inbound_request *r,
 		  const struct rk_error *err)
 {
 	reply_error(n, r,
-		    err->code == RK_ABSENT   ? PROBLEM_NOT_FOUND
-		    : err->code == RK_FAILED ? PROBLEM_INTERNAL
-					     : PROBLEM_NO_LEADER,
+		    err->code == RK_ABSENT     ? PROBLEM_NOT_FOUND
+		    : err->code == RK_REJECTED ? PROBLEM_CONFLICT
+		    : err->code == RK_FAILED   ? PROBLEM_INTERNAL
+					       : PROBLEM_NO_LEADER,
 		    err);
 }
 

@@ -50,6 +50,11 @@ group_setup_check(const struct job_group *g, struct rk_error *err)
 		return err->code;
 	if (g->selection != NULL)
 		return RK_OK;
+	if (g->selection_index == 0) {
+		error_set(err, RK_REJECTED,
+			  "the group %s has not recorded its keys", g->name);
+		return error_hint(err, "start one of its workers first");
+	}
 	error_set(err, RK_FAILED,
 		  "the choice of keys of the group %s was erased, or is not "
 		  "valid (key " KEY_SELECTIONS "%s, entry %" PRIu64 ")",

@@ -33,7 +33,7 @@ RK_CHECKED enum rk_code group_setup_join(struct node *n,
 					 struct rk_error *err);
 
 /* RK_ABSENT: the group does not exist. RK_FAILED: its head or its selection is
- * missing or unreadable. */
+ * unreadable. RK_REJECTED: it has no selection until a worker joins. */
 RK_CHECKED enum rk_code group_setup_check(const struct job_group *g,
 					  struct rk_error *err);
 

@@ -43,7 +43,13 @@ drain() { # GROUP [OPTION...]
 	index=$(raft-dump -k jobs/a --format=%i)
 	raft-each -g failed --failed -J |
 		holds ".index == $index and .data == \"1\" and .reason == null"
+	# That release has not recorded the group's keys.
+	run -7 raft-each -g failed --retry
+	[[ $output == *'start one of its workers first'* ]]
+	run -7 raft-each -g failed --list
+	prints_nothing drain failed -k 'jobs/*'
 	raft-each -g failed --retry
+	rm ran
 	for _ in 1 2; do
 		raft-each -g failed -k 'jobs/*' --drain -- \
 			sh -c 'echo "$RAFT_INDEX $RAFT_KEY $(cat)" >>ran'
