@@ -21,6 +21,7 @@
 			WORD("ok", WORD_NUMBER, (h).ok_ms),                    \
 			WORD("ok_began", WORD_NUMBER, (h).ok_began_ms),        \
 			WORD("failed_after", WORD_NUMBER, (h).failed_after),   \
+			WORD("due_from", WORD_NUMBER, (h).due_from),           \
 			WORD("prefers_due", WORD_FLAG, (h).prefers_due),       \
 	}
 

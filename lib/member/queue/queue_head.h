@@ -56,6 +56,7 @@ struct queue_head {
 		known; /* How finished jobs before this one ended is unknown. */
 	uint64_t ok_ms, ok_began_ms; /* The last success, and its claim. */
 	rk_index failed_after; /* A job was last set aside after this entry. */
+	rk_index due_from;     /* The due job whose turn it is; 0: the first. */
 	bool prefers_due;      /* The last claim had new jobs. */
 	bool is_old;           /* It has the format of a single line. */
 	struct job_range *ranges; /* Ascending, and before `next`. */

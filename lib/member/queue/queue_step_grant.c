@@ -1,7 +1,8 @@
 /* queue_step_grant.c - which worker gets which jobs.
  *
  * Free ranges go first, so that a single worker keeps the order. Jobs that a
- * user has put back come next. Then due and new jobs alternate. */
+ * user has put back come next. Then due and new jobs alternate. Due jobs take
+ * turns, so that those that keep failing do not hold back the others. */
 
 #include "base/mem.h"
 #include "member/queue/queue_step_parts.h"
@@ -297,6 +298,7 @@ claim_due(struct draft *d, const struct bid *b, const struct job_row *row,
 	  uint64_t most)
 {
 	uint64_t count = 0;
+	rk_index last = 0;
 	size_t bytes = 0;
 
 	if (most > QUEUE_CLAIM_DUE_JOBS)
@@ -309,12 +311,17 @@ claim_due(struct draft *d, const struct bid *b, const struct job_row *row,
 		    (bytes > QUEUE_CLAIM_BYTES || was_interrupted(row)))
 			break;
 		claim_row(d, b, row);
-		d->plan.head.prefers_due = false;
+		last = row->job;
 		count++;
 		if (was_interrupted(row))
 			break;
 	}
-	return count > 0;
+	if (count == 0)
+		return false;
+	row = find_due(d, b, last + 1);
+	d->plan.head.due_from = row != NULL ? row->job : 0;
+	d->plan.head.prefers_due = false;
+	return true;
 }
 
 static enum job_search
@@ -331,7 +338,9 @@ choose(struct draft *d, const struct bid *b, uint64_t most)
 	found = find_new(d);
 	if (found == SEARCH_FOUND && d->view->is_full)
 		found = SEARCH_NONE;
-	due = find_due(d, b, 0);
+	due = find_due(d, b, h->due_from);
+	if (due == NULL && h->due_from != 0)
+		due = find_due(d, b, 0);
 	if (due != NULL && (found != SEARCH_FOUND || h->prefers_due ||
 			    due->counts.failed == 0))
 		return claim_due(d, b, due, most) ? SEARCH_FOUND : SEARCH_LATER;
