@@ -740,7 +740,7 @@ cancel(struct append *a, rk_index index, rk_index *there, struct rk_error *err)
 		return rc;
 	return cmd_error(err, RK_ABSENT,
 			 "it was delivered or cancelled, or never delayed; "
-			 "raft-forget --erase keeps a queued job from running",
+			 "raft-each --cancel keeps a queued job from running",
 			 "entry %" PRIu64 " is not waiting", index);
 }
 

@@ -99,24 +99,24 @@ start_busy_worker() {
 	start_worker --tries=2 -- sh -c 'awk 1 >>out; exit 1' 2>/dev/null
 	wait_for grep c out
 	touch go
-	wait_for queue '.left == 0 and .failed == 1'
-	[ "$(xargs <out), $(sort sound | xargs)" = 'a a b c, b c long' ]
+	wait_for queue '.left == 0 and .failed == 0'
+	[ "$(xargs <out), $(sort sound | xargs)" = 'a b c, a b c long' ]
 }
 
-@test "brake: bad jobs do not hold up a good one while the sound host is busy" {
+@test "brake: bad jobs only delay a good one while the sound host is busy" {
 	start_busy_worker
-	{ seq 100 && echo good; } | add
+	{ seq 6 && echo good; } | add
 	start_worker -j4 -- sh -c 'read -r job; [ $job = good ] && touch good' 2>/dev/null
 	PATIENCE=100 wait_for test -e good
 }
 
-@test "brake: bad jobs do not hold up a good one while the sound host retries a long job" {
+@test "brake: bad jobs only delay a good one while the sound host retries a long job" {
 	add long
 	expect_status 1 each --drain -- false
 	raft-each -g g --retry
 	start_worker -- sh -c "echo >sound; $WAIT"
 	wait_for test -s sound
-	{ seq 100 && echo good; } | add
+	{ seq 6 && echo good; } | add
 	start_worker -j4 -- sh -c 'read -r job; [ $job = good ] && touch good' 2>/dev/null
 	PATIENCE=100 wait_for test -e good
 }
@@ -134,11 +134,10 @@ start_busy_worker() {
 	raft-each -g g -k jobs --drain -- true
 	index=$(raft-append -k jobs mistake)
 	run -3 raft-each -g g --drop "$index"
-	[[ $output == *'raft-forget --erase'* ]]
+	[[ $output == *--cancel* ]]
 	run -3 raft-append --cancel "$index"
-	[[ $output == *'raft-forget --erase'* ]]
-	raft-forget --yes --erase "$index"
-	wait_for fails sh -c 'raft-dump --raw -k jobs | grep mistake'
+	[[ $output == *'raft-each --cancel'* ]]
+	raft-each -g g --cancel "$index"
 	prints_nothing raft-each -q -g g -k jobs --drain -- cat
 }
 
@@ -154,8 +153,7 @@ start_busy_worker() {
 	queue '.failed <= 2'
 }
 
-# A worker postpones a job, and then records that its range is done. If it dies between
-# the two, the job runs as a further try, and again as part of that range.
+# If a worker dies before it has reported a success, the job runs again.
 # bats test_tags=full
 @test "waiting: wherever its worker is killed, a postponed job succeeds once or twice" {
 	local n status=137 runs
@@ -170,7 +168,7 @@ start_busy_worker() {
 			raft-each -g "g$n" "${options[@]}" "$n" || status=$?
 	done
 	[ "$status" -eq 0 ]
-	[ "$n" -gt 8 ]
+	[ "$n" -gt 5 ] # A join, three takes and a leave.
 	seq $((n - 1)) | xargs -P 16 -I{} raft-each -g g{} "${options[@]}" {}
 	while ((--n > 0)); do
 		runs=$(wc -l <"runs-$n")

@@ -549,7 +549,10 @@ check_chosen(struct failed_call *f, struct rk_error *err)
 	if (f->next_waits)
 		return error_hint(err,
 				  "it waits for its next try; see --waiting");
-	return error_hint(err, "nothing was changed; see --%s", word);
+	return error_hint(err,
+			  "nothing was changed; see --%s. --cancel withdraws a "
+			  "job that is queued",
+			  word);
 }
 
 /* Change the jobs of `part`, and count them. A request that is repeated does
