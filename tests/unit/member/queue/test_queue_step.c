@@ -138,7 +138,7 @@ static const struct situation situations[] = {
 	 {{1, RECORD(0, 1, "waits"), .record = OLDER},
 	  {2, RECORD(0, 1, "waits"), .record = OLDER}},
 	 .takes = {{50, 9}},
-	 .expected = "head 100 next=100 known=1|1:1 worker=50 claim=90 lost=1 due; "
+	 .expected = "head 100 next=100 known=1 due_from=2|1:1 worker=50 claim=90 lost=1 due; "
 		     "granted"},
 	{"waiting_job_sets_the_time_to_wake", "j", "next=2 known=1",
 	 {{1, RECORD(1, 0, "wait=500 waits"), .record = OLDER}},
