@@ -52,6 +52,13 @@ put_record() { # INDEX FIRST-LINE [CONDITION]
 	problems_are stalled
 }
 
+@test "old group: a claim whose command cannot be started is no success" {
+	put_record "$job" 'none 0 failed=0 lost=0 stopped=0 retry=0 time=1 setback'
+	put @each/g "$job next=$((job + 1)) $job:$job@1"
+	queue '.unstarted.message == "busy"'
+	problems_are stalled
+}
+
 @test "old group: a long run is shown, and can hang" {
 	claim
 	put_record "$job" 'running 0 failed=0 lost=0 stopped=0 retry=0 time=1 ran=5000' "$LEASE=$lease"

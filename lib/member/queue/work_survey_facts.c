@@ -182,6 +182,9 @@ add_job(struct queue_case *c, const struct queue_job *job, uint64_t now_ms)
 		f->running_ms = job->since_ms;
 		c->longest = job;
 	}
+	/* A worker that marks a setback also notes its successes. */
+	if (job->last.old.has_setback)
+		f->moved_ms = 0;
 	if (job->last.end == END_UNSTARTED && !is_long)
 		keep_better(&c->unstarted, job);
 	else if (counts.failed + counts.lost + counts.stopped > 0)
