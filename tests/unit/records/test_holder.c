@@ -81,26 +81,15 @@ value_is_read_no_further_than_its_end(void **state)
 }
 
 static void
-worker_says_when_it_last_succeeded(void **state)
+old_worker_says_whether_it_is_failing(void **state)
 {
-	char value[HOLDER_BYTES];
 	struct holder h;
 
 	(void)state;
-	holder_format_worker(value, "web1", 12, true, "ab",
-			     (struct holder_success){1500, 77});
-	holder_parse(&h, text(value));
-	assert_true(h.is_failing && h.notes_successes && h.team.len == 2);
-	assert_true(h.success.ms_ago == 1500 && h.success.after == 77);
-	holder_parse(&h, text("web1 12 ok team=ab notes=1500"));
-	assert_true(h.success.ms_ago == 1500 && h.success.after == 0);
-	holder_format_worker(value, "web1", 12, false, "ab",
-			     (struct holder_success){HOLDER_NO_SUCCESS, 0});
-	holder_parse(&h, text(value));
-	assert_true(h.notes_successes && h.success.ms_ago == HOLDER_NO_SUCCESS);
+	holder_parse(&h, text("web1 12 failing team=ab notes=1500 after=77"));
+	assert_true(h.is_failing && is(h.team, "ab"));
 	holder_parse(&h, text("web1 12 ok team=ab"));
-	assert_true(!h.notes_successes &&
-		    h.success.ms_ago == HOLDER_NO_SUCCESS);
+	assert_true(!h.is_failing && is(h.team, "ab"));
 }
 
 int
@@ -108,7 +97,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(process_has_a_host_and_a_pid),
-		cmocka_unit_test(worker_says_when_it_last_succeeded),
+		cmocka_unit_test(old_worker_says_whether_it_is_failing),
 		cmocka_unit_test(boot_is_of_one_host_only),
 		cmocka_unit_test(info_is_all_that_follows_the_host),
 		cmocka_unit_test(value_is_read_no_further_than_its_end),
