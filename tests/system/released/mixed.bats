@@ -38,6 +38,20 @@ setup() {
 	[ "$(xargs <ran)" = 'one one' ]
 }
 
+@test "mixed: the check names the member that keeps a queue's workers out" {
+	PATH=$OLD:$PATH cluster_start 3
+	"$OLD/raft-each" -g g -k jobs --drain -- true
+	raft-append -k jobs one
+	ln -s 0m ahead
+	skewed "$PWD/ahead" start_with "$NEW" 1
+	skewed "$PWD/ahead" start_with "$NEW" 2
+	raft-member transfer 1
+	wait_for reply_holds "$(url_of 1)/v1/work" '.queues[0] | .left == 1 and .problems == []'
+	ln -sfn 21m ahead
+	wait_for reply_holds "$(url_of 2)/v1/work" \
+		'.queues[0].problems[0] | .kind == "blocked" and (.text | endswith("member 3 is upgraded"))'
+}
+
 # No client may wait longer than it does by default, lose its lock, or run a job twice.
 @test "mixed: a released cluster is upgraded one host at a time without an outage" {
 	local id=0 holder worker ended=0

@@ -16,7 +16,7 @@ check-released check-mixed:
 
 check-released-now: TESTS = $(MIXED) $(RELEASED)
 check-mixed-now: TESTS = $(MIXED)
-check-released-now check-mixed-now: all
+check-released-now check-mixed-now: all $B/tests/skewed.so
 	@$(RUN_TESTS) --jobs $(JOBS) $(TESTS)
 
 .PHONY: check-released check-released-now check-mixed check-mixed-now
