@@ -23,8 +23,8 @@ gets() { # STATUS PATH [BODY]
 }
 
 # Join the group g, and set $worker.
-join() { # [PARAMETERS]
-	gets 200 "workers/g?key=jobs&ttl=1h&tries=3&backoff=1h&batch=10000&${1-}"
+join() {
+	gets 200 "workers/g?key=jobs&ttl=1h&tries=3&backoff=1h&batch=10000"
 	worker=$(jq -r .worker reply)
 }
 

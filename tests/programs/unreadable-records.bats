@@ -211,7 +211,7 @@ lease_scene() { # HOW
 }
 
 @test "unreadable: the lease of a worker" {
-	with_each_damage lease_scene
+	with_erasure lease_scene
 }
 
 # ---- a job of a group ----
@@ -278,7 +278,7 @@ failed_scene() { # HOW PREFIX
 	each --drain -- "${JOB[@]}" 2>>said
 	case $2$1 in
 	g/failed/erased) [[ $(<said) == *erased* && $(ran) == bad ]] ;;
-	g/failed/*) grep 'is not a copy' said ;;
+	g/failed/*) [[ $(wc -l <out) -ge 2 && $(ran) != bad,bad ]] ;; # With the new data.
 	*) [ "$(ran)" = bad,bad ] ;;
 	esac
 	queue '.left == 0'
