@@ -909,6 +909,21 @@ keep(const struct round *r)
 			r->site.seed);
 }
 
+/* How many commands have run on the hosts that have workers of curl. */
+static uint64_t
+count_curl_commands(const struct round *r)
+{
+	uint64_t count = 0;
+
+	for (size_t i = 0; i < r->all.count; i++) {
+		const struct event *const e = &r->all.rows[i];
+
+		count += e->what == EVENT_BEGIN &&
+			 e->host == r->site.works[e->work - 1].curl_host;
+	}
+	return count;
+}
+
 static void
 report(const struct round *r, uint64_t ms)
 {
@@ -922,15 +937,16 @@ report(const struct round *r, uint64_t ms)
 			       w->number, w->copies, w->hosts, work_program(w),
 			       w->options, w->command, w->curl_host);
 	printf("%sok - seed %" PRIu64 " with %s: %s, %s, %s: %" PRIu64
-	       " commands, %" PRIu64 " jobs, %" PRIu64 " put back, %" PRIu64
-	       " cancelled, %" PRIu64 " entries forgotten, %" PRIu64
-	       " backups\n",
+	       " commands, %" PRIu64 " on hosts of curl, %" PRIu64
+	       " jobs, %" PRIu64 " put back, %" PRIu64 " cancelled, %" PRIu64
+	       " entries forgotten, %" PRIu64 " backups\n",
 	       r->cluster.failures > 0 ? "not " : "", r->site.seed,
 	       r->site.with.names, work_program(&r->site.works[0]),
 	       work_program(&r->site.works[1]), work_program(&r->site.works[2]),
-	       r->counts[EVENT_BEGIN], r->counts[EVENT_ADDED],
-	       r->counts[EVENT_BACK], r->counts[EVENT_DROPPED],
-	       r->first > 0 ? r->first - 1 : 0, r->backups);
+	       r->counts[EVENT_BEGIN], count_curl_commands(r),
+	       r->counts[EVENT_ADDED], r->counts[EVENT_BACK],
+	       r->counts[EVENT_DROPPED], r->first > 0 ? r->first - 1 : 0,
+	       r->backups);
 	printf("# tally {\"kind\":\"work\",\"seconds\":%" PRIu64
 	       ",\"failures\":%d,\"counts\":{\"rounds\":1,\"programs\":%" PRIu64
 	       ",\"commands\":%" PRIu64 ",\"jobs\":%" PRIu64
