@@ -172,4 +172,10 @@
  * the used part of its stack in memory. */
 #define LIMIT_IDLE_THREADS 64
 
+/* A worker's options, and a failed job's message, as in raftkit_worker.h. */
+#define LIMIT_WORKER_BATCH      10000
+#define LIMIT_WORKER_TRIES      1000
+#define LIMIT_WORKER_BACKOFF_MS (UINT64_C(7) * 24 * 3600 * 1000)
+#define LIMIT_JOB_MESSAGE_BYTES 200
+
 #endif /* BASE_LIMITS_H */

@@ -285,7 +285,8 @@ has_connections() { # ID COUNT
 		join
 		(
 			url=$(url_of "$id")
-			mkdir "$id" && cd "$id"
+			mkdir "$id"
+			cd "$id"
 			until [ -e ../moved ]; do take 'wait=1s'; done
 		) 3>&- &
 		waiters+=($!)

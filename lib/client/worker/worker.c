@@ -13,12 +13,19 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/limits.h"
 #include "base/mem.h"
 #include "client/worker/claim.h"
 #include "entry/key.h"
 #include "records/failure.h"
 
 #define TTL_DEFAULT_MS 10000
+
+_Static_assert(RK_WORKER_BATCH_MOST == LIMIT_WORKER_BATCH &&
+		       RK_WORKER_TRIES_MOST == LIMIT_WORKER_TRIES &&
+		       RK_WORKER_BACKOFF_MOST_MS == LIMIT_WORKER_BACKOFF_MS &&
+		       RK_JOB_MESSAGE_BYTES == LIMIT_JOB_MESSAGE_BYTES,
+	       "the leader has the same limits");
 
 /* The longest wait of a take; and its longest part of the lease, which the take
  * renews as of the time when it was sent. */

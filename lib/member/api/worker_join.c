@@ -17,7 +17,6 @@
 #include "member/node/key_table.h"
 #include "member/node/reply.h"
 #include "member/queue/job_key.h"
-#include "raftkit_worker.h"
 #include "records/selection_text.h"
 
 #define TTL_DEFAULT_MS          10000
@@ -37,15 +36,14 @@ static enum rk_code
 read_tries(const struct inbound_request *r, struct queue_lease *l,
 	   struct rk_error *err)
 {
-	if (queue_call_read(r, "batch", RK_COUNT, RK_WORKER_BATCH_MOST,
-			    &l->batch, err) ||
-	    queue_call_read(r, "tries", RK_COUNT, RK_WORKER_TRIES_MOST,
-			    &l->tries, err) ||
-	    queue_call_read(r, "backoff", RK_DURATION,
-			    RK_WORKER_BACKOFF_MOST_MS, &l->backoff_ms, err) ||
+	if (queue_call_read(r, "batch", RK_COUNT, LIMIT_WORKER_BATCH, &l->batch,
+			    err) ||
+	    queue_call_read(r, "tries", RK_COUNT, LIMIT_WORKER_TRIES, &l->tries,
+			    err) ||
+	    queue_call_read(r, "backoff", RK_DURATION, LIMIT_WORKER_BACKOFF_MS,
+			    &l->backoff_ms, err) ||
 	    queue_call_read(r, "backoff_max", RK_DURATION,
-			    RK_WORKER_BACKOFF_MOST_MS, &l->backoff_most_ms,
-			    err))
+			    LIMIT_WORKER_BACKOFF_MS, &l->backoff_most_ms, err))
 		return err->code;
 	if (l->backoff_most_ms != 0 && l->backoff_most_ms < l->backoff_ms)
 		return error_set(err, RK_USAGE,

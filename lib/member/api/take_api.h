@@ -1,8 +1,8 @@
-/* take.h - POST /v1/take/GROUP: a worker reports on its jobs, and takes more.
+/* take_api.h - POST /v1/take/GROUP: report on jobs, and take more.
  */
 
-#ifndef MEMBER_API_TAKE_H
-#define MEMBER_API_TAKE_H
+#ifndef MEMBER_API_TAKE_API_H
+#define MEMBER_API_TAKE_API_H
 
 #include "member/node/node.h"
 
@@ -14,6 +14,6 @@
 /* Enough for a failure of each job of a claim, with its message. */
 #define TAKE_BODY_BYTES (4U << 20)
 
-void take_handle(struct node *n, struct inbound_request *r);
+void take_api_handle(struct node *n, struct inbound_request *r);
 
-#endif /* MEMBER_API_TAKE_H */
+#endif /* MEMBER_API_TAKE_API_H */

@@ -1,7 +1,7 @@
-/* take.c - POST /v1/take/GROUP: a worker reports on its jobs, and takes more.
+/* take_api.c - POST /v1/take/GROUP: report on jobs, and take more.
  */
 
-#include "member/api/take.h"
+#include "member/api/take_api.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -14,7 +14,6 @@
 #include "member/api/take_reply.h"
 #include "member/node/reply.h"
 #include "member/queue/words.h"
-#include "raftkit_worker.h"
 
 /* One for each job of a claim, and one for the rest. */
 #define OUTCOMES_MOST (QUEUE_CLAIM_JOBS + 1)
@@ -80,7 +79,7 @@ read_number(const json_t *root, int *number, struct rk_error *err)
 static size_t
 keep_message(struct bytes *messages, const char *message)
 {
-	char text[RK_JOB_MESSAGE_BYTES + 1];
+	char text[LIMIT_JOB_MESSAGE_BYTES + 1];
 
 	snprintf(text, sizeof text, "%.*s", (int)strcspn(message, "\r\n"),
 		 message);
@@ -223,7 +222,7 @@ prepare(struct node *n, struct take_call *t)
 
 	if (!queue_call_read_group(n, r, t->call.group) ||
 	    !queue_call_check_name(n, r, t->call.group) ||
-	    !proxy_check_leader(n, r, take_handle) ||
+	    !proxy_check_leader(n, r, take_api_handle) ||
 	    !queue_call_check_selection(n, r, t->call.group))
 		return false;
 	if (read_request(n, t, &err)) {
@@ -235,10 +234,10 @@ prepare(struct node *n, struct take_call *t)
 }
 
 void
-take_handle(struct node *n, struct inbound_request *r)
+take_api_handle(struct node *n, struct inbound_request *r)
 {
 	static const struct queue_route route = {
-		take_handle, answer, close_call, .is_repeatable = true};
+		take_api_handle, answer, close_call, .is_repeatable = true};
 	struct take_call *const t = mem_alloc(1, sizeof *t);
 
 	t->call.route = &route;
