@@ -179,7 +179,7 @@ is_drained() {
 
 @test "http worker: it works with a certificate, and exits 1 if it is refused" {
 	SAFE=1 start 1
-	raft-cert -q client "$RAFT_TLS" web --keys=g,jobs
+	raft-cert -q client "$RAFT_TLS" web --keys='g,g/*,jobs'
 	printf 'cacert %s\ncert %s\nkey %s\n' "$RAFT_TLS"/{ca,web/cert,web/key}.pem >.curlrc
 	raft-append -k jobs a
 	RAFT_ENDPOINTS=https://${url#*://} work '' 'cat >got'

@@ -282,7 +282,7 @@ join_for_two_jobs() {
 @test "POST /v1/workers/{group}: curl joins again, and the unused lease holds no job" {
 	before='raft-append -k jobs 1 2' other='raft-append a'
 	command='curl -fs --retry 1 --retry-all-errors -d "" "$URL/v1/workers/g?key=jobs&ttl=1h" |
-		jq -er .worker >worker'
+		jq -r .worker >worker && [ -s worker ]'
 	state='take_at "$RAFT_ENDPOINTS" most=9'
 	compare
 }

@@ -239,8 +239,8 @@ has_connections() { # ID COUNT
 	local name success
 	SAFE=1 start 2
 	url=https://${url#*://}
-	raft-cert -q client "$RAFT_TLS" both --keys=g,jobs
-	raft-cert -q client "$RAFT_TLS" name --keys=g
+	raft-cert -q client "$RAFT_TLS" both --keys='g,g/*,jobs'
+	raft-cert -q client "$RAFT_TLS" name --keys='g,g/*'
 	raft-cert -q client "$RAFT_TLS" keys --keys=jobs
 	as() { login=(--cacert "$RAFT_TLS/ca.pem" --cert "$RAFT_TLS/$1/cert.pem" --key "$RAFT_TLS/$1/key.pem"); }
 	raft-append -k jobs secret

@@ -1,5 +1,4 @@
-/* take_api.c - POST /v1/take/GROUP: report on jobs, and take more.
- */
+/* take_api.c - POST /v1/take/GROUP: report on jobs, and take more. */
 
 #include "member/api/take_api.h"
 

@@ -1,5 +1,4 @@
-/* take_api.h - POST /v1/take/GROUP: report on jobs, and take more.
- */
+/* take_api.h - POST /v1/take/GROUP: report on jobs, and take more. */
 
 #ifndef MEMBER_API_TAKE_API_H
 #define MEMBER_API_TAKE_API_H
