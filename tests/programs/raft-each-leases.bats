@@ -104,6 +104,22 @@ load each
 	wait "$worker" || [ "$?" -eq 143 ]
 }
 
+@test "raft-each: a heartbeat that hangs costs no lease" {
+	local port
+	cd "$BATS_TEST_TMPDIR"
+	cluster_start 1
+	raft-append 1
+	port=$(free_port)
+	touch withhold withheld
+	python3 -B "$BATS_TEST_DIRNAME/withhold.py" "$port" "${RAFT_ENDPOINTS##*:}" most=0 3>&- &
+	wait_for curl -sf "127.0.0.1:$port/livez"
+	start_worker -g a -e "only=127.0.0.1:$port" --drain -- sh -c '
+		echo >>"$OUT"; until [ "$(wc -l <withheld)" -ge 5 ]; do sleep 0.1; done; rm withhold'
+	wait "$worker"
+	[ "$(wc -l <"$OUT")" -eq 1 ]
+	kill %1
+}
+
 # In containers all may be process 1 of a host of the same name.
 # bats test_tags=full
 @test "raft-each: two workers may have the same host name and process id" {

@@ -223,7 +223,7 @@ note_renewal(struct claim *c, struct client *client, struct lock_renewal r,
 	if (r.rc && r.rc != RK_DENIED && !take_has_lost_lease(client, r.rc))
 		r.rc = RK_FAILED;
 	if (c->lock != NULL)
-		client_lock_note(client_handle(client), c->lock, r, err);
+		client_lock_note(client, c->lock, r, err);
 }
 
 static enum rk_code

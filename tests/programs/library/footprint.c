@@ -156,22 +156,14 @@ next_job(struct rk_worker *worker)
 	return job;
 }
 
-/* The job runs until the cluster has a record of it. */
+/* The job runs until its worker has sent a heartbeat. */
 static void
 run_slow_job(void)
 {
 	const struct footprint before = measure();
 	struct rk_worker *const worker = open_worker("slow", "slow");
-	const struct rk_job *const job = next_job(worker);
-	struct rk_key_value value;
-	char key[64];
 
-	snprintf(key, sizeof key, "@each-job/slow/%llu",
-		 (unsigned long long)job->index);
-	while (rk_client_key_get(client, key, RK_LINEARIZABLE, 0, 0, &value,
-				 &err) == RK_ABSENT)
-		poll(NULL, 0, 100);
-	CHECK(value.index != 0);
+	await_renewal(next_job(worker)->lock);
 	report(before, "worker");
 	CHECK(rk_worker_done(client, worker, &err) == RK_OK);
 	CHECK(rk_worker_close(client, worker, &err) == RK_OK);
