@@ -174,7 +174,7 @@ finish_after_kills() {
 			sh -c 'echo "$(cat)" >>"$OUT"' || status=$?
 	done
 	[ "$status" -eq 0 ]
-	[ "$n" -gt 8 ]
+	[ "$n" -gt 5 ] # A join, three takes and a leave.
 	cmp <(sort -u "$OUT") <(raft-dump --raw | sort)
 }
 

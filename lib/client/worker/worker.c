@@ -41,6 +41,10 @@ _Static_assert(RK_WORKER_BATCH_MOST == LIMIT_WORKER_BATCH &&
 /* How often to ask the gate whether a job may start. */
 #define GATE_MS 50
 
+/* A job that runs alone starts so much later, when the other workers at its
+ * gate have returned their claims. */
+#define ALONE_MS 250
+
 /* How long a claim should take: this work is repeated if a worker fails. Where
  * takes are slow, as across a network, it is a multiple of their time. */
 #define CLAIM_MS      100
@@ -82,6 +86,9 @@ struct worker {
 	struct rk_job job;        /* `count` is 0 if the caller has none. */
 	struct run_counts counts; /* Of `job`. */
 	bool is_at_gate;          /* RK_GATE_LEAVE is due. */
+	enum rk_gate gate;        /* What it has last asked for there. */
+	bool is_shut_out;         /* It has returned its claim, and waits. */
+	uint64_t entered_ms;      /* When the gate let it in; 0: it has not. */
 	unsigned failures;        /* In a row. */
 	uint64_t gather_ms;       /* Until then, failures are not reported. */
 };
@@ -264,7 +271,8 @@ leave_gate(struct worker *w)
 {
 	if (w->is_at_gate)
 		w->options.gate(w->options.user, RK_GATE_LEAVE);
-	w->is_at_gate = false;
+	w->is_at_gate = w->is_shut_out = false;
+	w->entered_ms = 0;
 }
 
 static enum rk_code
@@ -323,7 +331,12 @@ take_jobs(struct worker *w, struct rk_error *err)
 	struct take_reply reply;
 	size_t count;
 
-	leave_gate(w);
+	/* A worker that has waited for the gate must not idle within it. */
+	if (w->is_shut_out)
+		take.wait_ms = 0;
+	else
+		leave_gate(w);
+	w->is_shut_out = false;
 	adapt_span(p, done, w->options.batch);
 	take.most = p->span;
 	if (claim_take(&w->claim, w->client, take, cut_ms(p), &reply, err))
@@ -347,12 +360,29 @@ enter_gate(struct worker *w)
 {
 	const bool is_suspect = w->counts.lost >= QUEUE_LOST_MOST - 1 ||
 				w->counts.stopped >= QUEUE_STOPPED_MOST - 1;
+	const enum rk_gate gate =
+		is_suspect ? RK_GATE_ENTER_ALONE : RK_GATE_ENTER;
 
 	if (w->options.gate == NULL)
 		return true;
+	if (gate != w->gate)
+		leave_gate(w);
+	w->gate = gate;
 	w->is_at_gate = true;
-	return w->options.gate(w->options.user, is_suspect ? RK_GATE_ENTER_ALONE
-							   : RK_GATE_ENTER);
+	/* A second question could be refused while the worker is within. */
+	if (w->entered_ms == 0 && w->options.gate(w->options.user, gate))
+		w->entered_ms = clock_boot_ms();
+	return w->entered_ms != 0;
+}
+
+/* Return the claim, and wait for the gate without one. The job that runs alone
+ * may kill this program, and each claimed job would count as lost. */
+static enum rk_code
+step_back(struct worker *w, struct rk_error *err)
+{
+	w->is_shut_out = true;
+	claim_return_rest(&w->claim);
+	return claim_report(&w->claim, w->client, err);
 }
 
 /* Check the lease, and renew it if its thread is late: a job should have most
@@ -405,13 +435,17 @@ proceed(struct worker *w, struct rk_error *err)
 	}
 	if (check_lease(w, err))
 		return err->code;
+	if (w->is_shut_out && !enter_gate(w))
+		return sleep_until(w, now_ms + GATE_MS);
 	if (first == NULL)
 		return take_jobs(w, err);
 	if (now_ms < w->pace.began_ms)
 		return sleep_until(w, w->pace.began_ms);
 	w->counts = first->counts;
 	if (!enter_gate(w))
-		return sleep_until(w, now_ms + GATE_MS);
+		return step_back(w, err);
+	if (w->gate == RK_GATE_ENTER_ALONE && now_ms < w->entered_ms + ALONE_MS)
+		return sleep_until(w, w->entered_ms + ALONE_MS);
 	if (claim_must_report(&w->claim) &&
 	    (claim_report(&w->claim, w->client, err) || check_lease(w, err)))
 		return err->code;

@@ -57,3 +57,8 @@ setup() {
 	wait_for reply_holds "$(url_of 1)/v1/work" '.queues[0] | .left == 0 and (.workers | length == 1)'
 	kill "$pid"
 }
+
+# Its program may be about to run a job that kills it.
+@test "worker: it holds no job while its gate is shut" {
+	"$LIBRARY_TESTS/worker" gate
+}

@@ -1,10 +1,11 @@
 /* worker.c - use raftkit_worker.h; see worker.bats.
  *
- *   worker print      print the jobs of the key `jobs` until the group g is
- * done worker calls      check calls that wait, are cancelled, or are out of
- * order worker refuse     let one job fail for good worker cancelled  run one
- * job until it is cancelled, and then the next worker linger     finish one
- * job, and make no further call
+ *   worker print      print the jobs of the key `jobs` until g is drained
+ *   worker calls      check calls that wait, are cancelled, or out of order
+ *   worker refuse     let one job fail for good
+ *   worker cancelled  run one job until it is cancelled, and then the next
+ *   worker gate       wait at a gate, while another worker gets the job
+ *   worker linger     finish one job, and make no further call
  */
 
 #include <poll.h>
@@ -188,6 +189,33 @@ linger(void)
 	pause();
 }
 
+static bool
+is_open(void *user, enum rk_gate gate)
+{
+	(void)gate;
+	return *(bool *)user;
+}
+
+static void
+wait_at_gate(void)
+{
+	static bool open;
+	const struct rk_worker_options plain = {.key = "jobs"};
+	const struct rk_worker_options gated = {
+		.key = "jobs", .gate = is_open, .user = &open};
+	struct rk_worker *other;
+
+	CHECK(append(NULL) == RK_OK);
+	CHECK(rk_worker_open(client, "g", &gated, &worker, &err) == RK_OK);
+	CHECK(next(0) == RK_OK && job == NULL);
+	CHECK(rk_worker_open(client, "g", &plain, &other, &err) == RK_OK);
+	CHECK(rk_worker_next(client, other, 0, &job, &err) == RK_OK);
+	CHECK(job != NULL);
+	CHECK(rk_worker_close(client, other, &err) == RK_OK);
+	open = true;
+	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != NULL);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -198,6 +226,8 @@ main(int argc, char **argv)
 		refuse_job();
 	else if (strcmp(argv[1], "cancelled") == 0)
 		await_cancel();
+	else if (strcmp(argv[1], "gate") == 0)
+		wait_at_gate();
 	else if (strcmp(argv[1], "linger") == 0)
 		linger();
 	else
