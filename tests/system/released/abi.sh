@@ -2,7 +2,8 @@
 # abi.sh - a program that was linked with the last release's library works with ours
 #
 # abidiff names what such a program would miss: a function that went or takes something
-# else, or a structure that has changed. Nothing is suppressed. COMMIT.abi.xz is the output of
+# else, or a structure that has changed. Only new fields in place of `spare' are suppressed;
+# the lint of structures checks these. COMMIT.abi.xz is the output of
 #
 #   abidw --no-corpus-path --no-comp-dir-path --headers-dir lib/include --drop-private-types
 #
@@ -18,7 +19,7 @@ readelf -S "$library" | grep -qF .debug_info ||
 	echo '# abi: the library was built without -g, so only names are compared'
 echo 1..1
 xz -dc "$here/$commit.abi.xz" >"$released"
-if said=$(abidiff --no-added-syms "$released" "$library" 2>&1); then
+if said=$(abidiff --no-added-syms --suppr "$here/spare.abignore" "$released" "$library" 2>&1); then
 	echo "ok 1 - abi: programs linked at $commit find all they know"
 else
 	echo "not ok 1 - abi: programs linked at $commit miss something"
