@@ -181,5 +181,5 @@ bury() { # COUNT
 	picture running
 	raft-forget --yes --erase "$first"
 	wait_for fails shows '#in-progress' onerror
-	[ -z "$(complaints)" ]
+	prints_nothing complaints
 }

@@ -90,7 +90,7 @@ drain_all() { # BIN FILE
 }
 
 work() { # BIN GROUP
-	"$1/raft-each" -g "$2" -k jobs --newline -- cat >>"$2" 2>>"$2.said" 3>&- &
+	"$1/raft-each" -g "$2" -k jobs --newline -- cat >>"./$2" 2>>"$2.said" 3>&- &
 }
 
 has_all_of() { # GROUP FILE

@@ -20,21 +20,21 @@ setup() {
 	PATH=$OLD:$PATH SAFE=1 cluster_start 3
 	raft-cert -q client "$RAFT_TLS" web --scope=append
 	"$OLD/raft-append" -k jobs one
-	raft-each -g admin -k jobs --drain --newline -- cat >>ran 2>admin 3>&- &
+	raft-each -g admin -k jobs --drain --newline -- cat >>ran 2>admin.said 3>&- &
 	workers+=("$!")
-	raft-each --tls="$RAFT_TLS/web" -g web -k jobs --drain --newline -- cat >>ran 2>web 3>&- &
+	raft-each --tls="$RAFT_TLS/web" -g web -k jobs --drain --newline -- cat >>ran 2>web.said 3>&- &
 	workers+=("$!")
-	wait_for grep -E 'member [123].* is too old for this worker; waiting' admin
-	wait_for grep -E 'member at .*[0-9], or its leader, is too old for this worker; waiting' web
+	wait_for grep -E 'member [123].* is too old for this worker; waiting' admin.said
+	wait_for grep -E 'member at .*[0-9], or its leader, is too old for this worker; waiting' web.said
 	sleep 2.5
-	[ "$(cat admin web | grep -c waiting)" -eq 2 ]
+	[ "$(cat admin.said web.said | grep -c waiting)" -eq 2 ]
 	for id in 1 2 3; do
 		[ ! -s ran ]
 		start_with "$NEW" "$id"
 	done
 	wait "${workers[0]}"
 	wait "${workers[1]}"
-	cat admin web
+	cat admin.said web.said
 	[ "$(xargs <ran)" = 'one one' ]
 }
 

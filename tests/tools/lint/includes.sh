@@ -33,7 +33,7 @@ member/cluster $cluster
 member/snapshots $cluster
 member/repair member/snapshots $cluster
 member/leader $leader
-member/queue member/cluster/versions member/leader/service $node
+member/queue member/cluster/versions member/leader/(service|append_body) $node
 member/services member/queue $service
 member/retention member/services/(derived|signing|queues) member/queue $service
 member/report $services
