@@ -97,7 +97,7 @@ describe_endpoints(const struct client *c, struct bytes *out)
 }
 
 static enum rk_code
-unreachable(const struct client *c, const struct client_request *q,
+no_member(const struct client *c, const struct client_request *q,
 	    struct rk_error *err)
 {
 	const char *advice = "Is a member running there? Set the address with "
@@ -190,7 +190,7 @@ failure_explain(struct client *c, const struct client_request *q,
 	if (t->in_doubt)
 		*err = t->doubt;
 	else if (t->reply_count == 0 && t->last.code == RK_OK)
-		return unreachable(c, q, err);
+		return no_member(c, q, err);
 	else if (t->last.code == RK_NO_LEADER && !q->once)
 		return no_leader(c, q, t, deadline, err);
 	else if (t->last.code == RK_DENIED)

@@ -31,12 +31,12 @@ store(const struct word *w, uint64_t n)
 static bool
 parse_hex(struct slice text, uint64_t *n)
 {
-	static const char digits[16] = "0123456789abcdef";
+	static const char digits[] = "0123456789abcdef";
 
 	*n = 0;
 	for (size_t i = 0; i < text.len; i++) {
 		const char *const digit =
-			memchr(digits, text.data[i], sizeof digits);
+			memchr(digits, text.data[i], sizeof digits - 1);
 
 		if (digit == NULL)
 			return false;

@@ -22,6 +22,7 @@ if [ ! -e "$tree/done-$commit" ]; then
 		tests/system/released/releases.txt | tar -x -C "$tree"
 	# Nothing of the make that runs this test; quick to build, not to run.
 	env -i PATH="$PATH" HOME="$HOME" make -s -j2 -C "$tree" COMMIT="$commit" \
+		LDFLAGS=-Wl,--enable-new-dtags \
 		OUR_CFLAGS='-std=c11 -pthread -fPIC -fvisibility=hidden -w' >&2
 	touch "$tree/done-$commit"
 fi

@@ -8,7 +8,7 @@
 #include "disk/store/segment.h"
 #include "unit.h"
 
-static const uint8_t id[SEGMENT_ID_BYTES] = "sixteen bytes id";
+static const uint8_t id[SEGMENT_ID_BYTES + 1] = "sixteen bytes id";
 
 static struct segment_head
 make_head(void)
@@ -39,7 +39,7 @@ head_comes_back_as_it_was(void **state)
 	segment_head_encode(&head, data);
 	assert_int_equal(segment_head_decode(data, &back, &err), RK_OK);
 	assert_true(back.recycled);
-	assert_memory_equal(back.id, id, sizeof id);
+	assert_memory_equal(back.id, id, sizeof back.id);
 	assert_int_equal(back.cluster, head.cluster);
 	assert_int_equal(back.node, 3);
 	assert_int_equal(back.last.index, 90111);
