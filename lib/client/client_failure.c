@@ -98,7 +98,7 @@ describe_endpoints(const struct client *c, struct bytes *out)
 
 static enum rk_code
 no_member(const struct client *c, const struct client_request *q,
-	    struct rk_error *err)
+	  struct rk_error *err)
 {
 	const char *advice = "Is a member running there? Set the address with "
 			     "-e or RAFT_ENDPOINTS";

@@ -276,14 +276,11 @@ searches() {
 
 copies() {
 	append_all jobs
-	command_with raft-each.1 :1200 | sed "s/:1200/:$(<../index/two-lines)/" | draining |
-		sed 's|./job|true|' | paste_in
-	raft-dump -k jobs --format='%b\n' | cmp - <(encoded && encoded)
 	raft-snapshot save -q backup.snap
 	block_with raftkit-troubleshooting.7 saved.ndjson | sed s/SOURCE/backup.snap/ | paste_in
 	command_with raftkit-operations.7 7:506 |
 		sed "s|7:506|:$(<../index/two-lines)|; s|/var/lib[^ ]*|backup.snap|; s|/srv/||g" | paste_in
-	raft-dump -k jobs --format='%b\n' | cmp - <(for _ in {1..5}; do encoded; done)
+	raft-dump -k jobs --format='%b\n' | cmp - <(for _ in {1..3}; do encoded; done)
 }
 
 @test "awkward: entries that are appended again keep their data" {

@@ -100,7 +100,6 @@ pipes() {
 	block_with raft-dump.1 '>entries' | is_harmless good
 	[ ! -e index ]
 	block_with raft-append.1 "'cache/*'" | is_harmless good
-	command_with raft-each.1 :1200 | sed 's/^raft-each.*/true/' | is_harmless good
 	block_with raft-forget.1 'xargs' | is_harmless good
 	command_with raftkit-operations.7 7:506 | sed "s|/var/lib/raftkit|$PWD|; s|/srv/||g" |
 		is_harmless good

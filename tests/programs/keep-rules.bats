@@ -91,9 +91,9 @@ no_file_has() { # TEXT
 	[ "$(raft-dump --raw -k 'app*' -n 3 | xargs)" = 'version2 version3 version4' ]
 	[ "$(raft-dump --raw -i "$secret")" = secret ]
 	run -3 raft-dump -i "$secret:"
-	# No worker takes a copy for a job.
-	run -3 raft-each -g new -k app.conf --drain -- cat
-	[ "$(raft-each -g new -k app.conf --drain --skip -- cat)" = version4 ]
+	# A new group runs each kept entry once, although each cut has copied it.
+	raft-each -g new -k app.conf --drain --format='%i\n' -- cat >ran
+	raft-dump -k app.conf --format='%i\n' | cmp - ran
 	before=$(raft-dump -J -k app.conf)
 	raft-snapshot save -o "$BATS_TEST_TMPDIR/snap"
 	[ "$(raft-dump -J -k app.conf "$BATS_TEST_TMPDIR/snap")" = "$before" ]

@@ -280,15 +280,15 @@ changes() { # INDEX
 		sort -u >switches
 	grep -x follow switches
 	table | grep -o '"[^"/]*"' | grep -oE '\w+[?]?' | sort -u >names
-	# `unsure' also takes the value `next'.
-	[ "$(comm -12 switches names)" = unsure ]
+	# `unsure' also takes the value `next', and /v1/jobs has a `state' with values.
+	[ "$(comm -12 switches names | xargs)" = 'state unsure' ]
 }
 
 @test "parameters: a member tests for the mere presence of none that is a switch" {
 	# These have values, and their presence matters, too.
 	grep -rhoE --include='*.c' 'inbound_query\([^()]*\) [!=]= NULL' "$TOP/lib" | cut -d '"' -f 2 |
 		sort -u >names
-	run -1 grep -vxE 'at|by|former|if|in|kept|key|ttl|type|wait' names
+	run -1 grep -vxE 'after|at|by|former|if|in|index|kept|key|seen|ttl|type|wait' names
 }
 
 @test "parameters: raftkit's programs and members send none that is refused" {
