@@ -463,6 +463,32 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	as owner "$at?state=failed" | holds '.data == "bad"'
 }
 
+@test "access: a cancel that arrives while its group is created needs rights, too" {
+	local at job join cancel
+	cd "$BATS_TEST_TMPDIR"
+	SAFE=1 cluster_start 3 "$STEADY"
+	lead_by 1
+	at=$(url_of 1)
+	at=https://${at#*://}/v1
+	raft-cert -q client "$RAFT_TLS" web --keys='web/*'
+	raft-cert -q client "$RAFT_TLS" owner --keys='mail,senders,senders/*'
+	raft-each -q -g first -k none --drain -- true
+	job=$(raft-append -k mail hello)
+	# Without a majority, the group does not exist until both requests wait.
+	raft-cluster pause 2
+	raft-cluster pause 3
+	as owner "$at/workers/senders?key=mail" -X POST 3>&- &
+	join=$!
+	sleep 0.3
+	as web "$at/jobs/senders?do=cancel&index=$job" -X POST 3>&- &
+	cancel=$!
+	sleep 0.3
+	raft-cluster resume all
+	wait "$join"
+	wait "$cancel" || true
+	raft-each -g senders --list -J "$job" | holds '.state == "queued"'
+}
+
 @test "access: a prefix does not give the failed jobs of a group of that name" {
 	local at one two key
 	cd "$BATS_TEST_TMPDIR"

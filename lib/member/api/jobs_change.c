@@ -161,7 +161,7 @@ check_room(const struct queue_view *v, rk_index job, struct rk_error *err)
 }
 
 static bool
-check_cancel(struct node *n, const struct change_call *c, bool has_name)
+check_cancel(struct node *n, struct change_call *c, bool has_name)
 {
 	struct inbound_request *const r = c->call.http;
 	const rk_index job = c->choice.jobs[0];
@@ -173,6 +173,10 @@ check_cancel(struct node *n, const struct change_call *c, bool has_name)
 		reply_error(n, r, PROBLEM_NO_LEADER, &err);
 		return false;
 	}
+	/* The group may be created before this request has its turn, and the
+	 * client's rights to that group's jobs are not known yet. */
+	if (!has_name && !job_table_exists(s.group))
+		c->call.request.change.before = 0;
 	if (has_name || !job_table_exists(s.group) || is_author(n, r, &s, job))
 		is_allowed = true;
 	else if (s.error.code)
@@ -193,7 +197,7 @@ check_cancel(struct node *n, const struct change_call *c, bool has_name)
 
 /* False: the request was refused. */
 static bool
-check_change(struct node *n, const struct change_call *c)
+check_change(struct node *n, struct change_call *c)
 {
 	struct inbound_request *const r = c->call.http;
 	struct jobs_rights rights;
