@@ -138,6 +138,34 @@ is_drained() {
 	wait_for has_lines started 2
 }
 
+@test "http worker: a command that exits 0 when it is told to stop has not succeeded" {
+	local polite='trap "exit 0" TERM; echo $PPID >>started; sleep 600 & wait' index
+	start 1
+	index=$(raft-append --print=index -k jobs a)
+	work '' "$polite"
+	wait_for test -s started
+	kill "$worker"
+	expect_status 143 wait "$worker"
+	head_has stopped=1
+	# systemd signals all processes of a unit.
+	SH=bash work '' "$polite"
+	wait_for has_lines started 2
+	kill -- "$worker" "-$(tail -n 1 started)"
+	expect_status 143 wait "$worker"
+	head_has stopped=2
+	work '' "$polite"
+	wait_for has_lines started 3
+	raft-each -g g --cancel "$index"
+	run -1 raft-each -g g --await "$index"
+}
+
+@test "http worker: a command that does not exist fails no job" {
+	start 1
+	raft-append -k jobs a
+	expect_status 127 timeout 10 sh "$WORKER" g key=jobs ./typo
+	[ "$(raft-each -g g -k jobs --drain -- cat)" = a ]
+}
+
 @test "http worker: the command of a killed or stopped worker ends before another has its job" {
 	local signal
 	start 1

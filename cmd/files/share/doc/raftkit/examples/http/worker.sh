@@ -8,7 +8,7 @@
 # RAFT_ENDPOINTS has the members' URLs, with commas. Credentials go into .curlrc.
 #
 # SIGTERM ends the command, gives its job back, and leaves the group. The exit
-# status is 1 if the cluster refuses the worker.
+# status is 1 if the cluster refuses the worker, and 127 if COMMAND does not exist.
 set -eu
 [ $# -ge 3 ] || {
 	echo 'usage: worker.sh GROUP PARAMETERS COMMAND [ARG...]' >&2
@@ -16,6 +16,10 @@ set -eu
 }
 group=$(jq -rn --arg name "$1" '$name | @uri') parameters=$2
 shift 2
+command -v -- "$1" >/dev/null || {
+	printf 'worker.sh: %s: not found\n' "$1" >&2
+	exit 127
+}
 members=${RAFT_ENDPOINTS:?}, stop='' session='' ttl=1000
 work=$(mktemp -d)
 mkfifo "$work/running"
@@ -98,9 +102,9 @@ may_start() {
 
 # This runs in a session of its own, beside a watchdog that kills that session
 # before the lease ends, even if the worker is dead or stopped. Descriptor 9
-# closes when the command has ended.
+# closes when the command has ended. Its status is noted, and whether it got SIGTERM.
 # shellcheck disable=SC2016 # For that shell.
-supervisor='work=$1
+supervisor='work=$1 told=
 shift
 is_leased() {
 	read -r seconds _ </proc/uptime && read -r deadline <"$work/deadline" &&
@@ -108,10 +112,10 @@ is_leased() {
 }
 trap "" TERM
 (while is_leased; do sleep 0.1; done; kill -s KILL 0) 9>&- &
-trap : TERM
+trap told=TERM TERM
 if is_leased; then
 	"$@" <"$work/data" 9>&-
-	echo $? >"$work/status"
+	echo $? $told >"$work/status"
 fi'
 
 # Run the command, and send a heartbeat each second. A command that must end gets
@@ -138,11 +142,13 @@ run() { # COMMAND [ARG...]
 	exec 8<&-
 	signal KILL
 	wait "$session" 2>/dev/null || true
-	session='' status=$(cat "$work/status")
-	case $status:$kill_at in
-	0:*) report 'done' ;;
-	*:?*) report stopped ;;
-	:) report lost && leave ;;
+	session=''
+	read -r status told <"$work/status" || true
+	# A command that is told to stop may exit 0 before its work is done.
+	case $status:$told:$kill_at$stop in
+	0::* | 0:*:) report 'done' ;;
+	*:*:?*) report stopped ;;
+	::) report lost && leave ;;
 	*) report status "$status" ;;
 	esac
 }
