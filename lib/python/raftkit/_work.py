@@ -28,6 +28,7 @@ class Lock:
     def __init__(self, handle: c_void_p) -> None:
         self._handle: c_void_p | None = handle
         self._mutex = mutex()
+        self._was_refused = False  # By the last check().
         self.condition = text_of(lib.rk_lock_condition(handle))
 
     def check(self) -> None:
@@ -35,7 +36,9 @@ class Lock:
         with self._mutex():
             if self._handle is None:
                 raise Rejected("the lock is no longer held")
+            self._was_refused = True
             call(lib.rk_lock_check, self._handle, None)
+            self._was_refused = False
 
     def _forget(self) -> None:
         """Call this before the library frees the lock."""
@@ -162,6 +165,13 @@ class Job:
             if not self._has_ended():
                 self._end(lib.rk_worker_failed, _c.JOB_STOPPED, 0, None)
 
+    def _finish(self) -> None:
+        """The handler has returned. After a failed check, it may have left its work undone."""
+        if self.lock._was_refused:
+            self._give_back()
+        else:
+            self.done()
+
     def done(self) -> None:
         self._end(lib.rk_worker_done)
 
@@ -193,7 +203,7 @@ class Job:
             if self._has_ended():
                 return False
             if error is None:
-                self.done()
+                self._finish()
             elif isinstance(error, Exception):
                 log.error("entry %d has failed", self.index, exc_info=error)
                 self._fail_with(error)
@@ -261,7 +271,7 @@ class Worker:
                 yield job
                 with job.lock._mutex():
                     if job.lock._handle is not None:
-                        job.done()
+                        job._finish()
                         job._is_left_behind = True
         finally:
             self.close()

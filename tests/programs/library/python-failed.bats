@@ -20,6 +20,10 @@ call() { # FUNCTION
 	call followed_jobs
 }
 
+@test "python: a handler that returns after a failed check has not done its batch" {
+	call checked_batch
+}
+
 @test "python: the example of the manual cancels a job that does not end in time" {
 	cluster_start 1
 	awk '/^### Following a job/ { on = 1 } on && /^```/ && ++on > 2 { exit } on == 2 && !/^```/' \
