@@ -92,8 +92,8 @@ no_file_has() { # TEXT
 	[ "$(raft-dump --raw -i "$secret")" = secret ]
 	run -3 raft-dump -i "$secret:"
 	# A new group runs each kept entry once, although each cut has copied it.
-	raft-each -g new -k app.conf --drain --format='%i\n' -- cat >ran
-	raft-dump -k app.conf --format='%i\n' | cmp - ran
+	before=$(raft-dump -k app.conf --format='%i\n')
+	[ "$(raft-each -g new -k app.conf --drain --format='%i\n' -- cat)" = "$before" ]
 	before=$(raft-dump -J -k app.conf)
 	raft-snapshot save -o "$BATS_TEST_TMPDIR/snap"
 	[ "$(raft-dump -J -k app.conf "$BATS_TEST_TMPDIR/snap")" = "$before" ]

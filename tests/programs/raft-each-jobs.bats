@@ -57,7 +57,9 @@ report_with_curl() { # INDEX END
 	[ "$(listed_as '.host != null')" = true,true,true,false,false ]
 	[ "$(listed_as '.since[:19] + "Z" | fromdate > now - 1000')" = true,true,true,true,true ]
 	[ "$(listed_as .data "$queued" "$good" "$good")" = true,null ]
-	[ "$(listed_as 'keys_unsorted[]' "$good")" = index,state,host,since,tries,data ]
+	raft-each -g g --list -J "$good" |
+		grep -Ex '\{"index":.*,"state":.*,"host":.*,"since":.*,"tries":.*,"data":"true"\}'
+	[ "$(listed_as length "$good")" = 6 ]
 	run -0 raft-each -g g --list "$running"
 	[[ ${lines[0]} =~ ^INDEX\ +STATE\ +HOST\ +SINCE\ +TRIES\ +DATA$ ]]
 	[[ ${lines[1]} =~ $running\ +running\ +"$(uname -n)"\ .*\ 0\ touch\ runs ]]

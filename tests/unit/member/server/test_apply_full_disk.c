@@ -13,6 +13,7 @@
 #include "member/node/node.h"
 #include "member/node/scrub.h"
 #include "member/server/apply.h"
+#include "member/services/queues.h"
 #include "member/snapshots/erase.h"
 #include "member/snapshots/erase_parts.h"
 #include "member/snapshots/installs.h"
@@ -172,6 +173,8 @@ setup(void **state)
 	f->node.scrub = scrub_new();
 	installs_open(&f->node);
 	erase_open(&f->node);
+	job_table_open(&f->node);
+	queues_open(&f->node);
 	apply_open(&f->node);
 	*state = f;
 	return 0;
@@ -183,6 +186,8 @@ teardown(void **state)
 	struct fixture *f = *state;
 
 	apply_close(&f->node);
+	queues_close(&f->node);
+	job_table_close(&f->node);
 	installs_close(&f->node);
 	erase_close(&f->node);
 	scrub_free(f->node.scrub);
