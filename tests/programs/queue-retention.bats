@@ -169,6 +169,20 @@ is_full() {
 	prints_nothing raft-dump --latest -k '@each-retry/*'
 }
 
+@test "kept jobs: those that a worker returns, or is stopped in, keep their place" {
+	local end
+	cluster_start 1 --keep=jobs=forever --keep=1GiB
+	raft-append --print=none -k jobs a b c d
+	forget
+	for end in returned stopped; do
+		join
+		take most=2
+		take leave "$(outcome "$end")"
+		[ "$(raft-each -q -g g -k jobs --drain -- cat)" = abcd ]
+		raft-each -g g --remove
+	done
+}
+
 @test "kept jobs: what an unfinished start has left is no job of the next one" {
 	local kept
 	cluster_start 1 --keep=jobs=forever --keep=1GiB

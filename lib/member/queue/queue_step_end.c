@@ -197,6 +197,17 @@ host_of(const struct draft *d, const struct ending *e)
 	return "";
 }
 
+/* Due jobs that have not failed have not had their turn. */
+static void
+keep_turn(struct draft *d, const struct ending *e)
+{
+	rk_index *const from = &d->plan.head.due_from;
+
+	if (!is_failure(e->outcome->end) &&
+	    (*from == 0 || e->range.first < *from))
+		*from = e->range.first;
+}
+
 /* This is the only rule for tries. */
 static void
 end_jobs(struct draft *d, const struct ending *e)
@@ -224,6 +235,8 @@ end_jobs(struct draft *d, const struct ending *e)
 			record_job(d, e, r->first, record);
 		return;
 	}
+	if (record.state == RECORD_WAITING)
+		keep_turn(d, e);
 	if (record.state == RECORD_WAITING && is_silent(o))
 		return;
 	for (rk_index job = r->first; job != 0;

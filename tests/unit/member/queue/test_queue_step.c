@@ -222,11 +222,11 @@ static const struct situation situations[] = {
 	 "2:2 worker=41 claim=80 lost=2",
 	 .expected = "record 2 failed 0/3/0; failed 2; "
 		     "head 1 next=3 known=1|1:1 lost=2"},
-	{"returned_due_job_keeps_its_record", "j",
+	{"returned_due_job_keeps_its_record_and_its_turn", "j",
 	 "next=2 known=1|1:1 worker=50 claim=80 failed=1 due",
 	 {{1, RECORD(1, 0, "waits"), .record = OLDER}},
 	 .takes = {{50, 0, {OUTCOME(1, 1, END_RETURNED)}}},
-	 .expected = "head 2 next=2 known=1; unsettled"},
+	 .expected = "head 2 next=2 known=1 due_from=1; unsettled"},
 	{"leave_returns_the_rest_and_deletes_the_lease_last", "jj",
 	 "next=3 known=1|1:2 worker=50 claim=80",
 	 .takes = {{50, 9, {OUTCOME(1, 1, END_DONE)}, .leaves = true}},
@@ -279,7 +279,7 @@ static const struct situation situations[] = {
 	 .expected = "head 1 next=2 known=1|1:1 worker=50 claim=80"},
 	{"due_job_without_keys_has_succeeded", "j",
 	 "next=2 known=1|1:1 worker=40 claim=80 failed=1 due",
-	 .expected = "head 2 next=2 known=1"},
+	 .expected = "head 2 next=2 known=1 due_from=1"},
 
 	/* ---- changes ---- */
 	{"cancel_of_a_queued_job_writes_its_record", "jjj", "next=4 known=1|1:3",
