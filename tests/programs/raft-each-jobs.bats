@@ -127,6 +127,34 @@ report_with_curl() { # INDEX END
 	[ "$output" = "raft-each: job $bad has failed: status 4" ]
 }
 
+# Leave the group g, made again, with the queued jobs a, b and c, which had failed before.
+begin_again() {
+	begin 1
+	mapfile -t jobs < <(raft-append -k jobs a b c)
+	run -1 raft-each -q -g g -k jobs --drain -- false
+	raft-each -g g --remove
+	curl -fsS -d '' "$(url_of 1)/v1/workers/g?key=jobs"
+}
+
+@test "--await: a job that has failed in a removed group is queued in the next one" {
+	begin_again
+	[ "$(listed_as .state)" = queued,queued,queued ]
+	run -124 timeout 1 raft-each -g g --await "${jobs[1]}"
+	raft-each -g g --cancel "${jobs[0]}"
+	[ "$(raft-each -q -g g -k jobs --drain -- cat)" = bc ]
+	raft-each -g g --await "${jobs[1]}"
+}
+
+@test "--drop: the failed jobs of a removed group still run in the next one" {
+	begin_again
+	run -3 raft-each -g g --drop "${jobs[1]}"
+	raft-each -g g --drop --all
+	curl -fsS "$(url_of 1)/v1/work" | holds '.queues[0].failed == 0'
+	[ "$(status_of POST 'do=cancel&state=failed')" = 200 ]
+	prints_nothing raft-dump --latest -k 'g/failed/*'
+	[ "$(raft-each -q -g g -k jobs --drain -- cat)" = abc ]
+}
+
 @test "--cancel: ends a running job, and the rest of its batch runs again" {
 	local first
 	begin 1

@@ -51,6 +51,13 @@ queue_view_is_held_back(const struct job_row *row)
 		row->state == RECORD_CANCELLED);
 }
 
+bool
+queue_view_is_ahead(const struct queue_view *v, rk_index job,
+		    const struct job_row *row)
+{
+	return job >= v->head->next && !queue_view_is_held_back(row);
+}
+
 static enum job_state
 state_of_range(const struct job_range *r, bool is_erased)
 {
@@ -99,6 +106,8 @@ queue_view_state(const struct queue_view *v, rk_index job)
 	if (r != NULL &&
 	    (found == SEARCH_FOUND || r->is_due || r->first == job))
 		return state_of_range(r, e.is_erased);
+	if (found == SEARCH_FOUND && queue_view_is_ahead(v, job, row))
+		return state_of_entry(v->head, &e);
 	if (row != NULL && row->kind != ROW_OTHER)
 		return state_of_row(v, row, e.is_erased);
 	return found == SEARCH_FOUND ? state_of_entry(v->head, &e)

@@ -4,8 +4,8 @@
  * Pure. Every job is in one place, which is tested in this order:
  *
  *   1. In a range of the head: queued, running or cancelling.
- *   2. In a row: waiting, failed or cancelled.
- *   3. From the head's `next` on: queued.
+ *   2. From the head's `next` on, unless its row holds it back: queued.
+ *   3. In a row: waiting, failed or cancelled.
  *   4. Otherwise it is done; before the head's `known`, it is unknown.
  *
  * The head is the last entry of each batch, and a leader that falls may commit
@@ -92,6 +92,11 @@ bool queue_view_has_left_head(const struct queue_view *v,
  * which may be NULL. A failed key alone does not hold it back: that is from an
  * earlier group of the same name. */
 bool queue_view_is_held_back(const struct job_row *row);
+
+/* Whether the group has yet to come to this entry, and will run it if it is a
+ * job. `row` is the entry's, or NULL. */
+bool queue_view_is_ahead(const struct queue_view *v, rk_index job,
+			 const struct job_row *row);
 
 /* The worker with this lease; or NULL. */
 const struct queue_lease *queue_view_lease(const struct queue_view *v,

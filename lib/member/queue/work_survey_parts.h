@@ -76,7 +76,8 @@ struct row_sums {
 	/* The first waiting job that has no copy, and is in no range; or 0. */
 	rk_index uncopied;
 	struct job_row newest_failed;
-	size_t named[2]; /* Jobs that have not failed, and that have. */
+	size_t failed_earlier; /* Keys that an earlier group has left. */
+	size_t named[2];       /* Jobs that have not failed, and that have. */
 	/* The jobs from the head's `next` on that are not new; ascending. */
 	rk_index *held_back;
 	size_t held_back_count, held_back_cap;

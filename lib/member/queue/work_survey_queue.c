@@ -321,6 +321,17 @@ add_waiting(const struct copying *c, const struct job_row *row,
 		lower(&s->ready_ms, row->due_ms);
 }
 
+/* Whether the failed key is from an earlier group of this name, and the group
+ * has yet to finish its job. */
+static bool
+is_to_run(const struct job_group *g, const struct job_row *row,
+	  const struct job_range *r)
+{
+	return !g->head.is_old && row->failed < g->selection_index &&
+	       !queue_view_is_held_back(row) &&
+	       (r != NULL || row->job >= g->head.next);
+}
+
 static void
 add_row(const struct copying *c, const struct job_row *row)
 {
@@ -335,7 +346,10 @@ add_row(const struct copying *c, const struct job_row *row)
 				 s->held_back_count + 1, sizeof row->job);
 		s->held_back[s->held_back_count++] = row->job;
 	}
-	if (row->kind == ROW_FAILED && row->failed > s->newest_failed.failed)
+	if (row->kind == ROW_FAILED && is_to_run(c->group, row, r))
+		s->failed_earlier++;
+	else if (row->kind == ROW_FAILED &&
+		 row->failed > s->newest_failed.failed)
 		s->newest_failed = *row;
 	if (row->kind == ROW_WAITING && row->copy == 0 && r == NULL &&
 	    s->uncopied == 0)
@@ -398,12 +412,15 @@ static void
 finish(const struct copying *c)
 {
 	const struct job_group *const g = c->group;
+	const size_t failed = g->rows.counts[ROW_FAILED];
 	struct queue *const q = c->queue;
 
 	q->head = queue_head_copy(&g->head);
 	q->is_paused = g->is_paused;
 	q->waiting = g->rows.counts[ROW_WAITING];
-	q->failed = g->rows.counts[ROW_FAILED];
+	q->failed = failed > q->sums.failed_earlier
+			    ? failed - q->sums.failed_earlier
+			    : 0;
 	q->failure.index = q->sums.newest_failed.job;
 	find_job_key(c, &q->failure.record, GROUP_KEY_RECORD, q->failure.index);
 	find_job_key(c, &q->failed_key, GROUP_KEY_FAILED, q->failure.index);
