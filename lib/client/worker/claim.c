@@ -24,7 +24,8 @@
 static void
 begin_notice(struct claim *c, bool is_warning, rk_index index)
 {
-	bytes_printf(&c->notices, "%centry %" PRIu64 " ", is_warning, index);
+	bytes_printf(&c->notices, "%centry %" PRIu64 " ", is_warning ? 1 : 0,
+		     index);
 }
 
 static void
