@@ -148,6 +148,7 @@ is_full() {
 	rm "$RAFT_CLUSTER_DIR/1/filler"
 	repeat_after 6,7 raft-append --print=none after
 	run -3 raft-each -g g -k jobs --drain -- cat
+	[[ $output == *"is at entry $large, but"* ]]
 	[ "$(run_waiting --skip | sed -n 1p)" = small ]
 	[ "$(state_of_group)" = ok ]
 }

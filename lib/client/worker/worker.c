@@ -174,7 +174,8 @@ note_joined(struct worker *w, const struct joined *j)
 		notice(w, false,
 		       "the new group %s begins with the first entry that is "
 		       "kept\n  forgotten entries are left out, even those "
-		       "that raft-dump --latest shows",
+		       "that raft-dump --latest shows, unless --keep has "
+		       "kept them",
 		       w->group);
 }
 

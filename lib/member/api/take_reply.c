@@ -207,6 +207,16 @@ put_first_line(struct take_reply *t)
 	bytes_append_text(out, "}\n");
 }
 
+/* A job that waits for its next try is not in the head. */
+static rk_index
+first_lost(const struct queue_view *v)
+{
+	const struct job_row *const row = queue_view_lost_row(v, 0);
+	const rk_index first = queue_head_first(v->head);
+
+	return row != NULL && row->job < first ? row->job : first;
+}
+
 /* Refuse a worker that wants jobs, and cannot get any. False: it can. */
 static bool
 refuse_idle(struct node *n, const struct queue_call *c,
@@ -223,7 +233,7 @@ refuse_idle(struct node *n, const struct queue_call *c,
 			"--skip continues with the first entry that is kept",
 			"the group %s is at entry %" PRIu64
 			", but entries from there on were forgotten",
-			c->group, queue_head_first(v->head));
+			c->group, first_lost(v));
 		return true;
 	}
 	if (!v->is_full || queue_view_find_new(v) != SEARCH_FOUND)
