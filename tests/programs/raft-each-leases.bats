@@ -115,6 +115,8 @@ load each
 	wait_for curl -sf "127.0.0.1:$port/livez"
 	start_worker -g a -e "only=127.0.0.1:$port" --drain -- sh -c '
 		echo >>"$OUT"; until [ "$(wc -l <withheld)" -ge 5 ]; do sleep 0.1; done; rm withhold'
+	wait_for eval '[ ! -e withhold ] || [ "$(wc -l <"$OUT")" -gt 1 ]'
+	[ ! -e withhold ]
 	wait "$worker"
 	[ "$(wc -l <"$OUT")" -eq 1 ]
 	kill %1

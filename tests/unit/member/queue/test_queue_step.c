@@ -74,6 +74,9 @@ struct situation {
 #define FAILED  (1U << ROW_FAILED)
 #define WAITING (1U << ROW_WAITING)
 
+/* A situation leaves out the last fields of a take, a key or a change. */
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
+
 /* clang-format off */
 static const struct situation situations[] = {
 	/* ---- claims ---- */
