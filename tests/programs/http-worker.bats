@@ -76,11 +76,12 @@ is_drained() {
 @test "http worker: a failing job gets its tries, with pauses, and is set aside" {
 	start 1
 	raft-append -k jobs bad
-	work tries=3 'date +%s%3N >>times; exit 7'
-	wait_for has_lines times 3
+	work tries=5 'date +%s%3N >>times; exit 7'
+	wait_for has_lines times 5
 	wait_for is_drained
-	has_lines times 3
-	holds -s '.[2] - .[0] >= 1000' times
+	has_lines times 5
+	# The fourth pause lasts 0.8 s, and the worker counts whole hundredths.
+	holds -s '.[4] - .[3] >= 780' times
 	raft-each -g g --failed | grep 'status 7'
 }
 

@@ -143,6 +143,9 @@ is_full() {
 	[[ $output == *"the group g cannot copy its waiting job, which is entry $large"* ]]
 	[[ $output == *"only the entries before $large were forgotten"* ]]
 	[ "$(state_of_group)" = ok ]
+	# The snapshot of that cut frees a part of the log.
+	wait_for grep -z 'took a snapshot.*has space again' "$RAFT_CLUSTER_DIR/1.trace"
+	repeat_after "$NOT_YET" is_full
 	raft-forget --yes --force --before="$last"
 	[ "$(state_of_group)" = lost ]
 	rm "$RAFT_CLUSTER_DIR/1/filler"

@@ -540,6 +540,9 @@ leader_waits_no_longer_than_its_clients(void **state)
 	proxy_tick(n);
 	assert_non_null(strstr(headers[2], "\nRaft-Scope: "));
 	assert_null(strstr(headers[2], "Raft-Wait-Ms"));
+	answer(0, 200, "5\n6\n");
+	answer(1, 200, "7\n");
+	answer(2, 200, "8\n");
 }
 
 static void
