@@ -213,8 +213,9 @@ has_reserve() { # ID...
 	key=$(seq 150000 | raft-append -1 -k large --print=index)
 	raft-append --print=none one two
 	wait_for has_reserve 1
-	# As on a disk that was full before there was a reserve.
-	rm "$dir/reserve"
+	# As on a disk that was full before there was a reserve. The member may be about to enlarge
+	# the reserve, and cannot create it anew through this link.
+	ln -sfT missing/reserve "$dir/reserve"
 	fill_up 1
 	seq -f '%09999.0f' 100 | raft-append --print=none || true
 	repeat_after "$NOT_YET" finds_full 1
