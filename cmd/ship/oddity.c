@@ -25,7 +25,8 @@ oddity_check_head(const struct cmd *c, const struct state *s,
 		cmd_note(c, "%s: its byte order mark is kept as data", p->path);
 }
 
-/* A CR at the very end may be half of a CR LF, also in UTF-16. */
+/* A CR at the very end may be half of a CR LF, also in UTF-16. A short rest
+ * that follows whole lines is taken for a progress display, such as dpkg's. */
 void
 oddity_check_rest(const struct cmd *c, const struct state *s,
 		  const struct position *p)
@@ -39,6 +40,8 @@ oddity_check_rest(const struct cmd *c, const struct state *s,
 	len = logfile_read(f, p->offset, rest,
 			   logfile_window_len(f->length - p->offset));
 	logfile_release(f);
+	if (p->offset > 0 && len < sizeof rest)
+		return;
 	if (len > 2 && memchr(rest, '\n', len) == NULL &&
 	    memchr(rest, '\r', len - 2) != NULL &&
 	    state_mark(s->dir.text, "cr"))

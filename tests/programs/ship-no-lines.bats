@@ -100,12 +100,24 @@ overwrite() { # FILE [SIZE]
 	printf 'header\r\nhalf\r' >app.log
 	ship_silently
 	printf '\n' >>app.log
-	seq 500 | tr '\n' '\r' >>app.log
+	seq 5000 | tr '\n' '\r' >>app.log
 	run -0 ship -q
 	[[ $output == *'app.log: lines that end with CR alone are not shipped'* ]]
-	printf '501\r' >>app.log
+	printf '5001\r' >>app.log
 	ship_silently
 	[ "$(entry_count)" = 2 ]
+	printf '1\r2\r3\r' >short.log
+	run -0 many short.log
+	[[ $output == *'short.log: lines that end with CR alone are not shipped'* ]]
+}
+
+@test "no lines: a progress display between lines causes no message" {
+	echo 'Log started' >app.log
+	printf '(Reading database ... %d%%\r' {5..100..5} >>app.log
+	ship_silently
+	echo 'done.)' >>app.log
+	ship_silently
+	raft-dump -k app --raw | cmp - app.log
 }
 
 @test "no lines: UTF-16 and a byte order mark are named once, and stay data" {
