@@ -142,6 +142,20 @@ on_site() {
 		on web 'systemctl is-active app-ship && systemctl is-active worker'
 		on web 'timeout 600 sh -c "until raft-dump -k app --raw | cmp - /mnt/app.log &&
 			sort -nu /mnt/done | cmp - /mnt/app.log; do sleep 1; done"'
+	end
+}
+
+# A worker of this version would prevent that; see raftkit-upgrade(7).
+@test "playbook: it returns to the last release only if it is told to" {
+	on_site <<-'end'
+		dpkg-deb -x mnt/raftkit_*.deb release
+		take_inventory release
+		install_release ash birch cedar
+		on ash 'raft-setup new --share-key' >said
+		on birch "$(next_line)" >said
+		on cedar "$(next_line)"
+		play --limit ash
+		has_version_of site/packages ash
 
 		rm site/packages/*
 		cp mnt/*.deb site/packages
