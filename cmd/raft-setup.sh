@@ -27,6 +27,7 @@ Make this host a member or a client of a cluster. Each command may be repeated.
       --for=DUR              new, restore: the lifetime of certificates (365d)
       --scope=SCOPE          invite: a client may read, append or admin (append)
       --keys=PATTERN,...     invite: allow a client only these keys
+      --user=USER            client: as root, set up this user
   -q, --quiet                print no notes, and no invitation unasked
   -h, --help                 print this help
   -V, --version              print the version
@@ -76,7 +77,7 @@ complete_words() { # WORD...
 	shift $(($# - 1))
 	case $count:$first:$1 in
 	*:*:-*) printf '%s\n' --address= --share-key --authority= --witness --replace --for= \
-		--scope= --keys= --quiet --help --version ;;
+		--scope= --keys= --user= --quiet --help --version ;;
 	1:*) printf '%s\n' new join client invite remove restore authority reset ;;
 	*:authority:*) printf '%s\n' save load drop ;;
 	*:restore:*) echo FILE ;;
@@ -100,7 +101,7 @@ if [ "${1-}" = --complete ] && [ $# -gt 1 ]; then
 	exit
 fi
 
-address='' shares='' authority='' witness='' replaces='' life='' scope='' keys=''
+address='' shares='' authority='' witness='' replaces='' life='' scope='' keys='' user=''
 quiet='' has_changed=''
 for word; do
 	shift
@@ -113,11 +114,12 @@ for word; do
 	--for=?*) life=${word#*=} ;;
 	--scope=?*) scope=${word#*=} ;;
 	--keys=?*) keys=$keys${keys:+,}${word#*=} ;;
+	--user=?*) user=${word#*=} ;;
 	-q | --quiet) quiet=yes ;;
 	-h | --help | --help=all) print_help ;;
 	-V | --version) print_version ;;
-	--address | --authority | --for | --scope | --keys | \
-		--address= | --authority= | --for= | --scope= | --keys=)
+	--address | --authority | --for | --scope | --keys | --user | \
+		--address= | --authority= | --for= | --scope= | --keys= | --user=)
 		usage_error "option ${word%=} needs a value after ="
 		;;
 	-?*) unknown_option "$word" ;;
@@ -135,6 +137,7 @@ check_option --replace "$replaces" join
 check_option --for "$life" 'new restore'
 check_option --scope "$scope" invite
 check_option --keys "$keys" invite
+check_option --user "$user" client
 
 patience=${RAFT_TIMEOUT:-60s} now=$(date -u +%Y%m%dT%H%M%S.%N)
 unset RAFT_ENDPOINTS RAFT_CLUSTER RAFT_TLS RAFT_TOKEN_FILE RAFT_TIMEOUT

@@ -20,6 +20,7 @@
 
 #define FILE_DEFAULT       "/etc/raftkit/client.conf"
 #define FILE_OWN           "raftkit/client.conf"
+#define FILE_OF_UID        "/etc/raftkit/users/%u/client.conf"
 #define TIMEOUT_DEFAULT_MS 10000
 #define TIMEOUT_MAX_MS     (UINT64_C(1) << 40)
 
@@ -141,14 +142,26 @@ take_line(void *user, const struct conf_line *line, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Find the user's own file. That of another user does not count, as for root
- * with the environment of whoever has called sudo. */
+/* The file of another user does not count, as for root with the environment of
+ * whoever has called sudo. */
+static bool
+is_own_file(const char *path)
+{
+	struct stat status;
+
+	return stat(path, &status) == 0 && status.st_uid == geteuid();
+}
+
+/* Find the user's own file. A service's home may belong to root, or be served
+ * to the world; so `raft-setup client --user` puts the file below /etc. */
 static bool
 find_own_file(char path[PATH_MAX])
 {
 	const char *dir = secure_getenv("XDG_CONFIG_HOME"), *below = "";
-	struct stat status;
 
+	snprintf(path, PATH_MAX, FILE_OF_UID, (unsigned)geteuid());
+	if (is_own_file(path))
+		return true;
 	if (dir == NULL || dir[0] != '/') {
 		dir = secure_getenv("HOME");
 		below = "/.config";
@@ -156,7 +169,7 @@ find_own_file(char path[PATH_MAX])
 	return dir != NULL && dir[0] == '/' &&
 	       snprintf(path, PATH_MAX, "%s%s/" FILE_OWN, dir, below) <
 		       PATH_MAX &&
-	       stat(path, &status) == 0 && status.st_uid == geteuid();
+	       is_own_file(path);
 }
 
 /* The file to read; "": none. Only the default file may be absent, and a
