@@ -20,7 +20,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: a, name: sync}
             exp_annotations:
-              summary: Job sync of cluster a has failed, is overdue, hangs, or has an unreadable record.
+              summary: Job sync of cluster a has failed, hangs, or has an unreadable record.
               description: >-
                 Run raft-status --work: it shows the host, the time and the exit status.
                 The job's output is in cron's mail or the journal of that host; with
@@ -34,9 +34,22 @@ tests:
     input_series:
       - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x7}
       - {series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="failed"}', values: 0x7}
-      - {series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="overdue"}', values: 1x7}
+      - {series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="overdue"}', values: 0 1x6}
     alert_rule_test:
-      - *fires
+      - {eval_time: 0m, alertname: RaftkitJobOverdue}
+      - {eval_time: 7m, alertname: RaftkitJobFailed}
+      - &overdue
+        eval_time: 1m
+        alertname: RaftkitJobOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: a, name: sync}
+            exp_annotations:
+              summary: Job sync of cluster a has missed a run.
+              description: >-
+                Run raft-status --work: it shows when the job was due. Check that cron runs
+                on the hosts, and look for raft-once in their syslog. Make up the run with
+                raft-once --force, or delete a job that is no longer needed with
+                raft-once --remove.
 
   - name: the job was repaired, and the file of h2 is old
     interval: 1m
@@ -78,4 +91,4 @@ tests:
       - series: 'raftkit_job_problem{instance="h1",cluster="a",name="sync",kind="overdue"}'
         values: 0x3 1x4
     alert_rule_test:
-      - *fires
+      - {<<: *overdue, eval_time: 4m}
