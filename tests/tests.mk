@@ -2,7 +2,8 @@
 #
 # A suite that needs more than this has a directory with a suite.mk of its own.
 
-PRELOADED = $B/tests/unwatched.so $B/tests/skewed.so $B/tests/metered.so $B/tests/halted.so
+PRELOADED = $B/tests/unwatched.so $B/tests/skewed.so $B/tests/metered.so $B/tests/halted.so \
+	$B/tests/renamed.so $B/tests/hurried.so
 TOOL_SRC := $(filter-out $(PRELOADED:$B/tests/%.so=tests/tools/%.c),$(wildcard tests/tools/*.c))
 TOOL_BIN := $(TOOL_SRC:tests/tools/%.c=$B/tests/%) $(PRELOADED)
 DRIVE_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/tools/drive/*.c))
@@ -18,7 +19,7 @@ MAIN_BATS = $(patsubst %,tests/programs/%.bats,raft-append raft-append-keys raft
 	raft-backup raft-bench raft-bench-tls raft-cluster raft-dump raft-dump-follow raft-dump-healthy \
 	raft-each raft-each-groups raft-each-jobs raft-each-kills raft-each-latest raft-each-leases raft-forget \
 	raft-lock raft-lock-kept raft-lock-lost \
-	raft-member raft-node raft-node-program raft-once raft-setup raft-ship \
+	raft-member raft-node raft-node-program raft-once raft-once-cron raft-once-crontab raft-setup raft-ship \
 	raft-snapshot raft-status raft-append-resume invitations commands http keys later queue-routes cluster-failover cluster-snapshot library readme \
 	$(addprefix library/,arguments calls errors lock member python queue worker))
 MAIN_UNIT_BIN = $(filter-out %/test_outbound_lost,$(UNIT_BIN))

@@ -6,56 +6,27 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/hash.h"
 #include "lock/reboot.h"
 #include "lock/slots.h"
-
-#define MACHINE_ID "/etc/machine-id"
-#define BOOT_ID    "/proc/sys/kernel/random/boot_id"
-
-/* FNV-1a. */
-#define HASH_EMPTY UINT64_C(0xcbf29ce484222325)
-
-static uint64_t
-hash_byte(uint64_t hash, int byte)
-{
-	return (hash ^ (uint64_t)byte) * UINT64_C(0x100000001b3);
-}
-
-/* The hash of a file's first line: machine-id(5) asks programs not to
- * publish the id itself. False: see errno. */
-static bool
-hash_file(const char *path, uint64_t *hash)
-{
-	FILE *file = fopen(path, "re");
-	bool is_read;
-	int byte;
-
-	*hash = HASH_EMPTY;
-	if (file == NULL)
-		return false;
-	while ((byte = getc(file)) != EOF && byte != '\n')
-		*hash = hash_byte(*hash, byte);
-	is_read = ferror(file) == 0;
-	fclose(file);
-	return is_read;
-}
+#include "shared/host.h"
 
 enum rk_code
 reboot_identify(struct reboot *r, struct rk_error *err)
 {
 	uint64_t machine, boot;
-	char host[65] = "";
+	char host[HOLDER_HOST_BYTES + 1];
 
 	/* Clones may share a machine id, and unrelated hosts a name. */
-	gethostname(host, sizeof host - 1);
-	if (!hash_file(MACHINE_ID, &machine) && errno != ENOENT)
-		return cmd_error(err, RK_FAILED, NULL, MACHINE_ID ": %s",
+	host_name(host);
+	if (!host_hash_id(HOST_MACHINE_ID, &machine) && errno != ENOENT)
+		return cmd_error(err, RK_FAILED, NULL, HOST_MACHINE_ID ": %s",
 				 strerror(errno));
-	if (!hash_file(BOOT_ID, &boot))
-		return cmd_error(err, RK_FAILED, NULL, BOOT_ID ": %s",
+	if (!host_hash_id(HOST_BOOT_ID, &boot))
+		return cmd_error(err, RK_FAILED, NULL, HOST_BOOT_ID ": %s",
 				 strerror(errno));
 	r->host_len = holder_format_boot(r->value, host, machine, boot);
-	r->host_fd = open(MACHINE_ID, O_RDONLY | O_CLOEXEC);
+	r->host_fd = open(HOST_MACHINE_ID, O_RDONLY | O_CLOEXEC);
 	if (r->host_fd < 0)
 		r->host_fd = open("/", O_RDONLY | O_CLOEXEC);
 	return RK_OK;
@@ -98,16 +69,13 @@ reboot_enter(struct reboot *r, const char *cluster, const char *name)
 {
 	const char *const parts[] = {r->value, cluster, name, NULL};
 	const int fd = r->host_fd;
-	uint64_t hash = HASH_EMPTY;
-	const char *p;
+	uint64_t hash = HASH_FNV_EMPTY;
 	off_t byte;
 	int other;
 	size_t i;
 
-	for (i = 0; parts[i] != NULL; i++) {
-		for (p = parts[i]; *p != '\0'; p++)
-			hash = hash_byte(hash, (unsigned char)*p);
-	}
+	for (i = 0; parts[i] != NULL; i++)
+		hash = hash_fnv(hash, parts[i], strlen(parts[i]));
 	byte = (off_t)(hash >> 2);
 	while ((other = lock_byte(fd, F_OFD_GETLK, F_WRLCK, byte)) == F_UNLCK) {
 		if (lock_byte(fd, F_OFD_SETLK, F_RDLCK, byte) < 0)

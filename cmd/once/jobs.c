@@ -1,18 +1,18 @@
 /* jobs.c - list and check the records of jobs, and remove one. */
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
+#include "base/mem.h"
 #include "once/jobs.h"
+#include "once/notice.h"
+#include "once/zone.h"
 #include "raftkit_work.h"
 #include "records/age.h"
+#include "records/duty.h"
 #include "records/judge.h"
-#include "shared/job.h"
+#include "shared/hold.h"
 #include "shared/table.h"
-
-#define WHEN_BYTES 32
 
 /* How long to wait for the findings or the time of a member, which after its
  * start must first count all queues. */
@@ -20,152 +20,68 @@
 
 enum verdict { VERDICT_OK, VERDICT_WARNING, VERDICT_CRITICAL, VERDICT_UNKNOWN };
 
-struct job {
-	char name[RK_KEY_BYTES + 1];
-	bool is_locked;
-	struct run_record record; /* Its index is 0 if there is only a lock. */
-};
-
-struct jobs {
-	struct job *rows;
-	size_t count, cap;
-	struct rk_client *client; /* That has read them; or NULL. */
-};
-
-/* ---- reading ---- */
-
-/* Add a row for a record, or for a lock. */
-static bool
-on_entry(void *user, const struct rk_entry *entry)
+void
+jobs_check_name(const struct cmd *c, const char *name)
 {
-	char key[RK_KEY_BYTES + 1];
-	struct jobs *j = user;
-	struct job *job;
-
-	if (!rk_entry_key(entry, key))
-		return true;
-	if (j->count == j->cap) {
-		j->cap = 2 * j->cap + 16;
-		j->rows = reallocarray(j->rows, j->cap, sizeof *job);
-		if (j->rows == NULL)
-			abort();
-	}
-	job = &j->rows[j->count++];
-	*job = (struct job){.is_locked = strncmp(key, KEY_RUNNING,
-						 strlen(KEY_RUNNING)) == 0};
-	snprintf(job->name, sizeof job->name, "%s",
-		 key + strlen(job->is_locked ? KEY_RUNNING : KEY_JOBS));
-	if (!job->is_locked)
-		run_record_parse(&job->record, entry->index, entry->time_ms,
-				 (struct rk_data){entry->data, entry->len});
-	return true;
-}
-
-/* By name; a lock follows its record. */
-static int
-compare(const void *a, const void *b)
-{
-	const struct job *x = a, *y = b;
-	int order = strcmp(x->name, y->name);
-
-	return order != 0 ? order : x->is_locked - y->is_locked;
-}
-
-/* Read records and locks with one request, so that a run which ends meanwhile
- * does not look lost. Call unload() in any case. */
-static enum rk_code
-load(const struct cmd *c, struct jobs *j, struct rk_error *err)
-{
-	const struct rk_read what = {.types = 1U << RK_ENTRY_DATA |
-					      1U << RK_ENTRY_GONE};
-	const struct rk_key_read keys = {.key = KEY_JOBS "*", .latest = true};
-	size_t i, kept = 0;
-	enum rk_code rc;
-
-	*j = (struct jobs){.rows = NULL};
-	if (cmd_open_client(&c->client, &c->tls, &j->client, err))
-		return err->code;
-	rc = rk_client_read_keys(j->client, &what, &keys, on_entry, j, err);
-	if (rc || j->count == 0)
-		return rc;
-	qsort(j->rows, j->count, sizeof *j->rows, compare);
-	for (i = 0; i < j->count; i++) {
-		if (!j->rows[i].is_locked)
-			j->rows[kept++] = j->rows[i];
-		else if (kept > 0 &&
-			 strcmp(j->rows[kept - 1].name, j->rows[i].name) == 0)
-			j->rows[kept - 1].is_locked = true;
-	}
-	j->count = kept;
-	return RK_OK;
-}
-
-static void
-unload(struct jobs *j)
-{
-	rk_client_close(j->client);
-	free(j->rows);
-}
-
-/* Exits if `name` cannot be that of a job. */
-static void
-check_name(const struct cmd *c, const char *name)
-{
-	char key[2 * RK_KEY_BYTES];
 	struct rk_error err;
 
 	if (name[0] == '@')
 		cmd_usage(c, "the name of a job cannot begin with @");
-	snprintf(key, sizeof key, KEY_RUNNING "%s", name);
-	if (rk_key_check(key, &err))
+	if (rk_key_check(store_key(KEY_RUNNING, name, "").text, &err))
 		cmd_usage(c, "%s", err.text);
+}
+
+/* Read all jobs. Call unload() in any case. */
+static enum rk_code
+load(struct cmd *c, struct store *s, struct store_jobs *jobs,
+     struct rk_error *err)
+{
+	*jobs = (struct store_jobs){.rows = NULL};
+	if (store_open(s, c, 0, err))
+		return err->code;
+	return store_list(s, "", jobs, err);
+}
+
+static void
+unload(struct store *s, struct store_jobs *jobs)
+{
+	rk_client_close(s->client);
+	mem_free(jobs->rows);
+}
+
+enum rk_code
+jobs_of_crontab(struct store *s, const char *name, struct store_jobs *jobs,
+		struct rk_error *err)
+{
+	const enum rk_code rc =
+		store_list(s, store_key("", name, "/").text, jobs, err);
+	size_t count = 0;
+
+	for (size_t i = 0; i < jobs->count; i++) {
+		if (run_record_is_of_crontab(&jobs->rows[i].record))
+			jobs->rows[count++] = jobs->rows[i];
+	}
+	jobs->count = count;
+	return rc;
 }
 
 /* ---- in words ---- */
 
 static const char *
-state_of(const struct job *job)
+state_of(const struct store_job *job)
 {
-	static const char *const names[] = {
-		[RUN_NONE] = "unknown",        [RUN_BEGAN] = "lost",
-		[RUN_DONE] = "done",           [RUN_FAILED] = "failed",
-		[RUN_ABANDONED] = "abandoned",
-	};
-
-	return job->record.state == RUN_BEGAN && job->is_locked
-		       ? "running"
-		       : names[job->record.state];
-}
-
-/* Write the local date and time, as 2026-11-23 03:00. */
-static void
-local_time(char text[WHEN_BYTES], uint64_t time_ms)
-{
-	time_t seconds = (time_t)(time_ms / 1000);
-	struct tm tm = {.tm_sec = 0};
-
-	localtime_r(&seconds, &tm);
-	strftime(text, WHEN_BYTES, "%F %R", &tm);
-}
-
-/* Like local_time(), without today's date; returns a part of `text`. */
-static const char *
-when(char text[WHEN_BYTES], uint64_t time_ms)
-{
-	const size_t date_len = strlen("2026-11-23 ");
-	char now[WHEN_BYTES];
-
-	local_time(text, time_ms);
-	local_time(now, cmd_unix_ms());
-	return strncmp(text, now, date_len) == 0 ? text + date_len : text;
+	return run_record_state(&job->record, job->is_locked);
 }
 
 void
 jobs_describe(const struct run_record *r, bool is_locked,
 	      char text[JOBS_TEXT_BYTES])
 {
-	char buffer[WHEN_BYTES], host[sizeof r->host];
-	const char *began = when(buffer, run_record_began_ms(r));
+	char buffer[ZONE_TEXT_BYTES], host[sizeof r->host];
+	const char *began = zone_time(buffer, run_record_began_ms(r));
+	const bool is_lost =
+		r->state == RUN_BEGAN ||
+		(r->cron[0] != '\0' && r->status == CMD_STATUS_LOST);
 	size_t i;
 
 	/* Any client may have written the record. In the line of a monitoring
@@ -175,7 +91,9 @@ jobs_describe(const struct run_record *r, bool is_locked,
 		if (host[i] <= ' ' || host[i] > '~' || host[i] == '|')
 			host[i] = '?';
 	}
-	if (r->state == RUN_BEGAN && is_locked)
+	if (r->state == RUN_NEW)
+		snprintf(text, JOBS_TEXT_BYTES, "it has not run yet");
+	else if (r->state == RUN_BEGAN && is_locked)
 		snprintf(text, JOBS_TEXT_BYTES,
 			 "%s has been running it since %s", host, began);
 	else if (r->state == RUN_ABANDONED &&
@@ -185,8 +103,7 @@ jobs_describe(const struct run_record *r, bool is_locked,
 			 host, began);
 	else if (r->state == RUN_BEGAN || r->state == RUN_ABANDONED)
 		snprintf(text, JOBS_TEXT_BYTES, "%s began it at %s, and was %s",
-			 host, began,
-			 r->state == RUN_BEGAN ? "lost" : "stopped");
+			 host, began, is_lost ? "lost" : "stopped");
 	else
 		snprintf(text, JOBS_TEXT_BYTES, "%s ran it at %s, status %d",
 			 host, began, r->status);
@@ -210,14 +127,68 @@ jobs_note_next(const struct cmd *c, const struct run_record *r,
 	       const struct run_call *call)
 {
 	const uint64_t next_ms = run_next_ms(r, call);
-	char text[WHEN_BYTES];
+	char text[ZONE_TEXT_BYTES];
 	int ignored;
 
 	if (call->every_ms == 0 || run_is_due(r, call, &ignored) ||
 	    next_ms <= cmd_unix_ms())
 		return;
 	cmd_note(c, "calls without --force do nothing until %s",
-		 when(text, next_ms));
+		 zone_time(text, next_ms));
+}
+
+void
+jobs_warn_lost(const struct cmd *c, const char *name,
+	       const struct run_record *r)
+{
+	char text[JOBS_TEXT_BYTES];
+
+	jobs_describe(r, false, text);
+	cmd_warn(c, "%s: %s; the run is not repeated", name, text);
+}
+
+void
+jobs_warn_missed(const struct cmd *c, const char *name,
+		 const struct run_record *r)
+{
+	char slot[ZONE_TEXT_BYTES], first[ZONE_TEXT_BYTES];
+
+	if (r->due_ms != 0 && r->due_ms < r->missed_ms)
+		cmd_warn(c, "%s has missed its runs from %s to %s", name,
+			 zone_time(first, r->due_ms),
+			 zone_time(slot, r->missed_ms));
+	else
+		cmd_warn(c, "%s has missed its run of %s", name,
+			 zone_time(slot, r->missed_ms));
+}
+
+void
+jobs_warn_corrected(const struct cmd *c, const char *name,
+		    const struct run_record *r)
+{
+	char due[ZONE_TEXT_BYTES];
+
+	cmd_warn(
+		c,
+		"%s was due at a time that does not follow from its schedule, "
+		"as "
+		"after a wrong clock or another time zone; it is now due at %s",
+		name, zone_time(due, r->due_ms));
+}
+
+int
+jobs_refuse_late(const struct cmd *c, const char *name, uint64_t slot_ms)
+{
+	char now[ZONE_TEXT_BYTES], slot[ZONE_TEXT_BYTES];
+
+	return notice_refuse(c, &(struct notice){.topic = name},
+			     "%s: called at %s, but the last scheduled time "
+			     "was %s\n  if cron has "
+			     "another time zone, give --zone; to run the job "
+			     "by hand, give its "
+			     "name and --force",
+			     name, zone_time(now, cmd_unix_ms()),
+			     slot_ms != 0 ? zone_time(slot, slot_ms) : "never");
 }
 
 /* ---- --list ---- */
@@ -231,7 +202,7 @@ add_time(struct table *t, const char *name, const char *heading,
 	if (t->is_json)
 		cmd_format_time(text, time_ms);
 	else
-		local_time(text, time_ms);
+		zone_date(text, time_ms);
 	table_text(t, name, heading, -1, time_ms != 0 ? text : NULL);
 }
 
@@ -268,30 +239,50 @@ add_period(struct table *t, uint64_t every_ms)
 	add_number(t, "every_ms", NULL, every_ms != 0, every_ms);
 }
 
+/* The end of a row. Without schedules, the table has no column for them. */
 static void
-add_row(struct table *t, const struct job *job, uint64_t now_ms)
+add_remarks(struct table *t, const struct store_job *job, uint64_t now_ms)
 {
-	const struct run_record *r = &job->record;
+	const struct run_record *const r = &job->record;
 	const struct job_facts facts = judge_job_facts(r, job->is_locked);
 	const bool is_overdue = judge_is_overdue(&facts, now_ms);
-	bool is_known = r->state != RUN_NONE;
+	const uint64_t paused_ms = r->paused_ms > now_ms ? r->paused_ms : 0;
+	char remark[ZONE_TEXT_BYTES + 32] = "", until[ZONE_TEXT_BYTES];
+
+	if (paused_ms != 0)
+		snprintf(remark, sizeof remark, "paused until %s%s",
+			 zone_date(until, paused_ms),
+			 is_overdue ? ", overdue" : "");
+	table_bool(t, "overdue", is_overdue);
+	table_text(t, "cron", NULL, 0, r->cron[0] != '\0' ? r->cron : NULL);
+	add_time(t, "missed", NULL, r->missed_ms);
+	add_time(t, "paused", NULL, paused_ms);
+	table_text(t, "message", NULL, 0,
+		   r->message[0] != '\0' ? r->message : NULL);
+	table_text(t, NULL, "CRON", 0, r->cron);
+	table_text(t, NULL, "", 0,
+		   is_overdue && paused_ms == 0 ? "overdue" : remark);
+}
+
+static void
+add_row(struct table *t, const struct store_job *job, uint64_t now_ms)
+{
+	const struct run_record *r = &job->record;
+	const bool has_run = run_record_has_run(r);
 
 	table_text(t, "name", "JOB", -1, job->name);
 	table_text(t, "state", "STATE", -1, state_of(job));
-	table_text(t, "host", "HOST", -1, is_known ? r->host : NULL);
-	add_number(t, "status", "STATUS", is_known && r->state != RUN_BEGAN,
+	table_text(t, "host", "HOST", -1, has_run ? r->host : NULL);
+	add_number(t, "status", "STATUS", has_run && r->state != RUN_BEGAN,
 		   (uint8_t)r->status);
-	add_number(t, "try", NULL, is_known, r->try);
+	add_number(t, "try", NULL, has_run, r->try);
 	add_time(t, "since", NULL, r->since_ms);
 	add_time(t, "began", "BEGAN", run_record_began_ms(r));
 	add_time(t, "changed", NULL, r->changed_ms);
 	add_period(t, r->every_ms);
 	add_time(t, "succeeded", "SUCCEEDED", r->ok_ms);
 	add_time(t, "due", "DUE", r->due_ms);
-	table_bool(t, "overdue", is_overdue);
-	table_text(t, "message", NULL, 0,
-		   r->message[0] != '\0' ? r->message : NULL);
-	table_text(t, NULL, "", 0, is_overdue ? "overdue" : "");
+	add_remarks(t, job, now_ms);
 	table_end_row(t);
 }
 
@@ -318,25 +309,26 @@ cluster_now_ms(struct rk_client *client)
 }
 
 int
-jobs_list(const struct cmd *c)
+jobs_list(struct cmd *c)
 {
-	static const char *const optional[] = {"SUCCEEDED", "EVERY", "STATUS",
-					       "DUE",       "HOST",  NULL};
+	static const char *const optional[] = {
+		"SUCCEEDED", "CRON", "EVERY", "STATUS", "DUE", "HOST", NULL};
 	struct table t = {.is_json = c->json,
 			  .terminal_width = cmd_terminal_width(),
 			  .optional = optional};
 	struct rk_error err;
-	struct jobs j;
-	const enum rk_code rc = load(c, &j, &err);
+	struct store_jobs j;
+	struct store s;
+	const enum rk_code rc = load(c, &s, &j, &err);
 
 	if (!rc && j.count > 0) {
-		const uint64_t now_ms = cluster_now_ms(j.client);
+		const uint64_t now_ms = cluster_now_ms(s.client);
 
 		for (size_t i = 0; i < j.count; i++)
 			add_row(&t, &j.rows[i], now_ms);
 	}
 	table_flush(&t);
-	unload(&j);
+	unload(&s, &j);
 	if (!rc && j.count == 0 && !c->json)
 		cmd_note(c, "no job has run");
 	return rc ? cmd_fail(c, &err) : RK_OK;
@@ -374,7 +366,7 @@ print_verdict(enum verdict v, const char *name, const char *text)
 
 /* What is wrong with a job. */
 struct judgement {
-	const struct job *job;
+	const struct store_job *job;
 	uint64_t now_ms; /* By the member's clock, if it has answered. */
 	bool is_from_member, has_problem;
 	enum finding_kind kind;
@@ -409,7 +401,7 @@ on_row(void *user, const struct rk_work_row *row)
 /* Get the member's findings. If it leaves the job out, or refuses a
  * client with some keys, apply its rules here. */
 static struct judgement
-judge(struct rk_client *client, const struct job *job)
+judge(struct rk_client *client, const struct store_job *job)
 {
 	const struct job_facts facts =
 		judge_job_facts(&job->record, job->is_locked);
@@ -446,7 +438,8 @@ prefix_of(const struct judgement *j, bool is_late, uint64_t within_ms)
 }
 
 static int
-print_unreadable(const struct job *job, const char *what, const char *folder)
+print_unreadable(const struct store_job *job, const char *what,
+		 const char *folder)
 {
 	char text[2 * RK_KEY_BYTES + 256];
 
@@ -457,14 +450,32 @@ print_unreadable(const struct job *job, const char *what, const char *folder)
 	return print_verdict(VERDICT_UNKNOWN, job->name, text);
 }
 
+/* Write what keeps a job with a schedule from running; or "". */
+static void
+describe_plan(const struct run_record *r, uint64_t now_ms,
+	      char text[JOBS_TEXT_BYTES])
+{
+	char time[ZONE_TEXT_BYTES];
+
+	text[0] = '\0';
+	if (r->paused_ms > now_ms)
+		snprintf(text, JOBS_TEXT_BYTES, "; paused until %s",
+			 zone_time(time, r->paused_ms));
+	else if (r->cron[0] != '\0' && r->late_ms != 0 && r->late_ms <= now_ms)
+		snprintf(text, JOBS_TEXT_BYTES, "; the run of %s was missed",
+			 zone_time(time, r->due_ms));
+}
+
 /* `within_ms` replaces the rules that depend on the job's period. */
 static int
-check_job(struct rk_client *client, const struct job *job, uint64_t within_ms)
+check_job(struct rk_client *client, const struct store_job *job,
+	  uint64_t within_ms)
 {
 	const struct run_record *r = &job->record;
 	const struct job_facts facts = judge_job_facts(r, job->is_locked);
-	char run[JOBS_TEXT_BYTES], ok[WHEN_BYTES];
-	char text[2 * JOBS_TEXT_BYTES + RUN_MESSAGE_BYTES];
+	char run[JOBS_TEXT_BYTES], ok[ZONE_TEXT_BYTES];
+	char text[3 * JOBS_TEXT_BYTES + RUN_MESSAGE_BYTES];
+	char plan[JOBS_TEXT_BYTES];
 	enum verdict v = VERDICT_OK;
 	struct judgement j;
 	bool is_late;
@@ -486,34 +497,35 @@ check_job(struct rk_client *client, const struct job *job, uint64_t within_ms)
 	else if (j.has_problem && j.kind == FINDING_FAILED)
 		v = VERDICT_WARNING;
 	jobs_describe(r, job->is_locked, run);
-	snprintf(text, sizeof text, "%s%s; last success: %s%s%s",
-		 prefix_of(&j, is_late, within_ms), run,
-		 r->ok_ms != 0 ? when(ok, r->ok_ms) : "none recorded",
+	describe_plan(r, j.now_ms, plan);
+	snprintf(text, sizeof text, "%s%s%s; last success: %s%s%s",
+		 prefix_of(&j, is_late, within_ms), run, plan,
+		 r->ok_ms != 0 ? zone_time(ok, r->ok_ms) : "none recorded",
 		 r->message[0] != '\0' ? "; message: " : "", r->message);
 	return print_verdict(v, job->name, text);
 }
 
 int
-jobs_check(const struct cmd *c, const char *name, uint64_t within_ms)
+jobs_check(struct cmd *c, const char *name, uint64_t within_ms)
 {
+	const struct store_job *job;
+	struct store_jobs j;
 	struct rk_error err;
-	struct jobs j;
+	struct store s;
 	enum rk_code rc;
-	size_t i = 0;
 	int status;
 
-	check_name(c, name);
-	rc = load(c, &j, &err);
-	while (i < j.count && strcmp(j.rows[i].name, name) != 0)
-		i++;
+	jobs_check_name(c, name);
+	rc = load(c, &s, &j, &err);
+	job = store_find(&j, name);
 	if (rc)
 		status = print_verdict(VERDICT_UNKNOWN, name, err.text);
-	else if (i == j.count)
+	else if (job == NULL)
 		status = print_verdict(VERDICT_CRITICAL, name,
 				       "no run is recorded");
 	else
-		status = check_job(j.client, &j.rows[i], within_ms);
-	unload(&j);
+		status = check_job(s.client, job, within_ms);
+	unload(&s, &j);
 	return status;
 }
 
@@ -539,33 +551,74 @@ remove_foreign_lock(struct rk_client *client, const char *name)
 	(void)!rk_client_key_delete(client, &keyed, NULL, &ignored);
 }
 
-int
-jobs_remove(const struct cmd *c, const char *name)
+static enum rk_code
+remove_job(struct rk_client *client, const char *name, struct rk_error *err)
 {
-	char key[2 * RK_KEY_BYTES], unlocked[2 * RK_KEY_BYTES];
+	const struct store_key key = store_key(KEY_JOBS, name, "");
+	const struct store_key unlocked = store_key(KEY_RUNNING, name, "=0");
 	const struct rk_keyed keyed = {
-		.key = key, .only_if = unlocked, .reserved = true};
-	struct rk_client *client;
-	struct rk_error err;
+		.key = key.text, .only_if = unlocked.text, .reserved = true};
 	rk_index there = RK_KEY_NO_INDEX;
 	enum rk_code rc;
 
-	check_name(c, name);
-	snprintf(key, sizeof key, KEY_JOBS "%s", name);
-	snprintf(unlocked, sizeof unlocked, KEY_RUNNING "%s=0", name);
-	client = cmd_client(c);
-	rc = rk_client_key_delete(client, &keyed, &there, &err);
+	rc = rk_client_key_delete(client, &keyed, &there, err);
 	if (rc == RK_REJECTED && there != RK_KEY_NO_INDEX) {
 		remove_foreign_lock(client, name);
 		there = RK_KEY_NO_INDEX;
-		rc = rk_client_key_delete(client, &keyed, &there, &err);
+		rc = rk_client_key_delete(client, &keyed, &there, err);
 	}
-	rk_client_close(client);
 	if (rc == RK_ABSENT)
-		cmd_error(&err, rc, "see raft-once --list",
-			  "there is no job %s", name);
+		cmd_error(err, rc, "see raft-once --list", "there is no job %s",
+			  name);
 	else if (rc == RK_REJECTED && there != RK_KEY_NO_INDEX)
-		cmd_error(&err, rc, "wait until it ends, or stop it",
+		cmd_error(err, rc, "wait until it ends, or stop it",
 			  "job %s is running", name);
+	return rc;
+}
+
+/* While a host is on duty, it would make the records anew. */
+static enum rk_code
+remove_crontab(struct store *s, const char *name, const struct store_jobs *jobs,
+	       struct rk_error *err)
+{
+	const struct store_key pause =
+		store_key(KEY_CRONTABS, name, KEY_PAUSE_END);
+	struct rk_key_value value;
+
+	if (store_get(s, store_key(KEY_LOCKS, name, KEY_DUTY_END).text, &value,
+		      err))
+		return err->code;
+	if (value.index != 0)
+		return cmd_error(
+			err, RK_REJECTED,
+			"remove it from all hosts, and wait for two minutes",
+			"a host is on duty for the crontab %s", name);
+	if (store_get(s, pause.text, &value, err) ||
+	    (value.index != 0 &&
+	     store_delete(s, pause.text, value.index, NULL, err)))
+		return err->code;
+	for (size_t i = 0; i < jobs->count; i++) {
+		if (remove_job(s->client, jobs->rows[i].name, err))
+			return err->code;
+	}
+	return RK_OK;
+}
+
+int
+jobs_remove(const struct cmd *c, const char *name)
+{
+	struct store_jobs jobs = {.rows = NULL};
+	struct rk_error err, ignored;
+	struct store s = {.client = NULL};
+	enum rk_code rc;
+
+	jobs_check_name(c, name);
+	s.client = cmd_client(c);
+	rc = remove_job(s.client, name, &err);
+	if ((rc == RK_ABSENT || rc == RK_DENIED) && strchr(name, '/') == NULL &&
+	    jobs_of_crontab(&s, name, &jobs, &ignored) == RK_OK &&
+	    jobs.count > 0)
+		rc = remove_crontab(&s, name, &jobs, &err);
+	unload(&s, &jobs);
 	return rc ? cmd_fail(c, &err) : RK_OK;
 }

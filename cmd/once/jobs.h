@@ -3,7 +3,7 @@
 #ifndef ONCE_JOBS_H
 #define ONCE_JOBS_H
 
-#include "raftkit_keys.h"
+#include "once/store.h"
 #include "records/run_due.h"
 #include "shared/cmd.h"
 
@@ -20,10 +20,33 @@ void jobs_note_message(const struct cmd *c, const struct run_record *r);
 void jobs_note_next(const struct cmd *c, const struct run_record *r,
 		    const struct run_call *call);
 
+/* For the mail: `r` has a run that was lost; a missed run that slot_report()
+ * has just noted; or a `due` that was just corrected. */
+void jobs_warn_lost(const struct cmd *c, const char *name,
+		    const struct run_record *r);
+void jobs_warn_missed(const struct cmd *c, const char *name,
+		      const struct run_record *r);
+void jobs_warn_corrected(const struct cmd *c, const char *name,
+			 const struct run_record *r);
+
+/* Refuse a call that is not due, and comes after the grace of its slot. It is
+ * from a person, or from a cron that has another time zone. Returns the exit
+ * status. */
+int jobs_refuse_late(const struct cmd *c, const char *name, uint64_t slot_ms);
+
+/* Exits if `name` cannot be that of a job. */
+void jobs_check_name(const struct cmd *c, const char *name);
+
+/* Read the jobs of the crontab `name`. The caller frees the rows in any case.
+ */
+RK_CHECKED enum rk_code jobs_of_crontab(struct store *s, const char *name,
+					struct store_jobs *jobs,
+					struct rk_error *err);
+
 /* --list, --check and --remove; each returns the exit status. `within_ms` is
  * the longest time since a success; 0: use the job's own schedule. */
-int jobs_list(const struct cmd *c);
-int jobs_check(const struct cmd *c, const char *name, uint64_t within_ms);
+int jobs_list(struct cmd *c);
+int jobs_check(struct cmd *c, const char *name, uint64_t within_ms);
 int jobs_remove(const struct cmd *c, const char *name);
 
 #endif /* ONCE_JOBS_H */

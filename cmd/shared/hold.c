@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "shared/hold.h"
+#include "shared/host.h"
 #include "shared/overtime.h"
 #include "shared/progress.h"
 
@@ -617,7 +617,7 @@ init_lease(struct cmd_hold *h, const char *tree, const char *name)
 {
 	struct cmd_lease *l = &h->lease;
 	char key[2 * sizeof l->key];
-	char host[64] = "";
+	char host[HOLDER_HOST_BYTES + 1];
 
 	h->is_borrower = tree == NULL;
 	if (tree != NULL && name[0] == '@')
@@ -630,7 +630,7 @@ init_lease(struct cmd_hold *h, const char *tree, const char *name)
 		cmd_hold_choose(h, key);
 	}
 	cmd_lease_check_ttl(h->cmd, l->ttl_ms);
-	gethostname(host, sizeof host - 1);
+	host_name(host);
 	holder_format_process(h->holder, host, getpid());
 }
 
@@ -668,7 +668,6 @@ void
 cmd_hold_exit(struct cmd_hold *h, int status)
 {
 	int number = h->idle_signal;
-	sigset_t set;
 
 	if (WIFSIGNALED(h->result.status) && !h->result.is_lost)
 		number = WTERMSIG(h->result.status);
@@ -676,13 +675,7 @@ cmd_hold_exit(struct cmd_hold *h, int status)
 	cmd_guard_close(&h->guard);
 	rk_client_close(h->lease.client);
 	status = cmd_finish(h->cmd, status);
-	if (number != 0 && status == 128 + number) {
-		/* Avoid a second core file. */
-		prctl(PR_SET_DUMPABLE, 0);
-		signal(number, SIG_DFL);
-		raise(number);
-		sigfillset(&set);
-		sigprocmask(SIG_UNBLOCK, &set, NULL);
-	}
+	if (number != 0 && status == 128 + number)
+		cmd_die_from(number);
 	exit(status);
 }

@@ -144,13 +144,32 @@ cmd_result_status(const struct cmd_result *r)
 				      : WEXITSTATUS(r->status);
 }
 
+void
+cmd_die_from(int number)
+{
+	sigset_t set;
+
+	/* Avoid a second core file. */
+	prctl(PR_SET_DUMPABLE, 0);
+	signal(number, SIG_DFL);
+	raise(number);
+	sigfillset(&set);
+	sigprocmask(SIG_UNBLOCK, &set, NULL);
+}
+
+int
+cmd_task_start(struct cmd_task *task, char **command, pid_t *pid)
+{
+	return spawn_task(command, task, NULL, pid);
+}
+
 struct cmd_result
 cmd_task_run(struct cmd_task *task, char **command)
 {
 	struct cmd_result r = {.status = 0};
 	pid_t pid;
 
-	r.error = spawn_task(command, task, NULL, &pid);
+	r.error = cmd_task_start(task, command, &pid);
 	while (pid != 0 && waitpid(pid, &r.status, 0) < 0 && errno == EINTR)
 		continue;
 	return r;

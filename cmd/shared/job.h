@@ -48,8 +48,15 @@ struct cmd_result {
 /* The exit status that a shell would report. */
 int cmd_result_status(const struct cmd_result *r);
 
-/* Run a command in the program's own process group, and wait for it. The
- * environment points to `task` afterwards. */
+/* End the program by the signal that has ended its command. */
+void cmd_die_from(int number);
+
+/* Start a command in the program's own process group. The environment points to
+ * `task` afterwards. Returns 0 or an errno. `*pid` is the child to wait for,
+ * even after an error; or 0. */
+int cmd_task_start(struct cmd_task *task, char **command, pid_t *pid);
+
+/* Like cmd_task_start(), but wait for the command. */
 struct cmd_result cmd_task_run(struct cmd_task *task, char **command);
 
 struct cmd_job {

@@ -2,7 +2,6 @@
 
 #include "base/hash.h"
 
-#define FNV_BASIS UINT64_C(0xcbf29ce484222325)
 #define FNV_PRIME UINT64_C(0x100000001b3)
 
 static uint64_t
@@ -14,27 +13,31 @@ mix(uint64_t hash)
 }
 
 uint64_t
+hash_fnv(uint64_t hash, const void *data, size_t len)
+{
+	const uint8_t *const p = data;
+
+	for (size_t i = 0; i < len; i++)
+		hash = (hash ^ p[i]) * FNV_PRIME;
+	return hash;
+}
+
+uint64_t
 hash_bytes(const void *data, size_t len)
 {
-	uint64_t hash = FNV_BASIS;
-	const uint8_t *p = data;
-	size_t i;
-
-	for (i = 0; i < len; i++)
-		hash = (hash ^ p[i]) * FNV_PRIME;
-	return mix(hash);
+	return mix(hash_fnv(HASH_FNV_EMPTY, data, len));
 }
 
 void
 hash_beginnings(const void *data, size_t len, uint64_t *hashes)
 {
-	uint64_t hash = FNV_BASIS;
+	uint64_t hash = HASH_FNV_EMPTY;
 	const uint8_t *p = data;
 	size_t i;
 
 	for (i = 0; i < len; i++) {
 		hashes[i] = mix(hash);
-		hash = (hash ^ p[i]) * FNV_PRIME;
+		hash = hash_fnv(hash, p + i, 1);
 	}
 	hashes[len] = mix(hash);
 }

@@ -6,6 +6,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* Go on with the plain FNV-1a hash of some bytes, which begins as
+ * HASH_FNV_EMPTY. Its results are stored, too. */
+#define HASH_FNV_EMPTY UINT64_C(0xcbf29ce484222325)
+uint64_t hash_fnv(uint64_t hash, const void *data, size_t len);
+
 /* FNV-1a with a final mix, so that all bits are well distributed. Snapshots
  * store these hashes, so the function must never change. */
 uint64_t hash_bytes(const void *data, size_t len);

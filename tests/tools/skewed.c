@@ -1,5 +1,5 @@
 /* skewed.c - to be preloaded: the wall clock is wrong by whole days; or by
- * minutes, if an m follows the number.
+ * minutes or seconds, if an m or an s follows the number.
  *
  *   SKEWED_DAYS=-400 LD_PRELOAD=.../skewed.so COMMAND...
  *
@@ -24,7 +24,7 @@ read_seconds(const char *days)
 	if (days[0] == '/' && readlink(days, target, sizeof target - 1) > 0)
 		days = target;
 	count = strtol(days, &unit, 10);
-	return count * (*unit == 'm' ? 60 : 86400);
+	return count * (*unit == 's' ? 1 : *unit == 'm' ? 60 : 86400);
 }
 
 __attribute__((visibility("default"))) int

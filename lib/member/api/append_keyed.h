@@ -23,7 +23,13 @@ void keyed_tick(struct node *n);
 uint64_t keyed_deadline_ms(const struct node *n);
 
 /* What a request does with keys. */
-enum keyed_use { KEYED_RENEWS, KEYED_WRITES, KEYED_DELAYS, KEYED_QUEUES };
+enum keyed_use {
+	KEYED_RENEWS,
+	KEYED_WRITES,
+	KEYED_DELAYS,
+	KEYED_QUEUES,
+	KEYED_CRONTABS,
+};
 
 /* Time between attempts to raise the version of the cluster. */
 #define KEYED_RAISE_MS 50

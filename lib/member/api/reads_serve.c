@@ -156,10 +156,13 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 	    const struct key_entry *row)
 {
 	struct inbound_request *r = read->held.request;
+	const bool is_watched =
+		row != NULL && read->reader.rights != NULL &&
+		rights_may_watch_key(read->reader.rights, slice_of(read->key));
 	const char *type = "application/octet-stream";
 	struct bytes data = {0};
 
-	if (read->reader.rights != NULL &&
+	if (read->reader.rights != NULL && !is_watched &&
 	    !rights_check_entry(n, r, read->reader.rights, line))
 		return;
 	if (row != NULL)
@@ -411,6 +414,9 @@ read_serve_key(struct node *n, struct read *read)
 	is_known = key_tags_have(&read->known, entry.index, FIELD_WEAK);
 	if (polls_on(n, read, entry.index == 0, is_known))
 		return false;
+	/* raft-once also sees from this header that crontabs may be used. */
+	if (n->addresses.version >= VERSION_CRONTABS)
+		inbound_add_number(r, "Raft-Now-Ms", clocks_cluster_ms(n));
 	if (entry.index == 0) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL, "no such key: %s",
 			      read->key);

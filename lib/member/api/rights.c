@@ -14,6 +14,7 @@
 #include "member/node/reply.h"
 #include "member/queue/group_list.h"
 #include "net/tls/secret.h"
+#include "records/duty.h"
 
 /* How many bytes of a hash stand for a client, and for a long session id. */
 #define TAG_BYTES 8
@@ -26,7 +27,7 @@ static const struct tree {
 } trees[] = {
 	{KEY_LOCKS, false},   {KEY_RUNNING, false},   {KEY_JOBS, false},
 	{KEY_WORKERS, true},  {KEY_POSITIONS, false}, {KEY_SELECTIONS, false},
-	{KEY_ATTEMPTS, true}, {KEY_RETRIES, true},
+	{KEY_ATTEMPTS, true}, {KEY_RETRIES, true},    {KEY_CRONTABS, true},
 };
 
 /* ---- keys ---- */
@@ -123,6 +124,17 @@ bool
 rights_have_prefix(const char *patterns, struct slice prefix)
 {
 	return have(patterns, prefix, EXTENT_ALL);
+}
+
+bool
+rights_may_watch_key(const char *patterns, struct slice key)
+{
+	const struct rk_data folder =
+		duty_folder_of((struct rk_data){key.data, key.len});
+
+	return folder.len != 0 &&
+	       have(patterns, (struct slice){folder.data, folder.len},
+		    EXTENT_SOME);
 }
 
 bool

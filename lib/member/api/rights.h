@@ -18,6 +18,11 @@ bool rights_have_key(const char *patterns, struct slice key);
 /* Likewise, for all keys that begin with `prefix`. */
 bool rights_have_prefix(const char *patterns, struct slice prefix);
 
+/* Whether `key` belongs to a crontab in which the client can have a job; see
+ * records/duty.h. The client may then get the key's value, and make a write of
+ * another key depend on it. */
+bool rights_may_watch_key(const char *patterns, struct slice key);
+
 /* False if rights_allow_line() denies every entry of this key. */
 bool rights_may_read_key(const char *patterns, struct slice key);
 

@@ -149,13 +149,18 @@ describe_job(struct problem_text *t, const struct job_facts *j,
 						     : "was abandoned");
 	} else if (judge_is_from_future(j, t->now_ms)) {
 		bytes_append_text(&t->text, "its record is from the future");
+	} else if (kind == FINDING_OVERDUE && run->cron[0] != '\0') {
+		bytes_append_text(&t->text,
+				  "it has missed a run that was due ");
+		say_age(t, run->due_ms);
+		bytes_append_text(&t->text, " ago");
 	} else if (!judge_is_running(j)) {
 		bytes_append_text(&t->text, "it has been overdue for ");
 		say_age(t, j->late_ms);
 	} else {
 		say_run(t, j, run->host);
 	}
-	if (kind == FINDING_HUNG) {
+	if (kind == FINDING_HUNG && j->ok_ms != 0) {
 		bytes_append_text(&t->text, ", and its last success was ");
 		say_age(t, j->ok_ms);
 		bytes_append_text(&t->text, " ago");
@@ -175,6 +180,11 @@ advise_on_job(struct problem_text *t, const struct job_facts *j,
 			     !judge_is_from_future(j, t->now_ms);
 	const char *const removal = t->name[0] == '-' ? "raft-once --remove --"
 						      : "raft-once --remove";
+	const bool has_schedule = run->cron[0] != '\0';
+	/* Any call runs a failed job that has no period. */
+	const bool needs_force = t->finding->kind == FINDING_FAILED
+					 ? run->every_ms != 0 || has_schedule
+					 : is_late && has_schedule;
 	char key[2 * LIMIT_KEY_BYTES];
 
 	if (t->finding->kind == FINDING_UNREADABLE) {
@@ -197,14 +207,16 @@ advise_on_job(struct problem_text *t, const struct job_facts *j,
 			 "see its runs"
 		       : "to see its runs",
 	       "raft-dump -k", key);
-	/* Any call runs a failed job that has no period. */
-	if (t->finding->kind == FINDING_FAILED && !judge_is_running(j) &&
-	    run->every_ms != 0)
-		advise(t, "to run it again now, add its command to",
+	if (needs_force && !judge_is_running(j))
+		advise(t,
+		       is_late ? "to make up the run, add its command to"
+			       : "to run it again now, add its command to",
 		       t->name[0] == '-' ? "raft-once --force --"
 					 : "raft-once --force",
 		       t->name);
-	if (!judge_is_running(j))
+	/* A job of a crontab loses its record with its line. But if the whole
+	 * crontab is gone, the records stay and become overdue. */
+	if (!judge_is_running(j) && (is_late || !run_record_is_of_crontab(run)))
 		advise(t, "if it is retired (a further call would run it anew)",
 		       removal, t->name);
 }

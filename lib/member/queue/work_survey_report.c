@@ -138,14 +138,6 @@ enum rank {
 	RANKS,
 };
 
-static const char *
-job_state(const struct run_record *run, bool is_running)
-{
-	if (run->state == RUN_BEGAN)
-		return is_running ? "running" : "lost";
-	return run->state != RUN_NONE ? run_state_name(run->state) : "unknown";
-}
-
 static enum rank
 rank_job(const struct report *p, size_t i)
 {
@@ -164,8 +156,10 @@ put_job(const struct report *p, size_t i)
 	struct bytes *out = p->out;
 
 	put_name(out, "name", r->name);
-	json_put_word(out, "state", job_state(&run, r->run.is_locked));
-	put_host(out, (struct rk_data){run.host, strlen(run.host)});
+	json_put_word(out, "state", run_record_state(&run, r->run.is_locked));
+	put_host(out, (struct rk_data){run.host, run_record_has_run(&run)
+							 ? strlen(run.host)
+							 : 0});
 	survey_put_number(out, "status",
 			  run.has_status ? (uint64_t)run.status
 					 : SURVEY_UNKNOWN);
@@ -178,6 +172,10 @@ put_job(const struct report *p, size_t i)
 	put_known_time(out, "succeeded", run.ok_ms);
 	put_known_time(out, "due", run.due_ms);
 	json_put_bool(out, "overdue", judge_is_overdue(&r->run, p->now_ms));
+	survey_put_text(out, "cron", run.cron);
+	put_known_time(out, "missed", run.missed_ms);
+	put_known_time(out, "paused",
+		       run.paused_ms > p->now_ms ? run.paused_ms : 0);
 	survey_put_text(out, "message", run.message);
 	problems_put_job(out, r, &run, p->now_ms);
 }

@@ -189,6 +189,19 @@ is_healthy() {
 	run -2 raft-once --check j
 }
 
+@test "site: a crontab's job misses its first run" {
+	local now
+	now=$(date -u '+%M %H' -d '10 minutes')
+	printf '%s\n' SHELL=raft-once '* * * * * root raft-once --crontab shop --zone=UTC' \
+		"$now * * * root true # job: j" >shop
+	RAFT_CRONTAB=shop LOGNAME=root raft-once -c 'raft-once --crontab shop --zone=UTC'
+	later 13
+	raft-status --work
+	later 2
+	is_sick RaftkitJobOverdue 'job shop/root/j: OVERDUE, new; it has missed a run *' \
+		'Job shop/root/j has missed its run of'
+}
+
 @test "site: a nightly job hangs" {
 	raft-once --every=24h j -- true
 	later 1440

@@ -8,7 +8,7 @@ RELEASED = $(MAIN_RELEASED) $(if $(SANITIZE),,tests/system/released/abi.sh) \
 	0.6.0 0.7.0 0.8.0 0.9.0 0.10.0 version-7 groups queues past-rules features ship-upgrade ship-many)
 
 # These run the last release's programs, which they build from this repository's history.
-MIXED = tests/system/released/mixed.bats tests/system/released/mixed-queues.bats
+MIXED = $(wildcard tests/system/released/mixed*.bats)
 
 check-released check-mixed:
 	@sh tests/tools/deps.sh build test full

@@ -67,7 +67,7 @@ bad() {
 		own=${own#raft-}
 		own=${own%%[/.]*}
 		bad '^#include "' "$file" \
-			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z_]+|records/[a-z_]+|base/(crc32c|hash|journal|mem|notify_send|path|statx|thread))\.h\""
+			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z_]+|records/[a-z_]+|base/(bytes|crc32c|hash|journal|mem|notify_send|path|statx|thread))\.h\""
 	done
 	files=$(git ls-files 'lib/*.c' 'lib/*.h' 'cmd/*.c' 'cmd/*.h')
 	[ -z "$files" ] || {

@@ -1,0 +1,12 @@
+/* explain.h - show what raft-once makes of a crontab, and what is wrong with
+ * it. */
+
+#ifndef ONCE_EXPLAIN_H
+#define ONCE_EXPLAIN_H
+
+#include "shared/cmd.h"
+
+/* `path` is NULL for the user's own crontab. Returns the exit status. */
+int explain_main(struct cmd *c, const char *path);
+
+#endif /* ONCE_EXPLAIN_H */

@@ -1,0 +1,141 @@
+/* pause.c - pause and resume a job that has a schedule, or a whole crontab. */
+
+#include "once/pause.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "once/jobs.h"
+#include "once/store.h"
+#include "once/zone.h"
+#include "records/duty.h"
+
+struct pause {
+	struct store store;
+	uint64_t until_ms; /* 0: resume. */
+	size_t count;      /* Of the jobs that have it now. */
+};
+
+/* Does nothing if the job has no schedule. */
+static enum rk_code
+pause_job(struct pause *p, const char *name, struct run_record *r,
+	  struct rk_error *err)
+{
+	while (r->cron[0] != '\0') {
+		enum rk_code rc = RK_OK;
+
+		if (r->paused_ms != p->until_ms) {
+			r->paused_ms = p->until_ms;
+			rc = store_put_record(&p->store, name, r, NULL, err);
+		}
+		if (rc != STORE_CHANGED) {
+			p->count += !rc;
+			return rc;
+		}
+		if (store_get_record(&p->store, name, r, err))
+			return err->code;
+	}
+	return RK_OK;
+}
+
+/* Set the pause that new jobs of the crontab take over. */
+static enum rk_code
+pause_new_jobs(struct pause *p, const char *name, struct rk_error *err)
+{
+	const struct store_key key =
+		store_key(KEY_CRONTABS, name, KEY_PAUSE_END);
+	struct rk_key_value value;
+	char text[24];
+	enum rk_code rc;
+
+	snprintf(text, sizeof text, "%" PRIu64, p->until_ms);
+	do {
+		rc = store_get(&p->store, key.text, &value, err);
+		if (!rc && p->until_ms != 0)
+			rc = store_put(&p->store, key.text, text, 0, NULL,
+				       &value.index, err);
+		else if (!rc && value.index != 0)
+			rc = store_delete(&p->store, key.text, value.index,
+					  NULL, err);
+	} while (rc == STORE_CHANGED);
+	return rc;
+}
+
+/* The jobs are listed again after the crontab's own key is set: a record that
+ * is made in between has the old pause. */
+static enum rk_code
+pause_crontab(struct pause *p, const char *name, struct rk_error *err)
+{
+	struct store_jobs jobs;
+	enum rk_code rc = jobs_of_crontab(&p->store, name, &jobs, err);
+
+	if (!rc && jobs.count > 0) {
+		rc = pause_new_jobs(p, name, err);
+		mem_free(jobs.rows);
+		jobs.rows = NULL;
+		if (!rc)
+			rc = jobs_of_crontab(&p->store, name, &jobs, err);
+	}
+	for (size_t i = 0; !rc && i < jobs.count; i++)
+		rc = pause_job(p, jobs.rows[i].name, &jobs.rows[i].record, err);
+	mem_free(jobs.rows);
+	return rc;
+}
+
+static enum rk_code
+pause_name(struct pause *p, const char *name, uint64_t duration_ms,
+	   struct rk_error *err)
+{
+	struct rk_key_value ignored;
+	struct run_record r = {.index = 0};
+	/* A client with the pattern NAME/ and a star does not have the job
+	 * NAME. */
+	const enum rk_code rc = store_get_record(&p->store, name, &r, err);
+	const bool may_be_crontab = strchr(name, '/') == NULL;
+
+	if (rc &&
+	    (rc != RK_DENIED || !may_be_crontab ||
+	     store_get(&p->store, store_key(KEY_LOCKS, name, KEY_DUTY_END).text,
+		       &ignored, err)))
+		return err->code;
+	if (duration_ms != 0)
+		p->until_ms =
+			duration_ms + (p->store.now_ms != 0 ? p->store.now_ms
+							    : cmd_unix_ms());
+	if (pause_job(p, name, &r, err) ||
+	    (may_be_crontab && r.cron[0] == '\0' &&
+	     pause_crontab(p, name, err)))
+		return err->code;
+	if (p->count > 0)
+		return RK_OK;
+	if (r.index != 0)
+		return cmd_error(
+			err, RK_REJECTED, NULL,
+			"%s has no schedule; only a job of a crontab or "
+			"with --cron can be paused",
+			name);
+	return cmd_error(err, RK_ABSENT, "see raft-once --list",
+			 "there is no job or crontab %s", name);
+}
+
+int
+pause_set(struct cmd *c, const char *name, uint64_t duration_ms)
+{
+	struct pause p = {.store.client = NULL};
+	char until[ZONE_TEXT_BYTES];
+	struct rk_error err;
+	enum rk_code rc;
+
+	jobs_check_name(c, name);
+	p.store.client = cmd_client(c);
+	rc = pause_name(&p, name, duration_ms, &err);
+	rk_client_close(p.store.client);
+	if (rc)
+		return cmd_fail(c, &err);
+	if (duration_ms != 0)
+		cmd_note(c, "%zu job%s paused until %s", p.count,
+			 p.count == 1 ? " is" : "s are",
+			 zone_time(until, p.until_ms));
+	return RK_OK;
+}

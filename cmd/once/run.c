@@ -1,0 +1,264 @@
+/* run.c - run the command of a line in a shared crontab, as plain cron would.
+ */
+
+#include "once/run.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "once/zone.h"
+#include "records/failure.h"
+#include "records/run_due.h"
+#include "shared/relay.h"
+
+/* The lease of a job's lock, and the time between its renewals. */
+#define TTL_MS  30000
+#define RENEW_S 5
+
+/* How long cron waits while the end of a run cannot be recorded, and how long a
+ * process in the background tries after that. */
+#define RECORD_MS            10000
+#define RECORD_BACKGROUND_MS (24 * 60 * MINUTE_MS)
+
+/* ---- the lock ---- */
+
+enum rk_code
+run_lock(struct run *r, struct rk_error *err)
+{
+	char holder[HOLDER_BYTES];
+
+	holder_format_process(holder, r->shell->own.host, getpid());
+	return store_put(&r->shell->store, r->key.text, holder, TTL_MS, NULL,
+			 &r->lock, err);
+}
+
+void
+run_unlock(struct run *r)
+{
+	struct rk_error ignored;
+
+	if (r->lock != 0)
+		(void)!store_delete(&r->shell->store, r->key.text, r->lock,
+				    NULL, &ignored);
+	r->lock = 0;
+}
+
+/* Renew the lock, or take it again if it has expired. */
+static void
+keep_lock(struct run *r)
+{
+	struct store *const store = &r->shell->store;
+	struct rk_error ignored;
+
+	store->end_ms = cmd_unix_ms() + RENEW_S * 1000;
+	if (r->lock != 0 &&
+	    store_renew(store, r->key.text, r->lock, &ignored) == STORE_CHANGED)
+		r->lock = 0;
+	if (r->lock == 0)
+		(void)!run_lock(r, &ignored);
+}
+
+/* ---- the command ---- */
+
+/* Give the process the environment that the command would have without
+ * raft-once, and get the command's words. */
+static void
+prepare(const struct shell *s, char *words[4])
+{
+	zone_leave();
+	unsetenv(CRONTAB_VARIABLE);
+	setenv("SHELL", s->line->shell, 1);
+	words[0] = getenv("SHELL");
+	words[1] = "-c";
+	words[2] = s->command;
+	words[3] = NULL;
+}
+
+int
+run_unrecorded(struct shell *s)
+{
+	struct cmd_result result = {.status = 0};
+	char *words[4];
+
+	rk_client_close(s->store.client);
+	s->store.client = NULL;
+	prepare(s, words);
+	execvp(words[0], words);
+	result.error = errno;
+	cmd_warn(s->cmd, "%s: %s", words[0], strerror(result.error));
+	return cmd_result_status(&result);
+}
+
+/* The command's process while it runs; and the signal that has asked it to
+ * stop. */
+static volatile sig_atomic_t command_pid, stop_signal;
+
+static void
+pass_signal(int number)
+{
+	const int before = errno;
+
+	if (number != SIGUSR1 && number != SIGUSR2)
+		stop_signal = number;
+	if (command_pid != 0)
+		kill(command_pid, number);
+	errno = before;
+}
+
+/* cron logs the id of this process as the job's. So whoever signals it means
+ * the command. */
+static void
+handle_signals(void (*handler)(int number))
+{
+	static const int numbers[] = {SIGHUP,  SIGINT,  SIGQUIT,
+				      SIGTERM, SIGUSR1, SIGUSR2};
+	const struct sigaction action = {.sa_handler = handler,
+					 .sa_flags = SA_RESTART};
+
+	for (size_t i = 0; i < LEN(numbers); i++)
+		sigaction(numbers[i], &action, NULL);
+}
+
+static struct cmd_result
+supervise(struct run *r, const struct relay *relay)
+{
+	const struct timespec pause = {.tv_sec = RENEW_S};
+	struct cmd_task task = {.input = -1,
+				.errors = relay->errors,
+				.merges_output = relay->merges_output};
+	struct cmd_result result = {.status = 0};
+	char *words[4];
+	sigset_t child;
+	pid_t pid;
+
+	prepare(r->shell, words);
+	result.error = cmd_task_start(&task, words, &pid);
+	command_pid = pid;
+	handle_signals(pass_signal);
+	sigemptyset(&child);
+	sigaddset(&child, SIGCHLD);
+	sigprocmask(SIG_BLOCK, &child, NULL);
+	while (pid != 0 && waitpid(pid, &result.status, WNOHANG) == 0) {
+		if (sigtimedwait(&child, NULL, &pause) < 0)
+			keep_lock(r);
+	}
+	command_pid = 0;
+	return result;
+}
+
+/* ---- the end ---- */
+
+/* Put the result into the record, which others may have changed meanwhile;
+ * unless a newer run has begun. */
+static enum rk_code
+record_end(struct run *r, uint64_t patience_ms)
+{
+	struct store *const store = &r->shell->store;
+	const char *const name = r->shell->line->name;
+	const struct run_record *const own = &r->record;
+	struct run_record now = *own;
+	struct rk_error err;
+	enum rk_code rc;
+
+	store->end_ms = cmd_unix_ms() + patience_ms;
+	for (;;) {
+		run_record_copy_result(&now, own);
+		rc = store_put_record(store, name, &now, NULL, &err);
+		if (rc != STORE_CHANGED)
+			break;
+		rc = store_get_record(store, name, &now, &err);
+		if (rc || run_record_began_ms(&now) != run_record_began_ms(own))
+			break;
+	}
+	if (!rc)
+		run_unlock(r);
+	else if (!store_is_outage(rc))
+		cmd_warn(r->shell->cmd, "the end of %s is not recorded: %s",
+			 name, err.text);
+	return rc;
+}
+
+/* Without its end, the run would be reported as lost after the outage. But cron
+ * mails the output only when this process has exited. */
+static void
+record_end_later(struct run *r, const struct relay *relay)
+{
+	int null;
+
+	if (fork() != 0)
+		return;
+	handle_signals(SIG_DFL);
+	null = open("/dev/null", O_RDWR);
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		dup2(null, fd);
+	if (relay->errors != 0)
+		close(relay->errors);
+	_exit(record_end(r, RECORD_BACKGROUND_MS) == RK_OK ? 0 : 1);
+}
+
+/* Set the state, the status and the message of the record. */
+static void
+note_result(struct run *r, const struct cmd_result *result, struct relay *relay)
+{
+	struct run_record *const record = &r->record;
+	const char *const name = r->shell->line->name;
+	const int signal =
+		WIFSIGNALED(result->status) ? WTERMSIG(result->status) : 0;
+	char how[FAILURE_TEXT_BYTES];
+	struct relay_end output;
+
+	relay_flush(relay, NULL, &output);
+	record->status = cmd_result_status(result);
+	/* A command that is told to stop may exit 0 before its work is done. */
+	if (stop_signal != 0)
+		record->state = RUN_ABANDONED;
+	else
+		record->state = record->status == 0 ? RUN_DONE : RUN_FAILED;
+	if (record->state == RUN_DONE)
+		return;
+	run_record_set_failure(
+		record, (struct rk_data){output.bytes, output.len}, signal);
+	failure_describe(signal != 0, signal != 0 ? signal : record->status,
+			 how);
+	if (result->error != 0)
+		snprintf(record->message, sizeof record->message,
+			 "its shell cannot be started: %s",
+			 strerror(result->error));
+	/* cron mails this even if the line discards the command's output. */
+	if (r->follows_failure)
+		return;
+	if (result->error != 0)
+		cmd_warn(r->shell->cmd, "%s: %s", name, record->message);
+	else
+		cmd_warn(r->shell->cmd, "%s %s", name,
+			 record->status != 0 ? how : "was told to stop");
+}
+
+int
+run_recorded(struct run *r)
+{
+	struct relay relay = {.passes_sigpipe = true};
+	const uint64_t began_ms = cmd_boot_ms();
+	struct cmd_result result;
+	uint64_t end_ms;
+
+	if (r->shell->crontab.stores_message && !relay_open(&relay))
+		relay = (struct relay){.errors = 0};
+	result = supervise(r, &relay);
+	end_ms = r->record.since_ms + (cmd_boot_ms() - began_ms);
+	note_result(r, &result, &relay);
+	run_end(&r->record, end_ms);
+	/* The time of the record changes with each pause or report. */
+	if (r->record.state != RUN_DONE && r->record.failing_ms == 0)
+		r->record.failing_ms = end_ms;
+	if (store_is_outage(record_end(r, RECORD_MS)))
+		record_end_later(r, &relay);
+	if (WIFSIGNALED(result.status))
+		cmd_die_from(WTERMSIG(result.status));
+	return r->record.status;
+}

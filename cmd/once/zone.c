@@ -1,0 +1,84 @@
+/* zone.c - the time zone in which cron reads schedules, and times for people.
+ */
+
+#include "once/zone.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/mem.h"
+#include "shared/cmd.h"
+
+#define ZONES "/usr/share/zoneinfo"
+
+/* The TZ that the program was started with; or NULL. */
+static char *inherited;
+static bool is_entered;
+
+/* The C library takes a name that it does not know for UTC. */
+enum rk_code
+zone_check(const char *name, struct rk_error *err)
+{
+	char path[PATH_MAX], magic[5] = "";
+	FILE *file;
+
+	if (strcmp(name, "UTC") == 0)
+		return RK_OK;
+	snprintf(path, sizeof path, ZONES "/%s", name);
+	file = name[0] != '/' ? fopen(path, "re") : NULL;
+	if (file != NULL) {
+		(void)!fread(magic, 1, sizeof magic - 1, file);
+		fclose(file);
+	}
+	if (strcmp(magic, "TZif") == 0)
+		return RK_OK;
+	return cmd_error(err, RK_USAGE, NULL,
+			 "--zone: " ZONES " has no zone \"%.60s\"; give a name "
+			 "such as Europe/Berlin",
+			 name);
+}
+
+void
+zone_enter(const char *name)
+{
+	const char *const before = getenv("TZ");
+
+	if (!is_entered && before != NULL)
+		inherited = mem_strdup(before);
+	is_entered = true;
+	setenv("TZ", name != NULL ? name : ":/etc/localtime", 1);
+	tzset();
+}
+
+void
+zone_leave(void)
+{
+	if (inherited != NULL)
+		setenv("TZ", inherited, 1);
+	else if (is_entered)
+		unsetenv("TZ");
+}
+
+const char *
+zone_date(char text[ZONE_TEXT_BYTES], uint64_t time_ms)
+{
+	const time_t seconds = (time_t)(time_ms / 1000);
+	struct tm tm = {.tm_sec = 0};
+
+	localtime_r(&seconds, &tm);
+	strftime(text, ZONE_TEXT_BYTES, "%F %R", &tm);
+	return text;
+}
+
+const char *
+zone_time(char text[ZONE_TEXT_BYTES], uint64_t time_ms)
+{
+	const size_t date_len = strlen("2026-11-23 ");
+	char now[ZONE_TEXT_BYTES];
+
+	zone_date(text, time_ms);
+	zone_date(now, cmd_unix_ms());
+	return strncmp(text, now, date_len) == 0 ? text + date_len : text;
+}
