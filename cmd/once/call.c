@@ -209,8 +209,9 @@ decide(struct call *c, enum step *step, struct rk_error *err)
 
 	do {
 		*step = STEP_AGAIN;
-		if (shell_get_duty(s, &c->duty, err) ||
-		    store_get_record(&s->store, c->name, &c->run.record, err))
+		/* The record comes first, so that a refusal names the job. */
+		if (store_get_record(&s->store, c->name, &c->run.record, err) ||
+		    shell_get_duty(s, &c->duty, err))
 			return err->code;
 		if (shell_ahead_ms(s) != 0)
 			*step = STEP_AHEAD;
@@ -251,15 +252,16 @@ call_main(struct shell *s)
 	struct rk_error err;
 	enum step step;
 
-	if (store_open(&s->store, s->cmd, slot_end_ms(c.timetable, c.slot_ms),
+	if (store_open(&s->store, s->cmd,
+		       slot_end_ms(c.timetable, c.slot_ms) - SHELL_GAP_MS,
 		       &err) ||
 	    decide(&c, &step, &err))
 		return fail(&c, &err);
 	if (step == STEP_RUN)
 		return run_recorded(&c.run);
-	run_unlock(&c.run);
 	if (step == STEP_OVERLAP)
-		return run_unrecorded(s);
+		return run_overlapping(&c.run);
+	run_unlock(&c.run);
 	if (step == STEP_AHEAD)
 		return notice_refuse(s->cmd, NULL,
 				     "%s was not run, as this host's clock is "

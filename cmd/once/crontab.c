@@ -451,7 +451,8 @@ check_zone(struct crontab *t)
 		if (v->number < last && strcmp(v->name, "CRON_TZ") == 0)
 			add_fault(t, FAULT_FILE, v->number,
 				  "line %u: CRON_TZ needs --zone in the "
-				  "--crontab line",
+				  "--crontab line; with Debian's cron, which "
+				  "ignores it, remove it",
 				  v->number);
 	}
 }
@@ -465,6 +466,13 @@ name_line(struct crontab *t, struct crontab_line *line)
 	char name[LINE_NAME_BYTES];
 	struct rk_error ignored;
 
+	if (line_given_name(line->command) == NULL &&
+	    strcasestr(line->text, "# job") != NULL)
+		add_fault(t, FAULT_REMARK, line->number,
+			  "line %u: its name is not used; write `# job: NAME` "
+			  "before any %%, with one word of letters, digits and "
+			  "._-",
+			  line->number);
 	line_name(line->user, line->command, name);
 	bytes_printf(&key, KEY_RUNNING "%s/%s/%s%c", t->name, line->user, name,
 		     '\0');
@@ -579,20 +587,26 @@ crontab_find_line(const struct crontab *t, const char *user,
 		  const char *command, uint64_t now_ms)
 {
 	const struct crontab_line *best = NULL;
+	enum line_form best_form = FORM_BUSYBOX;
 	uint64_t best_ms = 0;
 
 	for (size_t i = 0; i < t->line_count; i++) {
 		const struct crontab_line *const line = &t->lines[i];
+		const bool is_shared = line->kind != LINE_LOCAL &&
+				       strcmp(line->user, user) == 0;
+		const enum line_form form =
+			is_shared ? line_form_of(line->text, command)
+				  : FORM_NONE;
 		uint64_t slot_ms;
 
-		if (line->kind == LINE_LOCAL || strcmp(line->user, user) != 0 ||
-		    !line_has_command(line->text, command))
+		if (form < best_form)
 			continue;
 		slot_ms = line->has_schedule
 				  ? schedule_last_ms(&line->schedule, now_ms)
 				  : 0;
-		if (best == NULL || slot_ms > best_ms) {
+		if (best == NULL || form > best_form || slot_ms > best_ms) {
 			best = line;
+			best_form = form;
 			best_ms = slot_ms;
 		}
 	}

@@ -201,6 +201,31 @@ check_lines(struct explanation *e)
 		complain(e, "systemd-cron is not supported");
 }
 
+/* Note what may be meant, but seldom is. */
+static void
+check_intent(const struct explanation *e)
+{
+	const struct crontab *const t = &e->crontab;
+	const struct crontab_line *const last = &t->lines[t->line_count - 1];
+	uint64_t own_zone;
+
+	if (crontab_variable(t, t->duty, "MAILTO") == NULL &&
+	    crontab_variable(t, last, "MAILTO") != NULL)
+		cmd_note(e->cmd,
+			 "%s: missed runs are mailed to %s, as MAILTO is set "
+			 "only below line %u",
+			 t->source, t->duty->user, t->duty->number);
+	zone_enter(NULL);
+	own_zone = zone_hash();
+	zone_enter(t->zone[0] != '\0' ? t->zone : NULL);
+	if (zone_hash() != own_zone)
+		cmd_note(e->cmd,
+			 "%s: %s is not this host's time zone; unless cron "
+			 "itself uses that zone, runs are reported as missed",
+			 t->source, t->zone);
+	zone_leave();
+}
+
 /* ---- the users ---- */
 
 /* The results of a probe, as exit statuses. */
@@ -354,6 +379,8 @@ explain_main(struct cmd *c, const char *path)
 	parse(&e, text, len);
 	show_lines(&e.crontab);
 	check_lines(&e);
+	if (e.crontab.duty != NULL)
+		check_intent(&e);
 	check_users(&e);
 	crontab_close(&e.crontab);
 	return e.has_problem ? RK_FAILED : RK_OK;

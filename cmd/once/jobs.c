@@ -148,18 +148,17 @@ jobs_warn_lost(const struct cmd *c, const char *name,
 }
 
 void
-jobs_warn_missed(const struct cmd *c, const char *name,
-		 const struct run_record *r)
+jobs_warn_missed(const struct cmd *c, const char *name, uint64_t first_ms,
+		 uint64_t last_ms)
 {
-	char slot[ZONE_TEXT_BYTES], first[ZONE_TEXT_BYTES];
+	char first[ZONE_TEXT_BYTES], last[ZONE_TEXT_BYTES];
 
-	if (r->due_ms != 0 && r->due_ms < r->missed_ms)
-		cmd_warn(c, "%s has missed its runs from %s to %s", name,
-			 zone_time(first, r->due_ms),
-			 zone_time(slot, r->missed_ms));
+	if (first_ms < last_ms)
+		cmd_warn(c, "%s has missed runs from %s to %s", name,
+			 zone_time(first, first_ms), zone_time(last, last_ms));
 	else
 		cmd_warn(c, "%s has missed its run of %s", name,
-			 zone_time(slot, r->missed_ms));
+			 zone_time(last, last_ms));
 }
 
 void
@@ -461,7 +460,7 @@ describe_plan(const struct run_record *r, uint64_t now_ms,
 	if (r->paused_ms > now_ms)
 		snprintf(text, JOBS_TEXT_BYTES, "; paused until %s",
 			 zone_time(time, r->paused_ms));
-	else if (r->cron[0] != '\0' && r->late_ms != 0 && r->late_ms <= now_ms)
+	else if (r->cron[0] != '\0' && r->due_ms != 0 && r->late_ms <= now_ms)
 		snprintf(text, JOBS_TEXT_BYTES, "; the run of %s was missed",
 			 zone_time(time, r->due_ms));
 }

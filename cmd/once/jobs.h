@@ -20,12 +20,12 @@ void jobs_note_message(const struct cmd *c, const struct run_record *r);
 void jobs_note_next(const struct cmd *c, const struct run_record *r,
 		    const struct run_call *call);
 
-/* For the mail: `r` has a run that was lost; a missed run that slot_report()
- * has just noted; or a `due` that was just corrected. */
+/* For the mail: `r` has a run that was lost; runs were missed; or `r` has a
+ * `due` that was just corrected. */
 void jobs_warn_lost(const struct cmd *c, const char *name,
 		    const struct run_record *r);
-void jobs_warn_missed(const struct cmd *c, const char *name,
-		      const struct run_record *r);
+void jobs_warn_missed(const struct cmd *c, const char *name, uint64_t first_ms,
+		      uint64_t last_ms);
 void jobs_warn_corrected(const struct cmd *c, const char *name,
 			 const struct run_record *r);
 

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "base/mem.h"
 #include "once/notice.h"
 #include "once/round.h"
 #include "once/zone.h"
@@ -18,9 +17,6 @@
 
 /* For how much of its minute the call waits for a cluster that is down. */
 #define PATIENCE_MS 50000
-
-/* The longest time that the cluster lets a request wait. */
-#define WAIT_MS 30000
 
 /* How long an edit may take to reach all hosts. */
 #define EDIT_MS (10 * MINUTE_MS)
@@ -61,15 +57,8 @@ keeper_report_faults(const struct shell *s)
 static uint64_t
 hash_jobs(const struct shell *s)
 {
-	/* The first of January and July 2027, which stand for the zone. */
-	static const uint64_t samples_ms[] = {1798761600000, 1814400000000};
-	char date[ZONE_TEXT_BYTES];
-	uint64_t hash = HASH_FNV_EMPTY;
+	uint64_t hash = zone_hash();
 
-	for (size_t i = 0; i < LEN(samples_ms); i++) {
-		zone_date(date, samples_ms[i]);
-		hash = hash_fnv(hash, date, strlen(date));
-	}
 	for (size_t i = 0; i < s->crontab.job_count; i++) {
 		const struct crontab_job *const job = &s->crontab.jobs[i];
 
@@ -144,38 +133,25 @@ compare_files(const struct shell *s, const struct shell_duty *d)
 			 s->crontab.source, d->is.host);
 }
 
-static bool
-note_entry(void *user, const struct rk_entry *entry)
-{
-	*(rk_index *)user = entry->index;
-	return true;
-}
-
 /* Wait until the duty changes. False: the minute is over, or the cluster is
- * down, which the next call reports. rk_client_key_get() would wait with a
- * request every five seconds. */
+ * down, which the next call reports. The lease outlasts a member that hangs. */
 static bool
 await_change(struct shell *s, rk_index duty)
 {
-	const uint64_t end_ms = s->minute_ms + MINUTE_MS;
-	const struct rk_key_read key = {.key = s->duty_key.text,
-					.latest = true};
-	struct rk_read what = {.from = 0};
+	const uint64_t end_ms = s->minute_ms + MINUTE_MS - SHELL_GAP_MS;
+	const uint64_t now_ms = cmd_unix_ms();
+	struct rk_key_value value;
 	struct rk_error ignored;
-	rk_index seen = 0, next;
-	uint64_t now_ms;
+	enum rk_code rc;
 
-	while ((now_ms = cmd_unix_ms()) < end_ms && now_ms >= s->minute_ms) {
-		if (rk_client_fetch(s->store.client, &what, &key, 1,
-				    end_ms - now_ms < WAIT_MS ? end_ms - now_ms
-							      : WAIT_MS,
-				    note_entry, &seen, &next, &ignored))
-			return false;
-		if (seen != duty)
-			return cmd_unix_ms() < end_ms;
-		what.from = (int64_t)next;
-	}
-	return false;
+	if (now_ms < s->minute_ms || now_ms >= end_ms)
+		return false;
+	rk_client_use_long_waits(s->store.client);
+	rc = rk_client_key_get(s->store.client, s->duty_key.text,
+			       RK_LINEARIZABLE, duty, end_ms - now_ms, &value,
+			       &ignored);
+	return (!rc || rc == RK_ABSENT) && value.index != duty &&
+	       cmd_unix_ms() < end_ms;
 }
 
 /* ---- the call ---- */

@@ -57,18 +57,22 @@ is_command(const char *form, size_t len, const char *command)
 	       memcmp(form, command, len) == 0;
 }
 
-bool
-line_has_command(const char *text, const char *command)
+enum line_form
+line_form_of(const char *text, const char *command)
 {
 	char *const debian = line_command(text);
 	char *const cronie = cut_at_percent(text, "%");
-	const bool has = is_command(debian, strlen(debian), command) ||
-			 is_command(cronie, strlen(cronie), command) ||
-			 is_command(text, strcspn(text, "#"), command);
+	enum line_form form = FORM_NONE;
 
+	if (is_command(debian, strlen(debian), command))
+		form = FORM_DEBIAN;
+	else if (is_command(cronie, strlen(cronie), command))
+		form = FORM_CRONIE;
+	else if (is_command(text, strcspn(text, "#"), command))
+		form = FORM_BUSYBOX;
 	mem_free(debian);
 	mem_free(cronie);
-	return has;
+	return form;
 }
 
 /* ---- the name ---- */
@@ -86,9 +90,8 @@ skip_blanks(const char *at)
 	return at + strspn(at, BLANKS);
 }
 
-/* The NAME of a final `# job: NAME`; or NULL. */
-static const char *
-find_given_name(const char *command)
+const char *
+line_given_name(const char *command)
 {
 	const char *at = strrchr(command, '#');
 
@@ -144,7 +147,7 @@ find_program(const char *at)
 void
 line_name(const char *user, const char *command, char name[LINE_NAME_BYTES])
 {
-	const char *const given = find_given_name(command);
+	const char *const given = line_given_name(command);
 	const char *const path = find_program(command);
 	const size_t path_len = strcspn(path, BLANKS OPERATORS);
 	const char *const slash = memrchr(path, '/', path_len);

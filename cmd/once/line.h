@@ -9,10 +9,12 @@
 #define LINE_WORD_BYTES 64
 #define LINE_NAME_BYTES (LINE_WORD_BYTES + 8)
 
-/* Whether a cron passes `command` to its shell for this text. Debian's cron
- * ends the command at `%`, and undoes `\%` and `\\`; cronie undoes only `\%`;
- * BusyBox ends it at `#`. Blanks at the end do not count. */
-bool line_has_command(const char *text, const char *command);
+/* Which cron passes `command` to its shell for this text. Debian's cron ends
+ * the command at `%`, and undoes `\%` and `\\`; cronie undoes only `\%`;
+ * BusyBox ends it at `#`. Blanks at the end do not count. A higher value is the
+ * better match. */
+enum line_form { FORM_NONE, FORM_BUSYBOX, FORM_CRONIE, FORM_DEBIAN };
+enum line_form line_form_of(const char *text, const char *command);
 
 /* The command of Debian's cron, without blanks at the end. The caller frees it
  * with mem_free(). */
@@ -21,6 +23,9 @@ char *line_command(const char *text);
 /* Whether `word` can be a part of a job's name: up to LINE_WORD_BYTES letters,
  * digits and `._-`, which do not begin with a dot. */
 bool line_is_name(const char *word, size_t len);
+
+/* The NAME if such a command ends with `# job: NAME`; or NULL. */
+const char *line_given_name(const char *command);
 
 /* Get the last part of the job's name from a result of line_command(). That is
  * NAME if the command ends with `# job: NAME`. Otherwise it is the program's

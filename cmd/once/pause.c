@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/mem.h"
 #include "once/jobs.h"
 #include "once/store.h"
@@ -14,7 +15,10 @@
 struct pause {
 	struct store store;
 	uint64_t until_ms; /* 0: resume. */
-	size_t count;      /* Of the jobs that have it now. */
+	/* The crontab's pause so far; 0: none. */
+	uint64_t earlier_ms;
+	size_t kept;  /* The jobs that keep a longer pause of their own. */
+	size_t count; /* Of the jobs that have it now. */
 };
 
 /* Does nothing if the job has no schedule. */
@@ -52,6 +56,9 @@ pause_new_jobs(struct pause *p, const char *name, struct rk_error *err)
 	snprintf(text, sizeof text, "%" PRIu64, p->until_ms);
 	do {
 		rc = store_get(&p->store, key.text, &value, err);
+		if (!rc)
+			bytes_parse_u64(value.data, value.len, CMD_NUMBER_MAX,
+					&p->earlier_ms);
 		if (!rc && p->until_ms != 0)
 			rc = store_put(&p->store, key.text, text, 0, NULL,
 				       &value.index, err);
@@ -77,8 +84,16 @@ pause_crontab(struct pause *p, const char *name, struct rk_error *err)
 		if (!rc)
 			rc = jobs_of_crontab(&p->store, name, &jobs, err);
 	}
-	for (size_t i = 0; !rc && i < jobs.count; i++)
-		rc = pause_job(p, jobs.rows[i].name, &jobs.rows[i].record, err);
+	for (size_t i = 0; !rc && i < jobs.count; i++) {
+		struct run_record *const r = &jobs.rows[i].record;
+
+		if (r->paused_ms != p->earlier_ms &&
+		    r->paused_ms > p->until_ms &&
+		    r->paused_ms > p->store.now_ms)
+			p->kept++;
+		else
+			rc = pause_job(p, jobs.rows[i].name, r, err);
+	}
 	mem_free(jobs.rows);
 	return rc;
 }
@@ -107,7 +122,7 @@ pause_name(struct pause *p, const char *name, uint64_t duration_ms,
 	    (may_be_crontab && r.cron[0] == '\0' &&
 	     pause_crontab(p, name, err)))
 		return err->code;
-	if (p->count > 0)
+	if (p->count + p->kept > 0)
 		return RK_OK;
 	if (r.index != 0)
 		return cmd_error(
@@ -137,5 +152,8 @@ pause_set(struct cmd *c, const char *name, uint64_t duration_ms)
 		cmd_note(c, "%zu job%s paused until %s", p.count,
 			 p.count == 1 ? " is" : "s are",
 			 zone_time(until, p.until_ms));
+	if (p.kept > 0)
+		cmd_note(c, "%zu job%s own pause; see raft-once --list", p.kept,
+			 p.kept == 1 ? " keeps its" : "s keep their");
 	return RK_OK;
 }

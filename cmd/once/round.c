@@ -23,7 +23,7 @@ struct round {
 /* What a round has found out about one job. */
 struct news {
 	bool is_corrected, is_lost;
-	uint64_t missed_ms;
+	uint64_t first_missed_ms;
 };
 
 static enum rk_code
@@ -59,7 +59,7 @@ update(const struct shell *s, const struct timetable *t, struct store_job *job)
 		snprintf(r->message, sizeof r->message,
 			 "its host failed or was cut off during the run");
 	}
-	n.missed_ms = slot_report(r, t, s->minute_ms);
+	n.first_missed_ms = slot_report(r, t, s->minute_ms);
 	return n;
 }
 
@@ -81,7 +81,9 @@ write_job(struct round *o, const struct timetable *t, bool is_removed,
 		terms.of[1].key = s->pause_key.text;
 		terms.of[1].index = o->pause;
 	}
-	if (n.is_lost || is_removed)
+	/* A user may have written a record whose name is too long for a lock.
+	 */
+	if ((n.is_lost || is_removed) && strlen(lock.text) <= RK_KEY_BYTES)
 		terms.of[2].key = lock.text;
 	if (!is_removed && run_record_is_same(&before, &job->record))
 		return RK_OK;
@@ -95,8 +97,9 @@ write_job(struct round *o, const struct timetable *t, bool is_removed,
 		jobs_warn_corrected(s->cmd, job->name, &job->record);
 	if (n.is_lost)
 		jobs_warn_lost(s->cmd, job->name, &before);
-	if (n.missed_ms != 0)
-		jobs_warn_missed(s->cmd, job->name, &job->record);
+	if (n.first_missed_ms != 0)
+		jobs_warn_missed(s->cmd, job->name, n.first_missed_ms,
+				 job->record.missed_ms);
 	return RK_OK;
 }
 

@@ -85,8 +85,6 @@ run_unrecorded(struct shell *s)
 	struct cmd_result result = {.status = 0};
 	char *words[4];
 
-	rk_client_close(s->store.client);
-	s->store.client = NULL;
 	prepare(s, words);
 	execvp(words[0], words);
 	result.error = errno;
@@ -94,17 +92,14 @@ run_unrecorded(struct shell *s)
 	return cmd_result_status(&result);
 }
 
-/* The command's process while it runs; and the signal that has asked it to
- * stop. */
-static volatile sig_atomic_t command_pid, stop_signal;
+/* The command's process while it runs; or 0. */
+static volatile sig_atomic_t command_pid;
 
 static void
 pass_signal(int number)
 {
 	const int before = errno;
 
-	if (number != SIGUSR1 && number != SIGUSR2)
-		stop_signal = number;
 	if (command_pid != 0)
 		kill(command_pid, number);
 	errno = before;
@@ -128,6 +123,7 @@ static struct cmd_result
 supervise(struct run *r, const struct relay *relay)
 {
 	const struct timespec pause = {.tv_sec = RENEW_S};
+	const bool has_lock = r->lock != 0;
 	struct cmd_task task = {.input = -1,
 				.errors = relay->errors,
 				.merges_output = relay->merges_output};
@@ -137,14 +133,19 @@ supervise(struct run *r, const struct relay *relay)
 	pid_t pid;
 
 	prepare(r->shell, words);
+	/* A script that looks for itself with pgrep -f must not find this
+	 * process. */
+	words[2] = mem_strdup(words[2]);
+	memset(r->shell->command, 0, strlen(words[2]));
 	result.error = cmd_task_start(&task, words, &pid);
+	mem_free(words[2]);
 	command_pid = pid;
 	handle_signals(pass_signal);
 	sigemptyset(&child);
 	sigaddset(&child, SIGCHLD);
 	sigprocmask(SIG_BLOCK, &child, NULL);
 	while (pid != 0 && waitpid(pid, &result.status, WNOHANG) == 0) {
-		if (sigtimedwait(&child, NULL, &pause) < 0)
+		if (sigtimedwait(&child, NULL, &pause) < 0 && has_lock)
 			keep_lock(r);
 	}
 	command_pid = 0;
@@ -214,11 +215,7 @@ note_result(struct run *r, const struct cmd_result *result, struct relay *relay)
 
 	relay_flush(relay, NULL, &output);
 	record->status = cmd_result_status(result);
-	/* A command that is told to stop may exit 0 before its work is done. */
-	if (stop_signal != 0)
-		record->state = RUN_ABANDONED;
-	else
-		record->state = record->status == 0 ? RUN_DONE : RUN_FAILED;
+	record->state = record->status == 0 ? RUN_DONE : RUN_FAILED;
 	if (record->state == RUN_DONE)
 		return;
 	run_record_set_failure(
@@ -235,8 +232,7 @@ note_result(struct run *r, const struct cmd_result *result, struct relay *relay)
 	if (result->error != 0)
 		cmd_warn(r->shell->cmd, "%s: %s", name, record->message);
 	else
-		cmd_warn(r->shell->cmd, "%s %s", name,
-			 record->status != 0 ? how : "was told to stop");
+		cmd_warn(r->shell->cmd, "%s %s", name, how);
 }
 
 int
@@ -261,4 +257,28 @@ run_recorded(struct run *r)
 	if (WIFSIGNALED(result.status))
 		cmd_die_from(WTERMSIG(result.status));
 	return r->record.status;
+}
+
+int
+run_overlapping(struct run *r)
+{
+	struct store *const store = &r->shell->store;
+	const char *const name = r->shell->line->name;
+	const struct cmd_result result =
+		supervise(r, &(struct relay){.errors = 0});
+	const int status = cmd_result_status(&result);
+	enum rk_code rc = status == 0 ? STORE_CHANGED : RK_OK;
+	struct rk_error ignored;
+
+	store->end_ms = cmd_unix_ms() + RECORD_MS;
+	while (rc == STORE_CHANGED &&
+	       store_get_record(store, name, &r->record, &ignored) == RK_OK &&
+	       run_record_has_run(&r->record)) {
+		r->record.ok_ms = store->now_ms;
+		r->record.failing_ms = 0;
+		rc = store_put_record(store, name, &r->record, NULL, &ignored);
+	}
+	if (WIFSIGNALED(result.status))
+		cmd_die_from(WTERMSIG(result.status));
+	return status;
 }

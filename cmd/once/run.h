@@ -27,6 +27,10 @@ void run_unlock(struct run *r);
  * or dies from the same signal. */
 int run_recorded(struct run *r);
 
+/* Like run_recorded(), while another run of this host has the lock. Only a
+ * success is recorded: a guard such as `flock -n` fails in just this case. */
+int run_overlapping(struct run *r);
+
 /* Become the command. Returns only if it cannot be started. */
 int run_unrecorded(struct shell *s);
 

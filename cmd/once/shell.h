@@ -16,6 +16,10 @@
 #include "once/store.h"
 #include "records/duty.h"
 
+/* A call stops waiting this long before cron makes the next one: BusyBox skips
+ * a line whose last call is still there. */
+#define SHELL_GAP_MS 1000
+
 /* One call by cron. */
 struct shell {
 	struct cmd *cmd;

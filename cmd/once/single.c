@@ -469,6 +469,8 @@ begin_period(struct once *o, struct run_record *r, uint64_t now_ms,
 		cmd_note(o->cmd, "this run replaces the next scheduled one; "
 				 "with --force it would not");
 	run_begin(r, &call, now_ms, o->hold.holder);
+	if (call.is_forced)
+		slot_make_up(r, now_ms);
 	rc = put_record(o, r, &is_lost, err);
 	if (!rc)
 		o->call = call;
@@ -488,7 +490,8 @@ begin_slot(struct once *o, struct run_record *r, uint64_t now_ms, bool *is_due,
 		call.is_forced ? o->minute_ms + MINUTE_MS : call.slot_ms;
 	const bool is_corrected = slot_plan(r, t, from_ms, now_ms);
 	const bool takes_slot = !call.is_forced && run_is_old(r, &call);
-	bool is_lost, has_missed;
+	uint64_t first_missed_ms;
+	bool is_lost;
 	enum rk_code rc;
 
 	if (r->command[0] == '\0')
@@ -501,9 +504,11 @@ begin_slot(struct once *o, struct run_record *r, uint64_t now_ms, bool *is_due,
 		run_begin(r, &call, now_ms, o->hold.holder);
 	if (takes_slot)
 		slot_take(r, t, call.slot_ms);
-	else if (r->due_ms == 0)
+	if (call.is_forced) {
+		slot_make_up(r, now_ms);
 		slot_plan(r, t, from_ms, now_ms);
-	has_missed = takes_slot && slot_report(r, t, call.slot_ms) != 0;
+	}
+	first_missed_ms = takes_slot ? slot_report(r, t, call.slot_ms) : 0;
 	rc = run_record_is_same(&before, r) ? RK_OK
 					    : put_record(o, r, &is_lost, err);
 	if (rc)
@@ -515,8 +520,9 @@ begin_slot(struct once *o, struct run_record *r, uint64_t now_ms, bool *is_due,
 			 o->name, before.cron, r->cron);
 	if (is_corrected)
 		jobs_warn_corrected(o->cmd, o->name, r);
-	if (has_missed)
-		jobs_warn_missed(o->cmd, o->name, r);
+	if (first_missed_ms != 0)
+		jobs_warn_missed(o->cmd, o->name, first_missed_ms,
+				 r->missed_ms);
 	return RK_OK;
 }
 

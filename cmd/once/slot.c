@@ -108,12 +108,15 @@ set_due(struct run_record *r, const struct timetable *t, uint64_t due_ms)
 	r->late_ms = due_ms != 0 ? due_ms + t->grace_ms : 0;
 }
 
-/* A slot has passed without a run. */
+/* The slots from `due` to `last_ms` have passed without a run. */
 static void
-note_missed(struct run_record *r, uint64_t slot_ms)
+note_missed(struct run_record *r, uint64_t last_ms)
 {
-	if (slot_ms > r->missed_ms && slot_ms >= r->paused_ms)
-		r->unreported_ms = later(r->unreported_ms, slot_ms);
+	if (last_ms <= r->missed_ms || last_ms < r->paused_ms)
+		return;
+	if (r->unreported_ms == 0)
+		r->unreported_from_ms = r->due_ms;
+	r->unreported_ms = later(r->unreported_ms, last_ms);
 }
 
 /* Forget the slots that were stored under a wrong clock. A host may be ahead of
@@ -126,7 +129,7 @@ drop_future(struct run_record *r, const struct timetable *t, uint64_t now_ms)
 	if (age_is_future(r->missed_ms, latest_ms))
 		r->missed_ms = 0;
 	if (age_is_future(r->unreported_ms, latest_ms))
-		r->unreported_ms = 0;
+		r->unreported_ms = r->unreported_from_ms = 0;
 	if (!age_is_future(r->slot_ms, latest_ms))
 		return false;
 	r->slot_ms = 0;
@@ -204,6 +207,24 @@ slot_take(struct run_record *r, const struct timetable *t, uint64_t slot_ms)
 	set_due(r, t, slot_next_ms(t, slot_ms));
 }
 
+void
+slot_make_up(struct run_record *r, uint64_t now_ms)
+{
+	struct schedule s;
+	struct rk_error ignored;
+
+	if (r->cron[0] == '\0' || r->due_ms > now_ms || r->late_ms == 0)
+		return;
+	/* A crontab has a round each minute. Any other job has a call at its
+	 * next slot, in a zone that is not known here. */
+	if (run_record_is_of_crontab(r) || schedule_read(&s, r->cron, &ignored))
+		r->late_ms = now_ms + SLOT_GRACE_MS;
+	else
+		r->late_ms = schedule_next_ms(&s, now_ms + ZONES_APART_MS) +
+			     ZONES_APART_MS;
+	r->due_ms = r->unreported_ms = r->unreported_from_ms = 0;
+}
+
 /* The last slot from `due` on for which no call waits any more; or 0. */
 static uint64_t
 find_missed_ms(const struct run_record *r, const struct timetable *t,
@@ -224,7 +245,7 @@ find_missed_ms(const struct run_record *r, const struct timetable *t,
 uint64_t
 slot_report(struct run_record *r, const struct timetable *t, uint64_t minute_ms)
 {
-	uint64_t slot_ms = find_missed_ms(r, t, minute_ms);
+	uint64_t slot_ms = find_missed_ms(r, t, minute_ms), first_ms;
 
 	/* A paused job misses nothing, even if no call has come. */
 	if (slot_ms != 0 && slot_ms < r->paused_ms) {
@@ -232,11 +253,14 @@ slot_report(struct run_record *r, const struct timetable *t, uint64_t minute_ms)
 		slot_ms = 0;
 	}
 	slot_ms = later(slot_ms, r->unreported_ms);
-	if (slot_ms <= r->missed_ms ||
-	    (r->missed_ms != 0 &&
-	     minute_ms < r->missed_ms + t->grace_ms + HOUR_MS))
+	if (slot_ms <= r->missed_ms)
 		return 0;
+	/* The second condition ends the wait if no further run is missed. */
+	if (slot_ms < r->missed_ms + HOUR_MS &&
+	    minute_ms < r->missed_ms + HOUR_MS + SLOT_GRACE_MS)
+		return 0;
+	first_ms = r->unreported_ms != 0 ? r->unreported_from_ms : r->due_ms;
 	r->missed_ms = slot_ms;
-	r->unreported_ms = 0;
-	return slot_ms;
+	r->unreported_ms = r->unreported_from_ms = 0;
+	return first_ms != 0 && first_ms < slot_ms ? first_ms : slot_ms;
 }

@@ -52,13 +52,19 @@ bool slot_align(struct run_record *r, const struct timetable *t);
 void slot_take(struct run_record *r, const struct timetable *t,
 	       uint64_t slot_ms);
 
+/* A forced run begins, and makes up for the runs that were missed. The next
+ * call or round sets a new `due`; the job becomes overdue again if none comes.
+ */
+void slot_make_up(struct run_record *r, uint64_t now_ms);
+
 /* When a call stops waiting for its run: after the grace, or at the next slot.
  */
 uint64_t slot_end_ms(const struct timetable *t, uint64_t slot_ms);
 
-/* The last missed slot, if it is to be reported in the minute `minute_ms`; or
- * 0. The record then notes it as reported. After a report, the next one waits
- * for an hour. `t` may have no schedules, if the job's lines are faulty. */
+/* The first of the missed slots that are to be reported in the minute
+ * `minute_ms`; or 0. The record's `missed` is then the last of them. After a
+ * report, the next one waits for an hour. `t` may have no schedules, if the
+ * job's lines are faulty. */
 uint64_t slot_report(struct run_record *r, const struct timetable *t,
 		     uint64_t minute_ms);
 

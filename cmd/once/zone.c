@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/hash.h"
 #include "base/mem.h"
 #include "shared/cmd.h"
 
@@ -81,4 +82,19 @@ zone_time(char text[ZONE_TEXT_BYTES], uint64_t time_ms)
 	zone_date(text, time_ms);
 	zone_date(now, cmd_unix_ms());
 	return strncmp(text, now, date_len) == 0 ? text + date_len : text;
+}
+
+uint64_t
+zone_hash(void)
+{
+	/* The first of January and of July 2027. */
+	static const uint64_t samples_ms[] = {1798761600000, 1814400000000};
+	uint64_t hash = HASH_FNV_EMPTY;
+	char date[ZONE_TEXT_BYTES];
+
+	for (size_t i = 0; i < LEN(samples_ms); i++) {
+		zone_date(date, samples_ms[i]);
+		hash = hash_fnv(hash, date, strlen(date));
+	}
+	return hash;
 }

@@ -15,6 +15,9 @@ RK_CHECKED enum rk_code zone_check(const char *name, struct rk_error *err);
 void zone_enter(const char *name);
 void zone_leave(void);
 
+/* A hash that differs between zones, unless their clocks agree all year. */
+uint64_t zone_hash(void);
+
 /* Write the local date and time, as 2026-11-23 03:00. Returns `text`. */
 #define ZONE_TEXT_BYTES 32
 const char *zone_date(char text[ZONE_TEXT_BYTES], uint64_t time_ms);

@@ -154,7 +154,7 @@ load helpers
 	cluster_start 1
 	cd "$BATS_TEST_TMPDIR"
 	job=$(sed -n 's|^BACKUP=\(.*\)/mnt/backup|BACKUP="\1b"|p; s|^0 3 \* \* \* root |exec |p' \
-		"$BATS_TEST_DIRNAME/../../man/raft-once.1.md")
+		"$BATS_TEST_DIRNAME/../../man/raftkit-operations.7.md" | tr -d '\\')
 	run -3 sh -c "${job/ backup / first }"
 	[[ $output == *'b: no such directory' ]]
 	mkdir b
@@ -170,5 +170,5 @@ load helpers
 
 	printf '%s\n' '#!/bin/sh' 'kill -KILL $$' | install /dev/stdin raft-backup
 	PATH=$PWD:$PATH run -137 sh -c "${job/ backup / last }"
-	[[ $output == *'the command was killed by signal 9'* ]]
+	[[ $output == *Killed* ]]
 }

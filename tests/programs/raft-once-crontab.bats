@@ -150,8 +150,69 @@ stand_by() { # HOST TIME
 	record_has shop/root/a 'began web1 *since=2027-02-01T12:00:* slot=2027-02-01T12:01:00*'
 	kill "$first"
 	expect_status 143 wait "$first"
-	record_has shop/root/a 'abandoned web1 status=143 * slot=2027-02-01T12:01:00*'
+	record_has shop/root/a 'failed web1 status=143 * slot=2027-02-01T12:01:00*'
 	rm hold
+	wait $!
+}
+
+@test "crontab: a long run is no problem while later runs succeed, and their failures are silent" {
+	local line='flock -n -E $(cat rest) lock sh -c "echo >>runs; while [ -e hold ]; do sleep 0.1; done" # job: a'
+	share <<<"0 * * * * root $line"
+	echo 1 >rest
+	touch hold
+	begin_call web1 "$line"
+	wait_for test -s runs
+	at '01 13:00'
+	run -1 call web1 "$line"
+	[ -z "$output" ]
+	at '01 14:00'
+	run -1 call web1 "$line"
+	run -2 on web2 raft-once --check shop/root/a
+	[[ $output == *'takes too long'* ]]
+	echo 0 >rest
+	at '01 15:00'
+	call web1 "$line"
+	on web2 raft-once --check shop/root/a
+	rm hold
+	wait $!
+}
+
+@test "crontab: a script finds no second copy of itself, and may signal its process group" {
+	local line="exec $PWD/guarded # job: a"
+	install /dev/stdin guarded <<-'end'
+		#!/bin/bash
+		pgrep -f "$0" >found
+		trap 'trap "" TERM; kill 0' EXIT
+		[ "$(<found)" = $$ ]
+	end
+	share <<<"* * * * * root $line"
+	prints_nothing env SHELL="$ONCE" RAFT_CRONTAB="$PWD/web1.cron" LOGNAME=root \
+		bash -c "$(declare -f on); on web1 setsid -w raft-once -c \"\$(tail -n 1 web1.cron | cut -d ' ' -f 7-)\""
+	record_has shop/root/a 'done *'
+}
+
+@test "crontab: after a forced run, the checks notice again that no cron is running" {
+	share <<<"0 13 * * * root $NOTE"
+	on web1 raft-once --zone=UTC --cron=@daily single true
+	at '02 13:05'
+	on web1 raft-once --force shop/root/a true
+	on web1 raft-once --force single true
+	on web1 raft-status --work
+	at '02 13:11'
+	run -2 on web1 raft-once --check shop/root/a
+	at '03 00:06'
+	on web1 raft-once --check single
+	at '06 00:00'
+	run -2 on web1 raft-once --check single
+}
+
+@test "crontab: a record with a name that is too long for a lock does not end the round" {
+	share <<<"0 13 * * * root $NOTE"
+	put_record "shop/ann/$(printf 'a%.0s' {1..238})" 'new - cron=0_12_*_*_*'
+	at '01 13:05'
+	run -0 keep web1
+	[ "$output" = 'raft-once: shop/root/a has missed its run of 13:00' ]
+	[ "$(raft-once --list -J | wc -l)" -eq 1 ]
 }
 
 @test "crontab: two lines of one job that share a time both run" {
@@ -256,7 +317,7 @@ stand_by() { # HOST TIME
 	at '01 12:03'
 	prints_nothing call web1 "$NOTE"
 	run -0 keep web1
-	[ "$output" = 'raft-once: shop/root/a has missed its run of 12:02' ]
+	[ "$output" = 'raft-once: shop/root/a has missed runs from 12:01 to 12:02' ]
 	curl -fsS "$(url_of 1)/v1/work" | holds '.jobs[0].missed == "2027-02-01T12:02:00.000Z"'
 }
 
@@ -324,7 +385,11 @@ stand_by() { # HOST TIME
 	on web2 raft-once --force shop/root/b -c 'echo forced >>runs'
 	runs_are web1 c forced
 	prints_nothing keep web1
-	record_has shop/root/b 'done web2 * paused=*'
+	on web2 raft-once -q --pause=10m shop
+	run -0 on web2 raft-once --resume shop
+	[ "$output" = 'raft-once: 1 job keeps its own pause; see raft-once --list' ]
+	record_has shop/root/b 'done web2 * paused=2027-02-02T13:06*'
+	fails record_has shop/root/c '* paused=*'
 	run -3 raft-once --pause=1h other
 	raft-once --every=1d periodic true
 	run -7 raft-once --pause=1h periodic
@@ -494,12 +559,15 @@ mails_once() { # TEXT COMMAND...
 		 7 - every host at boot
 	end
 	[[ $stderr == *"the users' access to it was not checked" ]]
-	printf '%s\n' "@daily $me warm" '@daily no-such-user true' >>shop
+	printf '%s\n' "@daily $me warm" '@daily no-such-user true' MAILTO=ops "@daily $me true" >>shop
+	sed -i s/=UTC/=Pacific\\/Chatham/ shop
 	sed -i /^RAFT_CRONTAB/d shop
 	run -1 raft-once --explain shop
 	[[ $output == *'line 3 needs RAFT_CRONTAB=PATH above it'* ]]
 	[[ $output == *'line 6: @reboot has the command of line 7, and will be skipped'* ]]
 	[[ $output == *'line 8: this host has no user "no-such-user"'* ]]
+	[[ $output == *"missed runs are mailed to $me, as MAILTO is set only below line 3"* ]]
+	[[ $output == *"Pacific/Chatham is not this host's time zone"* ]]
 	run -1 raft-once --explain absent
 }
 

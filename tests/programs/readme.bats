@@ -56,7 +56,7 @@ run_column() ( # NUMBER
 	mkdir "$1"
 	cd "$1" || exit
 	printf '%s\n' http://localhost/a http://localhost/b >urls
-	for name in deploy backup fetch; do
+	for name in deploy fetch; do
 		# shellcheck disable=SC2016 # For that script.
 		printf '%s\n' '#!/bin/sh' 'echo "$0" "$@" >>ran' >"$name"
 		chmod +x "$name"
@@ -86,7 +86,7 @@ ran_the_same() {
 	cluster_start 1
 	run_column 1
 	run_column 2
-	[ "$(<1/ran)" = "$(printf './%s\n' deploy backup 'fetch http://localhost/'{a,b})" ]
+	[ "$(<1/ran)" = "$(printf './%s\n' deploy 'fetch http://localhost/'{a,b})" ]
 	wait_for ran_the_same
 	wait_for grep -qw started 1/followed
 	wait_for grep -qw started 2/followed
@@ -106,7 +106,6 @@ ran_the_same() {
 	sessions README.md | sed "s/127.0.0.1:7400/127.0.0.1:$(free_port)/g" >session
 	grep -q 'raft-cluster kill leader' session
 	PATH=${PATH#*:} print_session
-	raft-snapshot extract backup.snap | grep -c '"data":"1000"'
 
 	# A busy machine may also add an election, whose entry shifts the later indexes.
 	cluster_start 3

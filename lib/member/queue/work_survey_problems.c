@@ -149,7 +149,8 @@ describe_job(struct problem_text *t, const struct job_facts *j,
 						     : "was abandoned");
 	} else if (judge_is_from_future(j, t->now_ms)) {
 		bytes_append_text(&t->text, "its record is from the future");
-	} else if (kind == FINDING_OVERDUE && run->cron[0] != '\0') {
+	} else if (kind == FINDING_OVERDUE && run->cron[0] != '\0' &&
+		   run->due_ms != 0) {
 		bytes_append_text(&t->text,
 				  "it has missed a run that was due ");
 		say_age(t, run->due_ms);

@@ -40,6 +40,9 @@ calls_of() { # HOST
 	read -ra children <"/proc/$pid/task/$pid/children" || true
 	for pid in "${children[@]}"; do
 		line=$(pgrep -a -P "$pid" | cut -d ' ' -f 2-)
+		# While its command runs, a call hides it.
+		[[ ! $line =~ -c\ *$ ]] ||
+			line+=$(pgrep -a -P "$(pgrep -o -P "$pid" || echo "$pid")" | cut -d ' ' -f 2- | head -n 1)
 		[ "$line" ] || ! grep -qs '^State:.[^Z]' "/proc/$pid/status" || line=cron
 		[ -z "$line" ] || echo "$line"
 	done
@@ -93,13 +96,22 @@ pass_in_outage() { # MINUTES
 	for ((count = 0; count < $1; count++)); do
 		tick
 		for host in $CRONS; do await is_keeper_called "$host"; done
-		set_clocks $((MINUTE * 60 + 51))
-		for host in $CRONS; do await has_no_calls "$host" 'raft-once -c [^r]'; done
+		for host in $CRONS; do await at_second 51 has_keeper_ended "$host"; done
 	done
+}
+
+# Keep the clock in this minute, however long the test takes.
+at_second() { # SECOND COMMAND...
+	set_clocks $((MINUTE * 60 + $1))
+	"${@:2}"
 }
 
 is_keeper_called() { # HOST
 	calls_of "$1" | grep -q -- --crontab
+}
+
+has_keeper_ended() { # HOST
+	! calls_of "$1" | grep -qE -- '--crontab|^cron$|sendmail'
 }
 
 # ---- the hosts ----

@@ -34,12 +34,14 @@ load site
 			# A call of the last minute may not have noticed yet that its time is over.
 			[ "$(calls_of host1 | grep -cE 'often|rarely')" -le 3 ]
 		done
-		await has_no_calls "$DUTY"
+		set_clocks $((MINUTE * 60 + 1))
 		members start
 		on host1 'until raft-once --check shop/root/long; do sleep 0.2; done'
 		pass 70
 		printf '%s\n' 'host1: .*does not answer' 'host2: .*does not answer' 'host3: .*does not answer' \
-			"$DUTY: .*rarely has missed its runs from 13:00 to 13:50.*often has missed its runs from 13:00 to 13:59" |
+			"$DUTY: .*rarely has missed runs from 13:00 to 13:50.*often has missed runs from 13:00 to 13:58" |
 			mails_are
+		# No later run has overtaken that of 13:59, so it was made late.
+		[ "$(cut -d ' ' -f 7 mnt/runs | xargs)" = 'delayed began failing often' ]
 	end
 }

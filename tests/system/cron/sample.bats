@@ -77,6 +77,8 @@ load site
 		on host1 'exits 1 www-data cat /etc/raftkit/users/$(id -u backup)/tls/key.pem'
 		on host1 'exits 8 nobody raft-once --list'
 		on host1 'exits 0 www-data raft-once --pause=1h shop/www-data/own'
+		on host1 'useradd -d /srv/ann -m ann && raft-setup invite ann | runuser -u ann -- raft-setup client -'
+		on host1 'raft-setup invite ann2 | exits 7 root raft-setup client --user=ann -'
 		on "$DUTY" "systemctl stop raftkit@${DUTY#host}"
 		pass 1
 		[ "$(grep 12:01 mnt/runs | cut -d ' ' -f 5-)" = 'backup note other' ]

@@ -97,11 +97,12 @@ line_is_found_in_the_form_of_each_cron(void **state)
 	(void)state;
 	for (size_t i = 0; i < LEN(rows); i++) {
 		for (size_t form = 1; form < 4; form++) {
-			if (!line_has_command(rows[i][0], rows[i][form]))
+			if (line_form_of(rows[i][0], rows[i][form]) ==
+			    FORM_NONE)
 				fail_msg("%s is not %s", rows[i][form],
 					 rows[i][0]);
 		}
-		assert_false(line_has_command(rows[i][0], "a b"));
+		assert_int_equal(line_form_of(rows[i][0], "a b"), FORM_NONE);
 	}
 }
 
@@ -168,6 +169,21 @@ lines_with_one_user_and_command_are_one_job(void **state)
 }
 
 static void
+comment_tells_two_lines_apart(void **state)
+{
+	struct crontab t =
+		parsed(HEAD "*/5 * * * * root x # job: five\n@hourly root x\n");
+
+	(void)state;
+	assert_int_equal(crontab_find_line(&t, "root", "x", NOON_MS)->number,
+			 4);
+	assert_int_equal(
+		crontab_find_line(&t, "root", "x # job: five", NOON_MS)->number,
+		3);
+	crontab_close(&t);
+}
+
+static void
 fault_names_its_line_and_reaches_no_further_than_needed(void **state)
 {
 	static const struct {
@@ -187,6 +203,8 @@ fault_names_its_line_and_reaches_no_further_than_needed(void **state)
 		{HEAD "* * * * * root a", FAULT_LINE,
 		 "line 3: the newline at its end"},
 		{HEAD "A=b", FAULT_REMARK, "line 3: the newline at its end"},
+		{HEAD "@daily root a # job: two words\n", FAULT_REMARK,
+		 "line 3: its name is not used"},
 		{HEAD "MAILTO=\n", FAULT_REMARK, "line 3: write MAILTO=\"\""},
 		{HEAD "* * * * * a*b c\n", FAULT_LINE,
 		 "line 3: the user's name"},
@@ -262,6 +280,7 @@ main(void)
 		cmocka_unit_test(lines_with_one_user_and_command_are_one_job),
 		cmocka_unit_test(
 			fault_names_its_line_and_reaches_no_further_than_needed),
+		cmocka_unit_test(comment_tells_two_lines_apart),
 		cmocka_unit_test(file_in_utf16_is_named_as_such),
 	};
 

@@ -138,6 +138,13 @@ changed_schedule_is_due_from_this_minute_and_after_its_slot(void **state)
 	}
 }
 
+/* The last slot of the report in this minute, or 0. */
+static uint64_t
+report(struct run_record *r, const struct timetable *t, uint64_t minute_ms)
+{
+	return slot_report(r, t, minute_ms) != 0 ? r->missed_ms : 0;
+}
+
 static void
 changed_schedule_does_not_hide_a_missed_run(void **state)
 {
@@ -146,7 +153,7 @@ changed_schedule_does_not_hide_a_missed_run(void **state)
 
 	(void)state;
 	slot_plan(&r, t, at("02 02:32"), at("02 02:32"));
-	assert_int_equal(slot_report(&r, t, at("02 02:32")), at("02 02:30"));
+	assert_int_equal(report(&r, t, at("02 02:32")), at("02 02:30"));
 }
 
 static void
@@ -212,9 +219,21 @@ miss_is_reported_after_the_grace_and_then_hourly(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < LEN(rows); i++)
-		assert_int_equal(slot_report(&r, t, at(rows[i][0])),
-				 at(rows[i][1]));
+		assert_int_equal(report(&r, t, at(rows[i][0])), at(rows[i][1]));
 	assert_int_equal(r.late_ms, at("01 12:15"));
+}
+
+static void
+long_grace_does_not_delay_further_reports(void **state)
+{
+	struct timetable t = *timetable("0 * * * *", NULL);
+	struct run_record r;
+
+	(void)state;
+	t.grace_ms = 24 * 60 * MINUTE_MS;
+	r = ran(&t, "01 12:00");
+	assert_int_equal(report(&r, &t, at("01 14:00")), at("01 13:00"));
+	assert_int_equal(report(&r, &t, at("01 15:00")), at("01 14:00"));
 }
 
 /* After an outage, the job's call and the --crontab line come in either order.
@@ -231,7 +250,8 @@ miss_is_reported_once_whoever_sees_it_first(void **state)
 		if (is_call_first)
 			slot_take(&r, t, at("01 13:00"));
 		assert_int_equal(slot_report(&r, t, at("01 13:00")),
-				 at("01 12:59"));
+				 at("01 12:01"));
+		assert_int_equal(r.missed_ms, at("01 12:59"));
 		if (!is_call_first)
 			slot_take(&r, t, at("01 13:00"));
 		assert_int_equal(r.unreported_ms, 0);
@@ -246,12 +266,12 @@ paused_job_misses_nothing(void **state)
 
 	(void)state;
 	r.paused_ms = at("01 15:30");
-	assert_int_equal(slot_report(&r, t, at("01 13:05")), 0);
+	assert_int_equal(report(&r, t, at("01 13:05")), 0);
 	assert_int_equal(r.due_ms, at("01 14:00"));
 	slot_take(&r, t, at("01 16:00"));
 	assert_int_equal(r.paused_ms, 0);
-	assert_int_equal(slot_report(&r, t, at("01 16:01")), 0);
-	assert_int_equal(slot_report(&r, t, at("01 17:05")), at("01 17:00"));
+	assert_int_equal(report(&r, t, at("01 16:01")), 0);
+	assert_int_equal(report(&r, t, at("01 17:05")), at("01 17:00"));
 }
 
 int
@@ -270,6 +290,7 @@ main(void)
 		cmocka_unit_test(
 			miss_is_reported_after_the_grace_and_then_hourly),
 		cmocka_unit_test(miss_is_reported_once_whoever_sees_it_first),
+		cmocka_unit_test(long_grace_does_not_delay_further_reports),
 		cmocka_unit_test(paused_job_misses_nothing),
 	};
 
