@@ -21,7 +21,8 @@ struct match_others {
 	/* Search for the homes of all logs, unless that was done after a change
 	 * at this time. Returns whether it has searched. */
 	bool (*search_since)(void *user, int64_t changed_ns);
-	/* Whether a log other than `log` has begun to ship `f`. */
+	/* Whether a log other than `log` has begun to ship `f`, or is about to.
+	 */
 	bool (*is_foreign)(void *user, const char *log, const struct file *f);
 	void *user;
 };

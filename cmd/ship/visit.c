@@ -87,6 +87,24 @@ search_since(void *search, int64_t changed_ns)
 	return search_if_before(search, changed_ns);
 }
 
+/* Whether `f` is an archive of another log than `l` that has been shipped. */
+static bool
+is_archive_of_other(const struct search *s, const struct log *l,
+		    const struct file *f)
+{
+	const struct path path = as_given(l, f);
+	const struct question q = question_of(l, path.text, f->naming);
+	const struct log *other;
+	struct answer a;
+
+	if (!names_is_archive(f->name))
+		return false;
+	inquiry_ask(s->all, &q, &a);
+	other = a.role.reason == REASON_NAME ? logs_find(s->all, a.role.log)
+					     : NULL;
+	return other != NULL && other != l && other->has_state;
+}
+
 static bool
 is_foreign(void *search, const char *log, const struct file *f)
 {
@@ -94,7 +112,9 @@ is_foreign(void *search, const char *log, const struct file *f)
 	const struct log_file *const known =
 		logs_owner(s->all, &f->stamp, f->path);
 
-	return known != NULL && strcmp(known->log->path, log) != 0;
+	if (known != NULL)
+		return strcmp(known->log->path, log) != 0;
+	return is_archive_of_other(s, logs_find(s->all, log), f);
 }
 
 void

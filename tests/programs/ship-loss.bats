@@ -227,3 +227,15 @@ all_lines() {
 	run -0 many -q 'log/*.log.gz'
 	[[ $output == *"log/*.log.gz names only archives"*"give 'log/*.log'" ]]
 }
+
+@test "loss: an archive stays with its log, although a deleted file of another began alike" {
+	begin
+	seq 5 >log/job-1.log.1
+	: >log/job-1.log
+	seq 2000 >log/job-2.log
+	quietly
+	gzip log/job-2.log
+	rm log/job-1.log.1
+	quietly
+	[ "$(entry_count)" = 2005 ]
+}
