@@ -42,7 +42,8 @@ static const struct object {
 	 "snapshot_bytes"},
 	{FIELDS_WORK, "",
 	 "kind ok stale delayed name state host pid status try since began "
-	 "changed every_ms succeeded due overdue message key position left "
+	 "changed every_ms succeeded due overdue cron missed message key "
+	 "position left "
 	 "failed last_failure oldest moved paused needs workers workers.# "
 	 "claims claims.# running running.# retrying retrying.# last_failed "
 	 "unstarted warn_after_ms problems problems.#"},

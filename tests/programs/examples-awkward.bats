@@ -251,7 +251,6 @@ from_jq() {
 lists() {
 	append_all a
 	encoded >expected
-	readme_command_with '| jq' | sed 's/ -n 2//' | paste_in | from_jq | cmp - expected
 	command_with README --since=10m | sed 's/| grep.*//' | paste_in | from_jq | cmp - expected
 	command_with raft-dump.1 '-f -J' | sed 's/ -f//' | paste_in | from_jq | cmp - expected
 	help_command_with raft-dump '-f -J' | sed 's/ -f//' | paste_in | from_jq | cmp - expected

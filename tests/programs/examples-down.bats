@@ -31,7 +31,6 @@ backups() {
 	local example examples
 	mkdir backups
 	examples=(
-		"$(readme_command_with 'raft-snapshot save')"
 		"$(command_with README 'save backup.snap')"
 		"$(command_with raft-snapshot.1 'raft-snapshot save')"
 		"$(command_with raft-forget.1 old.snap | sed s/500/2/)"

@@ -130,7 +130,7 @@ cluster_works() {
 
 @test "other systems: make demo and make check ask for no file that only Debian has" {
 	[ "$(awk '/^(build|test) / && $3 ~ /^\// { print $3 }' "$SOURCES/tests/tools/deps.txt")" = \
-		$'/usr/include/stdio.h\n/usr/include/bzlib.h' ]
+		$'/usr/include/stdio.h\n/usr/include/bzlib.h\n/usr/share/zoneinfo/Europe/Berlin' ]
 }
 
 @test "other systems: the recipe's CI job names the remedy for a directory that is noexec" {

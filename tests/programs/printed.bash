@@ -24,10 +24,6 @@ command_with() { # PAGE TEXT
 	block_with "$1" "$2" | only "$2"
 }
 
-readme_command_with() { # TEXT
-	sed -n 's/^    \$ //p' "$DOCUMENTS/README.md" | only "$1"
-}
-
 help_command_with() { # PROGRAM TEXT
 	"$1" --help | sed '1,/^[Ee]xamples:/d' | only "$2"
 }

@@ -154,7 +154,7 @@ load helpers
 	cluster_start 1
 	cd "$BATS_TEST_TMPDIR"
 	job=$(sed -n 's|^BACKUP=\(.*\)/mnt/backup|BACKUP="\1b"|p; s|^0 3 \* \* \* root |exec |p' \
-		"$BATS_TEST_DIRNAME/../../man/raftkit-operations.7.md" | tr -d '\\')
+		"$BATS_TEST_DIRNAME/../../man/raftkit-operations.7.md" | sed 's|\\\$|$|')
 	run -3 sh -c "${job/ backup / first }"
 	[[ $output == *'b: no such directory' ]]
 	mkdir b
