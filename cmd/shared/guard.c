@@ -257,15 +257,18 @@ struct request {
 	struct cmd_task task;
 };
 
-/* Space for the one descriptor that a request may have: `task.input`. */
+/* Space for the descriptors that a request may have: `task.input`, and then
+ * `task.life`. */
 union control {
 	struct cmsghdr align;
-	char bytes[CMSG_SPACE(sizeof(int))];
+	char bytes[CMSG_SPACE(2 * sizeof(int))];
 };
 
 static void
 send_request(const struct cmd_guard *g, struct request *r)
 {
+	const int fds[] = {r->task.input, r->task.life};
+	const size_t fds_len = r->task.life > 0 ? sizeof fds : sizeof *fds;
 	struct iovec part = {r, sizeof *r};
 	struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
 	union control control = {.bytes = {0}};
@@ -273,12 +276,12 @@ send_request(const struct cmd_guard *g, struct request *r)
 
 	if (r->type == REQUEST_START && r->task.input >= 0) {
 		message.msg_control = control.bytes;
-		message.msg_controllen = sizeof control.bytes;
+		message.msg_controllen = CMSG_SPACE(fds_len);
 		head = CMSG_FIRSTHDR(&message);
 		head->cmsg_level = SOL_SOCKET;
 		head->cmsg_type = SCM_RIGHTS;
-		head->cmsg_len = CMSG_LEN(sizeof(int));
-		memcpy(CMSG_DATA(head), &r->task.input, sizeof(int));
+		head->cmsg_len = CMSG_LEN(fds_len);
+		memcpy(CMSG_DATA(head), fds, fds_len);
 	}
 	/* If the guard has died, cmd_guard_poll() finds out. */
 	(void)sendmsg(g->fd, &message, MSG_NOSIGNAL);
@@ -295,13 +298,15 @@ receive_request(int fd, struct request *r)
 				 .msg_control = control.bytes,
 				 .msg_controllen = sizeof control.bytes};
 	const struct cmsghdr *head;
+	int fds[] = {-1, 0};
 
 	if (recvmsg(fd, &message, MSG_CMSG_CLOEXEC) != sizeof *r)
 		return false;
 	head = CMSG_FIRSTHDR(&message);
-	r->task.input = -1;
 	if (head != NULL && head->cmsg_type == SCM_RIGHTS)
-		memcpy(&r->task.input, CMSG_DATA(head), sizeof(int));
+		memcpy(fds, CMSG_DATA(head), head->cmsg_len - CMSG_LEN(0));
+	r->task.input = fds[0];
+	r->task.life = fds[1];
 	return true;
 }
 
@@ -327,14 +332,17 @@ struct guard {
 	struct cmd_deadlines deadlines;
 	struct cmd_result result;
 	char fence[CMD_FENCE_BYTES]; /* "": there is no lock to release. */
-	bool is_orphan;              /* The program has exited. */
-	bool is_told;                /* The command was told to exit. */
+	int life;       /* That of the task, until its processes are gone. */
+	bool is_orphan; /* The program has exited. */
+	bool is_told;   /* The command was told to exit. */
 };
 
 static void
 report(struct guard *g)
 {
 	clean_up(g->cleanup);
+	if (g->life > 0)
+		close(g->life);
 	g->state = IDLE;
 	/* If this fails, the program has exited, which the next poll shows. */
 	(void)send(g->program, &g->result, sizeof g->result, MSG_NOSIGNAL);
@@ -346,6 +354,7 @@ start(struct guard *g, const struct request *r)
 	assert(g->state == IDLE);
 	g->state = RUNNING;
 	g->is_told = false;
+	g->life = r->task.life;
 	memcpy(g->fence, r->fence, sizeof g->fence);
 	g->deadlines = r->deadlines;
 	/* The program may have been stopped since it renewed the lease. */

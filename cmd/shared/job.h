@@ -25,6 +25,9 @@ struct cmd_task {
 	/* Its standard error, which was open before the guard started; 0: that
 	 * of the program. */
 	int errors;
+	/* The guard keeps this open until the command has ended, if it is above
+	 * 0. It needs an `input`. */
+	int life;
 	bool merges_output; /* `errors` is its standard output, too. */
 	/* `input` is a file of further arguments, each followed by NUL. It is
 	 * emptied before the command starts. */

@@ -10,8 +10,12 @@
 #include "base/mem.h"
 #include "client/client.h"
 
+/* The descriptor of the watch of rk_client_tick(). poll() ignores it. */
+#define TICK_FD (-1)
+
 struct watch {
 	int fd;
+	uint64_t period_ms, due_ms; /* With TICK_FD. */
 	bool is_served; /* Its callback runs, and may make a nested call. */
 	enum rk_watch (*ready)(void *user);
 	void *user;
@@ -38,21 +42,40 @@ drop(struct watches *all, int fd)
 		*w = all->items[--all->count];
 }
 
-void
-rk_client_watch(struct rk_client *client, int fd,
-		enum rk_watch (*ready)(void *user), void *user)
+static void
+replace(struct rk_client *client, struct watch w)
 {
 	struct watches *all = client_of(client)->watches;
 	CLIENT_HELD struct client *taken = NULL;
 
 	if (!client_borrow(client_of(client), &taken))
 		return;
-	drop(all, fd);
-	if (ready == NULL || fd < 0)
+	drop(all, w.fd);
+	if (w.ready == NULL)
 		return;
 	all->items = mem_grow(all->items, &all->cap, all->count + 1,
 			      sizeof *all->items);
-	all->items[all->count++] = (struct watch){fd, false, ready, user};
+	all->items[all->count++] = w;
+}
+
+void
+rk_client_watch(struct rk_client *client, int fd,
+		enum rk_watch (*ready)(void *user), void *user)
+{
+	if (fd >= 0)
+		replace(client,
+			(struct watch){.fd = fd, .ready = ready, .user = user});
+}
+
+void
+rk_client_tick(struct rk_client *client, uint32_t period_ms,
+	       enum rk_watch (*ready)(void *user), void *user)
+{
+	replace(client, (struct watch){.fd = TICK_FD,
+				       .period_ms = period_ms,
+				       .due_ms = clock_now_ms() + period_ms,
+				       .ready = ready,
+				       .user = user});
 }
 
 /* The client of this process; NULL if it has made no call yet. */
@@ -83,7 +106,7 @@ rk_client_status_partial(const struct rk_client *client)
 	return c != NULL && c->status_failure.is_partial;
 }
 
-/* Call the function of a descriptor that has had an event. */
+/* Call the function of a watch, if its descriptor or its time has come. */
 static void
 serve(struct client *c, struct pollfd *p)
 {
@@ -91,8 +114,10 @@ serve(struct client *c, struct pollfd *p)
 	enum rk_watch next = RK_WATCH_OFF;
 
 	/* A call in a callback may have served it in the meantime. */
-	if (w == NULL || poll(p, 1, 0) <= 0)
+	if (w == NULL || (p->fd == TICK_FD ? clock_now_ms() < w->due_ms
+					   : poll(p, 1, 0) <= 0))
 		return;
+	w->due_ms = clock_now_ms() + w->period_ms;
 	w->is_served = true;
 	if ((p->revents & POLLNVAL) == 0)
 		next = w->ready(w->user);
@@ -111,11 +136,14 @@ client_wait(struct client *c, uint64_t until_ms)
 {
 	const struct watches *all = c->watches;
 	struct pollfd *polls = mem_alloc(all->count + 1, sizeof *polls);
+	const struct watch *const tick = find(all, TICK_FD);
 	const uint64_t now_ms = clock_now_ms();
 	int timeout_ms = outbound_timeout_ms(c->out);
 	int left_ms = INT32_MAX;
 	size_t count = 1, i;
 
+	if (tick != NULL && !tick->is_served && tick->due_ms < until_ms)
+		until_ms = tick->due_ms;
 	if (until_ms <= now_ms)
 		left_ms = 0;
 	else if (until_ms - now_ms < INT32_MAX)
@@ -133,7 +161,7 @@ client_wait(struct client *c, uint64_t until_ms)
 	 * cluster should get its next request first. */
 	outbound_run(c->out);
 	for (i = 1; i < count; i++) {
-		if (polls[i].revents != 0)
+		if (polls[i].revents != 0 || polls[i].fd == TICK_FD)
 			serve(c, &polls[i]);
 	}
 	mem_free(polls);

@@ -249,6 +249,7 @@ send_take(struct claim *c, struct client *client, struct take take,
 	note_renewal(c, client, renewal, err);
 	if (renewal.rc)
 		return renewal.rc;
+	life_touch(&c->life);
 	pthread_mutex_lock(&c->mutex);
 	drop_outcomes(c, sent, reply->ended);
 	if (number == c->number)
@@ -488,14 +489,27 @@ claim_return_rest(struct claim *c)
 
 /* ---- the lease ---- */
 
+static void
+serve_life(void *user, struct rk_client *client)
+{
+	life_serve(&((struct claim *)user)->life, client);
+}
+
+_Static_assert(LIFE_POLLS <= LOCK_CHORE_POLLS, "the thread polls them all");
+
 enum rk_code
 claim_adopt(struct claim *c, struct rk_client *client,
 	    const struct lock_grant *lease, struct rk_error *err)
 {
+	const struct lock_chore chore = {.run = report_late,
+					 .serve = serve_life,
+					 .polls = c->life.polls,
+					 .poll_count = LIFE_POLLS,
+					 .user = c};
+
 	memcpy(c->lease, lease->key, sizeof c->lease);
-	return client_lock_adopt(client, lease,
-				 (struct lock_chore){report_late, c}, &c->lock,
-				 err);
+	life_begin(&c->life, rk_client_cluster(client), lease);
+	return client_lock_adopt(client, lease, chore, &c->lock, err);
 }
 
 enum rk_code
@@ -509,6 +523,7 @@ claim_leave(struct claim *c, struct rk_client *handle, struct rk_error *err)
 		client_lock_abandon(handle, c->lock);
 	/* From here on there is no other thread. */
 	c->lock = NULL;
+	life_end(&c->life, true);
 	return_rest(c);
 	if (c->lease[0] == '\0')
 		return RK_OK;
@@ -534,6 +549,7 @@ claim_init(struct claim *c, const char *group,
 	   const struct rk_worker_options *options)
 {
 	*c = (struct claim){.group = group, .options = options};
+	life_init(&c->life);
 	pthread_mutex_init(&c->mutex, NULL);
 }
 
@@ -541,6 +557,7 @@ void
 claim_close(struct claim *c, bool is_own)
 {
 	rk_lock_close(c->lock);
+	life_end(&c->life, is_own);
 	job_queue_close(&c->queue);
 	/* The parent's thread may have been changing the rest. */
 	if (!is_own)

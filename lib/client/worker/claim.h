@@ -3,6 +3,7 @@
  * The caller's thread takes jobs and ends them. While it runs one, the thread
  * of the lease reports: first when the claim has taken too long, and then each
  * second. It returns the jobs that have not begun, and learns of a cancel.
+ * That thread also ends the leases of workers that have died on this host.
  *
  * The two threads do not wait for each other's requests. Each take carries all
  * outcomes that no reply has confirmed, and the leader counts each once. */
@@ -10,6 +11,7 @@
 #ifndef CLIENT_WORKER_CLAIM_H
 #define CLIENT_WORKER_CLAIM_H
 
+#include "client/worker/life.h"
 #include "client/worker/take.h"
 
 /* The time between two heartbeats. For so long after a take was sent, its reply
@@ -23,6 +25,9 @@ struct claim {
 	const struct rk_worker_options *options;
 	char lease[RK_KEY_BYTES + 1]; /* Its key; "": the worker has left. */
 	struct rk_lock *lock;         /* NULL: the lease is not renewed. */
+
+	/* While the lease's thread runs, only that thread changes this. */
+	struct life life;
 
 	/* Only the caller's thread uses these. */
 	bool has_sound_team; /* As its last reply has said. */

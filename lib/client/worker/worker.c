@@ -697,6 +697,12 @@ rk_worker_claim_singly(struct rk_worker *worker)
 	worker_of(worker)->pace.is_single = true;
 }
 
+int
+rk_worker_life_fd(const struct rk_worker *worker)
+{
+	return life_fd(&worker_of(worker)->claim.life);
+}
+
 /* End a call that has ended a run. A job that has been interrupted before is
  * reported before the gate is left: the next job may kill this program, and a
  * run that is not reported counts as lost. */

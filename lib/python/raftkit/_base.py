@@ -1,14 +1,18 @@
-"""Errors, entries, and the conversions between Python and C."""
+"""Errors, and the conversions between Python and C."""
+
+from __future__ import annotations
 
 import ctypes
 import math
 import os
 import threading
 from collections.abc import Callable
-from dataclasses import dataclass
-from typing import Any, ClassVar
 
 from . import _c
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, ClassVar
 
 
 class Error(Exception):
@@ -68,17 +72,6 @@ class Corrupt(Error):
     code = 9
 
 
-@dataclass(frozen=True)
-class Entry:
-    """An entry of the log. `time` is Unix time; `key` and `author` may be ""."""
-
-    index: int
-    time: float
-    key: str
-    author: str
-    data: bytes
-
-
 def error_of(err: _c.Error) -> Error:
     kinds = {kind.code: kind for kind in reversed(Error.__subclasses__())}
     return kinds.get(err.code, Failed)(text_of(err.text), text_of(err.hint))
@@ -91,7 +84,7 @@ def call(function: Any, *args: Any) -> None:
         raise error_of(err)
 
 
-def mutex() -> "Callable[[], threading.RLock]":
+def mutex() -> Callable[[], threading.RLock]:
     """Use it as `with m():`. A forked child gets its own, which is free."""
     locks: dict[int, threading.RLock] = {}
     return lambda: locks.setdefault(os.getpid(), threading.RLock())

@@ -14,6 +14,24 @@ call() { # FUNCTION
 	call log_and_keys
 }
 
+@test "python: append_all() keeps entries of each type and length apart" {
+	cluster_start 1
+	call mixed_entries
+}
+
+@test "python: an append loads no large module, and each name is there when it is used" {
+	cluster_start 1
+	python3 -S - <<-'end'
+		import sys, raftkit
+		raftkit.append("x")
+		large = {"asyncio", "dataclasses", "inspect", "json", "logging", "re", "typing"}
+		assert not large & set(sys.modules), large & set(sys.modules)
+		assert set(raftkit.__all__) <= set(dir(raftkit)) and not hasattr(raftkit, "entry")
+		from raftkit import *
+		assert Entry is raftkit.Entry and issubclass(NoRetry, Exception)
+	end
+}
+
 @test "python: each kind of failure is an exception" {
 	cluster_start 1
 	call errors

@@ -58,6 +58,18 @@ setup() {
 	kill "$pid"
 }
 
+@test "worker: another one gets the job of one that is killed, within its lease of an hour" {
+	"$LIBRARY_TESTS/worker" hold >>began 3>&- &
+	"$LIBRARY_TESTS/worker" hold >>began 3>&- &
+	wait_for reply_holds "$(url_of 1)/v1/work" '.queues[0].workers | length == 2'
+	raft-append -k jobs 1
+	wait_for test -s began
+	kill -KILL "$(<began)"
+	wait_for awk 'END { exit NR != 2 }' began
+	kill -KILL "$(tail -n 1 began)"
+	[ "$("$LIBRARY_TESTS/worker" print)" = 1 ]
+}
+
 # Its program may be about to run a job that kills it.
 @test "worker: it holds no job while its gate is shut" {
 	"$LIBRARY_TESTS/worker" gate

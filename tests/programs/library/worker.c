@@ -6,6 +6,7 @@
  *   worker cancelled  run one job until it is cancelled, and then the next
  *   worker gate       wait at a gate, while another worker gets the job
  *   worker linger     finish one job, and make no further call
+ *   worker hold       print the process id when it has a job, and keep that
  */
 
 #include <poll.h>
@@ -189,6 +190,19 @@ linger(void)
 	pause();
 }
 
+static void
+hold_job(void)
+{
+	const struct rk_worker_options options = {.key = "jobs",
+						  .ttl_ms = 3600000};
+
+	CHECK(rk_worker_open(client, "g", &options, &worker, &err) == RK_OK);
+	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != NULL);
+	CHECK(rk_worker_life_fd(worker) >= 0);
+	dprintf(STDOUT_FILENO, "%d\n", (int)getpid());
+	pause();
+}
+
 static bool
 is_open(void *user, enum rk_gate gate)
 {
@@ -230,6 +244,8 @@ main(int argc, char **argv)
 		wait_at_gate();
 	else if (strcmp(argv[1], "linger") == 0)
 		linger();
+	else if (strcmp(argv[1], "hold") == 0)
+		hold_job();
 	else
 		try_calls();
 	CHECK(rk_worker_close(client, worker, &err) == RK_OK);
