@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/line_text.h"
 #include "base/mem.h"
 #include "client/client.h"
 #include "entry/line.h"
@@ -250,6 +251,27 @@ end_of(const json_t *root)
 	return RK_JOB_UNSTARTED;
 }
 
+/* Decode the field `data`, and return the line without its text. jansson would
+ * take longer for that text than for all else. */
+static struct slice
+cut_text(struct listed_job *j, struct slice line, struct bytes *rest)
+{
+	static const char name[] = ",\"data\":\"";
+	const uint8_t *const end = line.data + line.len;
+	const uint8_t *text = memmem(line.data, line.len, name, strlen(name));
+	const uint8_t *quote = NULL;
+
+	if (text != NULL)
+		quote = line_text_end(text += strlen(name), end);
+	if (quote == NULL)
+		return line;
+	line_text_unescape(&j->decoded,
+			   (struct slice){text, (size_t)(quote - text)});
+	bytes_append(rest, line.data, (size_t)(text - line.data));
+	bytes_append(rest, quote, (size_t)(end - quote));
+	return (struct slice){rest->data, rest->len};
+}
+
 static enum rk_code
 read_data(struct listed_job *j, struct rk_error *err)
 {
@@ -257,12 +279,13 @@ read_data(struct listed_job *j, struct rk_error *err)
 	const json_t *const code = json_object_get(j->root, "data_base64");
 
 	j->is_erased = json_is_true(json_object_get(j->root, "erased"));
-	j->status.data = json_string_value(text);
-	j->status.len = json_string_length(text);
-	if (!json_is_string(code))
+	if (json_is_string(text))
+		bytes_append(&j->decoded, json_string_value(text),
+			     json_string_length(text));
+	else if (!json_is_string(code))
 		return RK_OK;
-	if (!bytes_decode_base64(&j->decoded, json_string_value(code),
-				 json_string_length(code)))
+	else if (!bytes_decode_base64(&j->decoded, json_string_value(code),
+				      json_string_length(code)))
 		return error_set(err, RK_FAILED, "data_base64 is malformed");
 	j->status.len = j->decoded.len;
 	bytes_append_char(&j->decoded, '\0');
@@ -274,9 +297,12 @@ static enum rk_code
 read_job(struct listed_job *j, struct slice line, struct rk_error *err)
 {
 	struct rk_job_status *const s = &j->status;
+	struct bytes rest = {.data = NULL};
+	const enum rk_code rc =
+		json_read(cut_text(j, line, &rest), REPLY_BYTES, &j->root, err);
 
-	if (json_read(line, REPLY_BYTES, &j->root, err) ||
-	    json_get_u64(j->root, "index", LIMIT_NUMBER, &s->index, err))
+	bytes_close(&rest);
+	if (rc || json_get_u64(j->root, "index", LIMIT_NUMBER, &s->index, err))
 		return err->code;
 	while (s->state < RK_STATE_UNKNOWN &&
 	       strcmp(state_names[s->state],
