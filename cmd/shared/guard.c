@@ -268,7 +268,7 @@ static void
 send_request(const struct cmd_guard *g, struct request *r)
 {
 	const int fds[] = {r->task.input, r->task.life};
-	const size_t fds_len = r->task.life > 0 ? sizeof fds : sizeof *fds;
+	const socklen_t fds_len = r->task.life > 0 ? sizeof fds : sizeof *fds;
 	struct iovec part = {r, sizeof *r};
 	struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
 	union control control = {.bytes = {0}};
@@ -276,11 +276,11 @@ send_request(const struct cmd_guard *g, struct request *r)
 
 	if (r->type == REQUEST_START && r->task.input >= 0) {
 		message.msg_control = control.bytes;
-		message.msg_controllen = CMSG_SPACE(fds_len);
+		message.msg_controllen = (socklen_t)CMSG_SPACE(fds_len);
 		head = CMSG_FIRSTHDR(&message);
 		head->cmsg_level = SOL_SOCKET;
 		head->cmsg_type = SCM_RIGHTS;
-		head->cmsg_len = CMSG_LEN(fds_len);
+		head->cmsg_len = (socklen_t)CMSG_LEN(fds_len);
 		memcpy(CMSG_DATA(head), fds, fds_len);
 	}
 	/* If the guard has died, cmd_guard_poll() finds out. */

@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/prng.h"
@@ -216,7 +216,8 @@ life_serve(struct life *l, struct rk_client *client)
 static void
 remove_leftovers(void)
 {
-	const time_t old = time(NULL) - LIMIT_LEASE_MAX_MS / 1000;
+	const time_t old =
+		(time_t)((clock_wall_ms() - LIMIT_LEASE_MAX_MS) / 1000);
 	glob_t all;
 
 	list(&all, PREFIX, strlen(PREFIX));
