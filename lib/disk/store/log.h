@@ -13,8 +13,8 @@
  * this.
  *
  * server/server_recover.c, cluster/bootstrap.c and repair/repair.c open the
- * log, and node/writer.c writes it. The modules offline and snapshots,
- * node/disk.c and node/space.c also know its files. */
+ * log, and storage/writer.c writes it. The modules offline and snapshots,
+ * storage/disk.c and storage/space.c also know its files. */
 
 #ifndef DISK_STORE_LOG_H
 #define DISK_STORE_LOG_H

@@ -51,7 +51,7 @@ struct snapshot_header {
 	/* The erased entries in the payload: a JSON array (entry/erased.h), or
 	 * empty. */
 	struct bytes erased;
-	rk_index everywhere; /* Only on a witness: see node/witness.h. */
+	rk_index everywhere; /* Only on a witness: see witness/witness.h. */
 	/* Only in a backup: the size of the machine's state, which follows the
 	 * payload, and the checksum of both. */
 	uint64_t state_bytes;

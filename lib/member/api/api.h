@@ -3,7 +3,7 @@
  * A new route needs a function, a row in the table of api.c, a paragraph in
  * raft-http(5), and rows in tests/programs/access.bats. Its function sees only
  * the parameters that the row lists; raft-http(5) lists them, too. It answers
- * with node/reply.h. It is closed to clients with patterns of keys unless it
+ * with reply/reply.h. It is closed to clients with patterns of keys unless it
  * checks them (rights.h). If only the leader can answer, see proxy.h; if it
  * must wait, waiter.h. */
 

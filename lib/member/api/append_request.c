@@ -15,7 +15,7 @@
 #include "member/api/request_authors.h"
 #include "member/api/rights.h"
 #include "member/feed/feed.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "net/wire/fields.h"
 #include "records/date.h"
 

@@ -14,7 +14,7 @@
 #include "member/cluster/join.h"
 #include "member/cluster/members.h"
 #include "member/cluster/read_index.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 
 static const char *const kind_name[] = {
 	[MEMBER_NONE] = "",

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "member/api/changes_api.h"
 #include "member/api/proxy.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "member/retention/erase_data.h"
 #include "member/retention/forget.h"
 #include "member/retention/lost_keys.h"

@@ -3,8 +3,8 @@
 #include "member/api/group_guard.h"
 
 #include "base/error.h"
+#include "member/history/key_table.h"
 #include "member/leader/service.h"
-#include "member/node/key_table.h"
 #include "member/queue/group_list.h"
 #include "member/queue/job_key.h"
 #include "member/queue/old_group.h"

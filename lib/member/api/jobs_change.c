@@ -10,7 +10,7 @@
 #include "member/api/queue_call.h"
 #include "member/api/request_authors.h"
 #include "member/leader/service.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 
 #define WAIT_MOST_MS 30000
 

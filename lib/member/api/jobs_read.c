@@ -10,7 +10,7 @@
 #include "member/api/proxy.h"
 #include "member/api/queue_call.h"
 #include "member/api/rights.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 
 #define LIMIT_DEFAULT 1000
 

@@ -9,9 +9,9 @@
 #include "entry/later.h"
 #include "member/api/queue_call.h"
 #include "member/api/rights.h"
-#include "member/node/reply.h"
 #include "member/queue/job_key.h"
 #include "member/queue/words.h"
+#include "member/reply/reply.h"
 
 /* ---- parameters ---- */
 

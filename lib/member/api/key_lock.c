@@ -10,8 +10,8 @@
 #include "base/mem.h"
 #include "member/api/append.h"
 #include "member/api/rights.h"
-#include "member/node/cursor.h"
-#include "member/node/reply.h"
+#include "member/history/cursor.h"
+#include "member/reply/reply.h"
 
 /* How many locks a step of the search compares with the client's patterns. */
 #define STEP_LOCKS 4096

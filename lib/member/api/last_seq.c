@@ -12,7 +12,7 @@
 #include "entry/later.h"
 #include "entry/line.h"
 #include "member/api/rights.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 
 bool
 last_seq_check(struct node *n, struct inbound_request *r)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 
 static const char *const level_name[] = {
 	[LEVEL_LINEARIZABLE] = "linearizable",

@@ -12,10 +12,10 @@
 #include "member/api/log_reader.h"
 #include "member/api/rights.h"
 #include "member/cluster/members.h"
-#include "member/node/cursor.h"
-#include "member/node/keep_limits.h"
-#include "member/node/key_table.h"
-#include "member/node/reply.h"
+#include "member/history/cursor.h"
+#include "member/history/key_table.h"
+#include "member/keep/keep_limits.h"
+#include "member/reply/reply.h"
 #include "member/retention/keep_fate.h"
 #include "member/retention/past_rules.h"
 
@@ -743,8 +743,8 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 		else
 			break;
 	}
-	/* node/scrub.c reports damage, once. A missing table of keys is no
-	 * fault. */
+	/* member/history/scrub.c reports damage, once. A missing table of keys
+	 * is no fault. */
 	if (rc && rc != RK_CORRUPT && rc != RK_NO_LEADER)
 		trace_line(n->trace, TRACE_ERROR, "%s", err.text);
 	bytes_close(&piece);

@@ -5,7 +5,7 @@
 
 #include "entry/key.h"
 #include "entry/line.h"
-#include "member/node/kept_copies.h"
+#include "member/keep/kept_copies.h"
 #include "member/node/node.h"
 
 /* A reader that is before the first entry of the log gets the entries that the

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "entry/author_pattern.h"
 #include "member/api/rights.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "records/date.h"
 
 /* The types of `all`. Erased entries and deletions must be asked for. */

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "member/node/janitor.h"
 #include "member/node/parser.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "net/wire/fields.h"
 
 /* The reactor decodes a body of up to this size itself. */

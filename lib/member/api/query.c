@@ -24,7 +24,7 @@
 #include "member/cluster/read_index.h"
 #include "member/cluster/standing.h"
 #include "member/feed/feed.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 
 /* The most concurrent queries; and threads, of which the rest may still work
  * for clients that have left. */

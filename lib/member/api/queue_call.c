@@ -10,8 +10,8 @@
 #include "member/api/rights.h"
 #include "member/api/waiter.h"
 #include "member/cluster/read_index.h"
-#include "member/node/reply.h"
 #include "member/queue/job_key.h"
+#include "member/reply/reply.h"
 
 /* How long a request may wait for the writes before it. */
 #define PATIENCE_MS 10000

@@ -12,9 +12,9 @@
 #include "member/api/proxy.h"
 #include "member/api/rights.h"
 #include "member/cluster/read_index.h"
-#include "member/node/key_table.h"
-#include "member/node/reply.h"
+#include "member/history/key_table.h"
 #include "member/queue/work_survey.h"
+#include "member/reply/reply.h"
 #include "member/snapshots/snapshots.h"
 
 /* A reply up to this size is sent as a whole; a longer one as a stream. */
@@ -79,7 +79,7 @@ read_stream(struct node *n, struct read *read, enum follow_kind kind,
 /* ---- serving ---- */
 
 /* The wanted entries are damaged. Usually another member supplies them at once
- * (node/scrub.c). False if the client must not wait any longer. */
+ * (member/history/scrub.c). False if the client must not wait any longer. */
 static bool
 wait_for_repair(const struct node *n, struct read *read)
 {

@@ -9,7 +9,7 @@
 #include "member/api/proxy.h"
 #include "member/cluster/members.h"
 #include "member/cluster/standing.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 
 /* The most calls at a time. Each needs one of the descriptors that are kept
  * from clients. */

@@ -10,9 +10,9 @@
 #include "base/mem.h"
 #include "entry/later.h"
 #include "entry/older_copy.h"
-#include "member/node/key_table.h"
-#include "member/node/reply.h"
+#include "member/history/key_table.h"
 #include "member/queue/group_list.h"
+#include "member/reply/reply.h"
 #include "net/tls/secret.h"
 #include "records/duty.h"
 

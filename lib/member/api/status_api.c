@@ -7,7 +7,7 @@
 #include "member/api/proxy.h"
 #include "member/cluster/clone.h"
 #include "member/cluster/standing.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "member/report/status.h"
 
 void

@@ -11,8 +11,8 @@
 #include "member/api/proxy.h"
 #include "member/api/queue_call.h"
 #include "member/api/take_reply.h"
-#include "member/node/reply.h"
 #include "member/queue/words.h"
+#include "member/reply/reply.h"
 
 /* One for each job of a claim, and one for the rest. */
 #define OUTCOMES_MOST (QUEUE_CLAIM_JOBS + 1)

@@ -5,8 +5,8 @@
 #include <stdio.h>
 
 #include "base/json.h"
-#include "member/node/reply.h"
 #include "member/queue/old_group.h"
+#include "member/reply/reply.h"
 #include "records/failure.h"
 
 struct take_reply {

@@ -6,7 +6,7 @@
 #include "member/cluster/incarnations.h"
 #include "member/cluster/peers.h"
 #include "member/cluster/standing.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "member/services/stall.h"
 #include "member/snapshots/erase.h"
 

@@ -14,9 +14,9 @@
 #include "member/api/request_authors.h"
 #include "member/api/rights.h"
 #include "member/cluster/fencing.h"
-#include "member/node/key_table.h"
-#include "member/node/reply.h"
+#include "member/history/key_table.h"
 #include "member/queue/job_key.h"
+#include "member/reply/reply.h"
 #include "records/selection_text.h"
 
 #define TTL_DEFAULT_MS          10000

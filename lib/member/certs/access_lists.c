@@ -13,7 +13,7 @@
 #include "base/mem.h"
 #include "member/certs/cert_warnings.h"
 #include "member/node/parser.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "net/tls/cert_dir.h"
 #include "net/tls/lists.h"
 #include "net/tls/trust.h"

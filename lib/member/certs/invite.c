@@ -15,7 +15,7 @@
 #include "member/certs/invitations.h"
 #include "member/certs/new_ids.h"
 #include "member/node/parser.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "net/tls/cert_dir.h"
 #include "net/tls/lists.h"
 #include "net/tls/secret.h"

@@ -11,7 +11,7 @@
 #include "core/quorum.h"
 #include "member/certs/cert_warnings.h"
 #include "member/node/parser.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "net/tls/renewal.h"
 #include "net/wire/fields.h"
 

@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "core/configuration.h"
 #include "member/certs/cert_warnings.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "net/tls/cert_dir.h"
 
 #define STALL_MS 10000

@@ -13,7 +13,7 @@
 #include "member/cluster/reach.h"
 #include "member/cluster/rollback.h"
 #include "member/cluster/versions.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "net/wire/compress.h"
 
 /* The most bytes of a peer's reply, which is one JSON object. */

@@ -13,7 +13,7 @@
 #include "member/cluster/reach.h"
 #include "member/cluster/rollback.h"
 #include "member/cluster/versions.h"
-#include "member/node/torn.h"
+#include "member/storage/torn.h"
 
 /* How often within a request timeout the progress of an append is checked. */
 #define PROGRESS_CHECKS 16

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "disk/machine/replies.h"
 #include "member/feed/feed_parts.h"
-#include "member/node/key_table.h"
+#include "member/history/key_table.h"
 
 /* Bytes to read from the history for one job. A machine that is more than
  * BEHIND entries behind gets several jobs, so that it never waits for the next.

@@ -12,7 +12,7 @@
 
 #include "base/json.h"
 #include "member/feed/feed_parts.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 
 /* The interval between rounds, and the timeout for a request. */
 #define ROUND_MS   250

@@ -8,7 +8,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "member/feed/feed_parts.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 
 /* How long to wait for members that are saving their state; the pause before
  * asking them again; and the timeout for a stalled download. */

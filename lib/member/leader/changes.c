@@ -12,12 +12,12 @@
 #include "member/cluster/read_index.h"
 #include "member/cluster/standing.h"
 #include "member/cluster/versions.h"
+#include "member/history/scrub.h"
 #include "member/leader/authors.h"
 #include "member/leader/changes.h"
 #include "member/leader/changes_parts.h"
 #include "member/leader/service.h"
 #include "member/leader/succession.h"
-#include "member/node/scrub.h"
 #include "member/snapshots/erase.h"
 
 /* How long to wait for the first answer of a new member. The client is waiting

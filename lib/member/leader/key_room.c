@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "member/node/key_table.h"
+#include "member/history/key_table.h"
 #include "records/group_key.h"
 
 static bool

@@ -3,11 +3,11 @@
 #ifndef MEMBER_LEADER_PROPOSALS_PARTS_H
 #define MEMBER_LEADER_PROPOSALS_PARTS_H
 
+#include "member/history/cursor.h"
 #include "member/leader/authors.h"
 #include "member/leader/batching.h"
 #include "member/leader/proposals.h"
 #include "member/leader/service.h"
-#include "member/node/cursor.h"
 
 /* A queue. All fields 0: it is empty. */
 struct proposal_list {

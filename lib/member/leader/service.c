@@ -4,9 +4,9 @@
 
 #include "base/error.h"
 #include "base/mem.h"
+#include "member/history/key_table.h"
 #include "member/leader/key_room.h"
 #include "member/leader/proposals_parts.h"
-#include "member/node/key_table.h"
 
 bool
 leader_is_up_to_date(const struct node *n)

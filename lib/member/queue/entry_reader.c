@@ -3,7 +3,7 @@
 #include "member/queue/entry_reader.h"
 
 #include "base/error.h"
-#include "member/node/key_table.h"
+#include "member/history/key_table.h"
 #include "member/queue/job_key.h"
 
 #define PIECE_LEAST_BYTES (1U << 10)

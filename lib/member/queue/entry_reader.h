@@ -1,7 +1,8 @@
 /* entry_reader.h - read applied entries that may or may not be neighbours.
  *
- * Unlike node/cursor.h, this scans only the heads of the lines that it passes,
- * and reads more at a time the longer its entries follow one another. */
+ * Unlike member/history/cursor.h, this scans only the heads of the lines that
+ * it passes, and reads more at a time the longer its entries follow one
+ * another. */
 
 #ifndef MEMBER_QUEUE_ENTRY_READER_H
 #define MEMBER_QUEUE_ENTRY_READER_H

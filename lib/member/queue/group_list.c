@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "member/node/cursor.h"
+#include "member/history/cursor.h"
 
 /* The most groups in a step. Each may need a search in the log. */
 #define STEP_GROUPS 32

@@ -3,8 +3,8 @@
 #include "member/queue/group_setup.h"
 
 #include "base/error.h"
-#include "member/node/cursor.h"
-#include "member/node/key_table.h"
+#include "member/history/cursor.h"
+#include "member/history/key_table.h"
 #include "member/queue/job_key.h"
 #include "records/selection_text.h"
 

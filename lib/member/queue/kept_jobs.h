@@ -8,7 +8,7 @@
 #ifndef MEMBER_QUEUE_KEPT_JOBS_H
 #define MEMBER_QUEUE_KEPT_JOBS_H
 
-#include "member/node/kept_copies.h"
+#include "member/keep/kept_copies.h"
 #include "member/queue/queue_batch.h"
 
 /* A zeroed structure has not begun. */

@@ -3,8 +3,8 @@
 #include "member/queue/old_group.h"
 
 #include "base/mem.h"
-#include "member/node/cursor.h"
-#include "member/node/key_table.h"
+#include "member/history/cursor.h"
+#include "member/history/key_table.h"
 #include "member/queue/job_key.h"
 #include "member/queue/queue_step_parts.h"
 

@@ -12,8 +12,8 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "member/cluster/versions.h"
-#include "member/node/cursor.h"
-#include "member/node/key_table.h"
+#include "member/history/cursor.h"
+#include "member/history/key_table.h"
 #include "member/queue/work_survey_parts.h"
 #include "records/group_key.h"
 
@@ -418,8 +418,9 @@ surveys_tick(struct node *n)
 		w->retry_ms = n->now_ms + TABLE_MS;
 		return;
 	}
-	/* A record was forgotten meanwhile, or is damaged (node/scrub.c), and
-	 * may be replaced: list the keys again. */
+	/* A record was forgotten meanwhile, or is damaged
+	 * (member/history/scrub.c), and may be replaced: list the keys again.
+	 */
 	w->retry_ms = n->now_ms + REPAIR_MS;
 	w->begun = w->done;
 }

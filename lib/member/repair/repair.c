@@ -13,9 +13,9 @@
 #include "entry/line.h"
 #include "member/cluster/diverged.h"
 #include "member/cluster/members.h"
-#include "member/node/overwritten.h"
-#include "member/node/put_back.h"
 #include "member/repair/repair_parts.h"
+#include "member/storage/overwritten.h"
+#include "member/storage/put_back.h"
 #include "net/status/codec_status.h"
 
 /* The pause between two rounds of requests. */

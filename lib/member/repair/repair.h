@@ -3,10 +3,10 @@
  * Other damage is handled elsewhere:
  *
  *   a lost snapshot                  repair/refill.h
- *   a damaged history                node/scrub.h, node/rebuild.h
- *   an incomplete last write         node/torn.h
- *   a directory from an old copy     node/put_back.h
- *   entries that a leader replaces   node/overwritten.h
+ *   a damaged history                history/scrub.h, history/rebuild.h
+ *   an incomplete last write         storage/torn.h
+ *   a directory from an old copy     storage/put_back.h
+ *   entries that a leader replaces   storage/overwritten.h
  *
  * Lost entries come from the history, or else from other members. While the
  * member asks them, it has no core. It answers only their requests and GET
@@ -20,7 +20,8 @@
  * in hand.
  *
  * A member that has lost only the end of its log may continue without it. It
- * owes these entries then, as if its directory was put back (node/put_back.h).
+ * owes these entries then, as if its directory was put back
+ * (storage/put_back.h).
  *
  * Until they are back, it votes as if it had them, and does not stand for
  * election. If the note in DIR/log.begun is lost too, it gives no vote up to

@@ -7,9 +7,9 @@
 #include "base/mem.h"
 #include "member/cluster/diverged.h"
 #include "member/cluster/members.h"
-#include "member/node/rebuild.h"
-#include "member/node/reply.h"
+#include "member/history/rebuild.h"
 #include "member/repair/repair_parts.h"
+#include "member/reply/reply.h"
 
 /* The fields that every reader of a status needs. `last` is what the log had,
  * so that the others do not continue without those entries. */

@@ -5,8 +5,8 @@
 
 #include "core/quorum.h"
 #include "disk/store/log_salvage.h"
-#include "member/node/torn.h"
 #include "member/repair/repair.h"
+#include "member/storage/torn.h"
 #include "net/status/census.h"
 
 /* Copies of the history behind the snapshot. The first is this member's. */
@@ -53,7 +53,8 @@ struct repair {
 	struct log_copy copy;
 	struct repair_need need;
 	bool is_need_postponed;
-	/* The member whose log is copied has this torn_term (node/torn.h). */
+	/* The member whose log is copied has this torn_term (storage/torn.h).
+	 */
 	rk_term torn_term;
 	rk_term saved_term; /* Entries up to this term are saved. */
 	struct outbound_call *call;

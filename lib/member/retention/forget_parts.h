@@ -3,7 +3,7 @@
 #ifndef MEMBER_RETENTION_FORGET_PARTS_H
 #define MEMBER_RETENTION_FORGET_PARTS_H
 
-#include "member/node/keep_limits.h"
+#include "member/keep/keep_limits.h"
 #include "member/retention/forget_spec.h"
 #include "member/retention/keep_fate.h"
 

@@ -8,7 +8,7 @@
 #define MEMBER_RETENTION_KEEP_FATE_H
 
 #include "core/types.h"
-#include "member/node/keep_rules.h"
+#include "member/settings/keep_rules.h"
 
 /* An entry. For a copy (entry/older_copy.h), all but `at` are the original's.
  */

@@ -4,9 +4,9 @@
 
 #include "base/error.h"
 #include "member/cluster/members.h"
+#include "member/history/cursor.h"
+#include "member/history/key_table.h"
 #include "member/leader/service.h"
-#include "member/node/cursor.h"
-#include "member/node/key_table.h"
 #include "member/retention/forget_parts.h"
 #include "member/retention/lost_keys.h"
 

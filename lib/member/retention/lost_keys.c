@@ -8,8 +8,8 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "entry/line.h"
-#include "member/node/key_table.h"
-#include "member/node/scrub.h"
+#include "member/history/key_table.h"
+#include "member/history/scrub.h"
 #include "member/retention/forget_parts.h"
 
 /* The most damaged pieces to search for keys: this is done in one pass. */

@@ -2,10 +2,10 @@
  * may be lost with them.
  *
  * Such entries cannot be copied (keep_keys.h, keep_older.h), and the table of
- * keys may lack them (node/key_table.h). So only an operator's forced request
- * gives them up, and only after every data member was asked for them and has
- * answered. A key that was last written there is then gone, or has its value
- * from before the damage. */
+ * keys may lack them (member/history/key_table.h). So only an operator's forced
+ * request gives them up, and only after every data member was asked for them
+ * and has answered. A key that was last written there is then gone, or has its
+ * value from before the damage. */
 
 #ifndef MEMBER_RETENTION_LOST_KEYS_H
 #define MEMBER_RETENTION_LOST_KEYS_H

@@ -7,9 +7,9 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "member/history/cursor.h"
+#include "member/history/key_table.h"
 #include "member/leader/service.h"
-#include "member/node/cursor.h"
-#include "member/node/key_table.h"
 #include "member/retention/forget_parts.h"
 
 /* A larger record gives up its oldest settings. Any one setting fits. */

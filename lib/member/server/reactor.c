@@ -20,8 +20,8 @@
 #include "member/cluster/contact.h"
 #include "member/cluster/peers.h"
 #include "member/leader/proposals.h"
-#include "member/node/disk.h"
 #include "member/repair/repair.h"
+#include "member/storage/disk.h"
 
 /* How long a stop may take: to hand over leadership and to write to the
  * disk. */

@@ -24,14 +24,14 @@
 #include "member/cluster/join.h"
 #include "member/cluster/members.h"
 #include "member/cluster/standing.h"
-#include "member/node/from_snapshot.h"
-#include "member/node/overwritten.h"
-#include "member/node/put_back.h"
-#include "member/node/torn.h"
+#include "member/history/from_snapshot.h"
 #include "member/repair/refill.h"
 #include "member/repair/repair.h"
 #include "member/server/server.h"
 #include "member/snapshots/erase.h"
+#include "member/storage/overwritten.h"
+#include "member/storage/put_back.h"
+#include "member/storage/torn.h"
 
 /* Data that the steps of a recovery share. */
 struct recovery {

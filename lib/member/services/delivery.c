@@ -9,9 +9,9 @@
 #include "member/services/delivery.h"
 #include "base/mem.h"
 #include "entry/later.h"
+#include "member/history/cursor.h"
+#include "member/history/key_table.h"
 #include "member/leader/service.h"
-#include "member/node/cursor.h"
-#include "member/node/key_table.h"
 #include "member/services/derived.h"
 
 /* The most entries and bytes in one batch. */

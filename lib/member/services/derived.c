@@ -9,9 +9,9 @@
 #include "base/mem.h"
 #include "entry/later.h"
 #include "entry/older_copy.h"
+#include "member/history/cursor.h"
+#include "member/history/key_table.h"
 #include "member/leader/service.h"
-#include "member/node/cursor.h"
-#include "member/node/key_table.h"
 #include "member/queue/group_list.h"
 #include "member/snapshots/erase.h"
 

@@ -3,8 +3,8 @@
 #include "member/services/leases.h"
 
 #include "base/mem.h"
+#include "member/history/key_table.h"
 #include "member/leader/service.h"
-#include "member/node/key_table.h"
 
 /* Time between attempts to delete a key: an attempt may be refused, for example
  * by a full disk. */

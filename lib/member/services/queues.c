@@ -6,9 +6,9 @@
 #include "base/mem.h"
 #include "member/cluster/fencing.h"
 #include "member/cluster/standing.h"
+#include "member/history/key_table.h"
 #include "member/leader/changes.h"
 #include "member/leader/service.h"
-#include "member/node/key_table.h"
 #include "member/services/derived.h"
 #include "member/services/queues_parts.h"
 

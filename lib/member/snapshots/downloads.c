@@ -5,7 +5,7 @@
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "base/mem.h"
-#include "member/node/scrub.h"
+#include "member/history/scrub.h"
 
 /* Bytes to send at a time. */
 #define PIECE_BYTES (256U << 10)

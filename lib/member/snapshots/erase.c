@@ -14,12 +14,12 @@
 #include "disk/store/erasing.h"
 #include "disk/store/log_begun.h"
 #include "entry/line.h"
-#include "member/node/disk.h"
-#include "member/node/overwritten.h"
-#include "member/node/scrub.h"
+#include "member/history/scrub.h"
 #include "member/snapshots/erase_parts.h"
 #include "member/snapshots/snapshots.h"
 #include "member/snapshots/transfers.h"
+#include "member/storage/disk.h"
+#include "member/storage/overwritten.h"
 
 /* The interval for retries and polling. */
 #define RETRY_MS 100

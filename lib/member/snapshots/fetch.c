@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 #include "member/snapshots/fetch.h"
 #include "member/snapshots/with_state.h"
 #include "net/wire/fields.h"

@@ -26,14 +26,14 @@
 #include "member/cluster/incarnations.h"
 #include "member/cluster/members.h"
 #include "member/cluster/peers.h"
-#include "member/node/disk.h"
-#include "member/node/from_snapshot.h"
+#include "member/history/from_snapshot.h"
+#include "member/history/scrub.h"
 #include "member/node/node.h"
-#include "member/node/scrub.h"
 #include "member/snapshots/erase.h"
 #include "member/snapshots/installs.h"
 #include "member/snapshots/snapshots.h"
 #include "member/snapshots/witness_snapshot.h"
+#include "member/storage/disk.h"
 
 /* After reading back a piece, pause for three times as long: reading gigabytes
  * at once would keep a processor and the disk busy for seconds. */

@@ -16,11 +16,11 @@
 #include "core/configuration.h"
 #include "disk/store/log_files.h"
 #include "member/cluster/diverged.h"
-#include "member/node/disk.h"
-#include "member/node/scrub.h"
+#include "member/history/scrub.h"
 #include "member/snapshots/erase_parts.h"
 #include "member/snapshots/reclaim.h"
 #include "member/snapshots/snapshots.h"
+#include "member/storage/disk.h"
 
 /* A member is quiet if its log has not grown for this long. */
 #define QUIET_MS 1000

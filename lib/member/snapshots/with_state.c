@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "disk/store/state_file.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 
 bool
 with_state_is_asked(const struct node *n, const struct inbound_request *r)

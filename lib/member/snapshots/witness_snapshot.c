@@ -7,10 +7,10 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "member/cluster/members.h"
-#include "member/node/disk.h"
 #include "member/snapshots/erase.h"
 #include "member/snapshots/erase_parts.h"
 #include "member/snapshots/snapshots.h"
+#include "member/storage/disk.h"
 
 /* The most bytes to search for erasing entries in one pass. */
 #define SLICE_BYTES (256U << 10)

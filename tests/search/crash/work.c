@@ -14,7 +14,7 @@
 #include "disk/store/erasing.h"
 #include "disk/store/history_files.h"
 #include "disk/store/log_writer.h"
-#include "member/node/from_snapshot.h"
+#include "member/history/from_snapshot.h"
 
 /* Snapshots kept, as a member keeps them. */
 #define KEEP 2

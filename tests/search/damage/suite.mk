@@ -3,7 +3,7 @@
 # The programs are those of users. Only their library has smaller limits, and
 # comes first in LD_LIBRARY_PATH.
 DAMAGE_LIMITED = lib/disk/history/sums lib/disk/history/checked lib/member/cluster/bootstrap \
-	lib/member/node/key_table lib/member/server/server
+	lib/member/history/key_table lib/member/server/server
 DAMAGE_LIB = $B/tests/search/damage/libraftkit.so.0
 DAMAGE_LIB_OBJ := $(filter-out $(DAMAGE_LIMITED:%=$B/%.o),$(LIB_OBJ)) \
 	$(DAMAGE_LIMITED:%=$B/tests/search/damage/%.o)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "member/node/settings.h"
+#include "member/settings/settings.h"
 
 /* Some names are the program's own. */
 static bool

@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "member/node/janitor.h"
-#include "member/node/writer.h"
+#include "member/storage/writer.h"
 
 struct writer {
 	struct log *log;

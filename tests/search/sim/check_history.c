@@ -9,7 +9,7 @@
 #include "core/configuration.h"
 #include "disk/history/history_parts.h"
 #include "entry/line.h"
-#include "member/node/scrub.h"
+#include "member/history/scrub.h"
 #include "platter.h"
 
 /* To read at a time. */

@@ -12,7 +12,7 @@
 
 #include "check.h"
 #include "limits.h"
-#include "member/node/key_table.h"
+#include "member/history/key_table.h"
 #include "member/retention/past_rules.h"
 #include "records/group_key.h"
 

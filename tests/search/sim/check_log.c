@@ -6,7 +6,7 @@
 #include "check.h"
 #include "core/configuration.h"
 #include "core/quorum.h"
-#include "member/node/torn.h"
+#include "member/storage/torn.h"
 
 /* No member needs as much for what a simulated cluster holds. */
 #define MEMORY_MOST (UINT64_C(64) << 20)

@@ -6,8 +6,8 @@
 
 #include "check.h"
 #include "core/configuration.h"
-#include "member/node/witness.h"
 #include "member/snapshots/erase_parts.h"
+#include "member/witness/witness.h"
 #include "platter.h"
 
 #define LOG "/data/raft/log"

@@ -12,7 +12,7 @@
 #include "base/mem.h"
 #include "check.h"
 #include "core/configuration.h"
-#include "member/node/key_table.h"
+#include "member/history/key_table.h"
 #include "member/snapshots/reclaim.h"
 
 static const char *const texts[CHECK_COUNT] = {

@@ -10,7 +10,7 @@
 #include "care.h"
 #include "check.h"
 #include "faults.h"
-#include "member/node/witness.h"
+#include "member/witness/witness.h"
 #include "platter.h"
 
 /* Of its own faults; other kinds have weights up to 10. */

@@ -5,7 +5,9 @@ set -eu
 # Each module, and what it may include besides its own headers and raftkit.h: whole
 # modules, or single headers.
 ground='entry base records'
-node="member/node disk/(history|store|machine) net/(tls|wire|status|http) core $ground"
+below="disk/(history|store|machine) net/(tls|wire|status|http) core $ground"
+state="member/(node|settings) $below"
+node="member/(clocks|reply|history|keep|storage|meters|witness) $state"
 cluster="member/cluster disk/offline $node"
 service="member/leader/(service|changes|newcomer) member/(feed|snapshots) $cluster"
 leader="member/(leader|feed|snapshots) $cluster"
@@ -26,7 +28,15 @@ disk/offline raftkit_(keys|authors|head) disk/(store|machine|history) net/wire n
 client raftkit_[a-z]+ net/(status|wire|tls) $ground
 client/worker raftkit_[a-z]+ client $ground
 member/page net/status/(codec_status|signer_status|witness_copies) net/tls/secret entry base records/problem_field
-member/node $node
+member/settings $below
+member/node member/(clocks|history|keep|storage|meters|witness) $state
+member/clocks $state
+member/reply $state
+member/history member/reply $state
+member/keep member/history $state
+member/storage member/(keep|reply) $state
+member/meters member/storage $state
+member/witness member/storage $state
 member/certs $node
 member/feed raftkit_machine $node
 member/cluster $cluster

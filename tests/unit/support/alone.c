@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "member/api/api.h"
 #include "member/cluster/read_index.h"
-#include "member/node/key_table.h"
+#include "member/history/key_table.h"
 #include "member/server/server.h"
 #include "sample.h"
 #include "unit.h"

@@ -8,8 +8,8 @@
 
 #include "alone.h"
 #include "member/api/waiter.h"
+#include "member/history/key_table.h"
 #include "member/leader/proposals_parts.h"
-#include "member/node/key_table.h"
 
 /* ---- writes ---- */
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "alone.h"
-#include "member/node/key_table.h"
+#include "member/history/key_table.h"
 
 static int
 ask(struct alone *f, const char *method, const char *key, const char *more)

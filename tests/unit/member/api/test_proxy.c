@@ -10,7 +10,7 @@
 #include "member/api/proxy.h"
 #include "member/cluster/reach.h"
 #include "member/cluster/standing.h"
-#include "member/node/reply.h"
+#include "member/reply/reply.h"
 
 #define CALLS    8
 #define REQUESTS 8192

@@ -13,8 +13,8 @@
 #include "alone.h"
 #include "base/mem.h"
 #include "member/feed/feed_parts.h"
+#include "member/history/key_table.h"
 #include "member/leader/proposals_parts.h"
-#include "member/node/key_table.h"
 
 /* More than a member reads for its table of keys in one pass. */
 #define PIECES      6

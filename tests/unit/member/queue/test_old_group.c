@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "alone.h"
+#include "member/history/cursor.h"
+#include "member/history/key_table.h"
 #include "member/leader/service.h"
-#include "member/node/cursor.h"
-#include "member/node/key_table.h"
 #include "member/queue/old_group.h"
 
 /* No lease has this index. */

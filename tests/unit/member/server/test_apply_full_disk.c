@@ -9,14 +9,14 @@
 #include "base/error.h"
 #include "disk/store/erasing.h"
 #include "member.h"
-#include "member/node/disk.h"
+#include "member/history/scrub.h"
 #include "member/node/node.h"
-#include "member/node/scrub.h"
 #include "member/server/apply.h"
 #include "member/services/queues.h"
 #include "member/snapshots/erase.h"
 #include "member/snapshots/erase_parts.h"
 #include "member/snapshots/installs.h"
+#include "member/storage/disk.h"
 #include "sample.h"
 
 #define ENTRIES 10

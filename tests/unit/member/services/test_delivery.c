@@ -8,8 +8,8 @@
 #include "alone.h"
 #include "base/prng.h"
 #include "entry/later.h"
+#include "member/history/key_table.h"
 #include "member/leader/proposals_parts.h"
-#include "member/node/key_table.h"
 #include "member/services/delivery.h"
 
 #define START_MS UINT64_C(1795417933000) /* 2026-11-23T07:12:13Z */

@@ -17,7 +17,7 @@
 #include "base/prng.h"
 #include "disk/offline/archive.h"
 #include "disk/store/history_files.h"
-#include "member/node/key_table.h"
+#include "member/history/key_table.h"
 #include "sample.h"
 #include "taker.h"
 

@@ -1,0 +1,169 @@
+/* margin.c - keep the last of the disks for what cannot wait. */
+
+#include "member/storage/margin.h"
+
+#include <stdio.h>
+#include <strings.h>
+
+#include "core/configuration.h"
+#include "member/keep/keep_limits.h"
+#include "member/node/node.h"
+#include "member/reply/reply.h"
+#include "records/disk_margin.h"
+
+void
+margin_heard(struct node *n, rk_id peer, bool has_reached)
+{
+	struct id_set *reached = &n->margins.reached;
+
+	if (has_reached)
+		id_set_add(reached, peer);
+	else
+		id_set_remove(reached, peer);
+}
+
+static bool
+has_reached(const struct node *n, rk_id id)
+{
+	return id == n->self.id ? n->self.is_at_margin
+				: id_set_contains(&n->margins.reached, id);
+}
+
+/* Whether requests of low priority must wait. `names` gets the members that
+ * have reached their margin. */
+static bool
+is_short(const struct node *n, char names[SPACE_NAMES_BYTES])
+{
+	struct id_set members, reached = {0};
+	size_t reachable = 0, i;
+
+	configuration_members(&core_configuration(n->core)->configuration,
+			      &members);
+	for (i = 0; i < members.count; i++) {
+		const rk_id id = members.ids[i];
+
+		if (node_is_witness(n, id) || id_set_contains(&n->down, id))
+			continue;
+		reachable++;
+		if (has_reached(n, id))
+			id_set_add(&reached, id);
+	}
+	if (reached.count == 0)
+		return false;
+	if (!n->margins.is_log_oversize && n->margins.hold == NULL &&
+	    reachable - reached.count > reachable / 2)
+		return false;
+	space_name_members(&reached, names);
+	return true;
+}
+
+#define ADVICE_BYTES 160
+#define GIB          (1U << 30)
+
+/* What to do about it. The result may point into `text`. */
+static const char *
+advise(const struct node *n, char text[ADVICE_BYTES])
+{
+	const uint64_t size_bytes = keep_limits_size_bytes(n);
+	const bool is_large = size_bytes >= GIB;
+	char size[32];
+
+	if (size_bytes == 0)
+		return "free space there, or limit the logs with the setting "
+		       "keep";
+	snprintf(size, sizeof size, "%.5g %s",
+		 (double)size_bytes / (is_large ? GIB : GIB / 1024),
+		 is_large ? "GiB" : "MiB");
+	snprintf(text, ADVICE_BYTES,
+		 n->margins.is_log_oversize
+			 ? "free space there, or find out with raft-status why "
+			   "the log exceeds the %s of the setting keep"
+			 : "free space there, or lower the %s of the setting "
+			   "keep",
+		 size);
+	return text;
+}
+
+void
+margin_tick(struct node *n)
+{
+	const struct fullness *f = &n->fullness;
+	char names[SPACE_NAMES_BYTES];
+
+	n->self.is_at_margin =
+		f->is_known &&
+		fullness_free_bytes(n) <= disk_margin_bytes(f->disk_bytes);
+	if (!n->margins.has_refused ||
+	    (node_is_leader(n) && is_short(n, names)))
+		return;
+	n->margins.has_refused = false;
+	if (node_is_leader(n))
+		trace_line(n->trace, TRACE_INFO,
+			   "requests of low priority are accepted again");
+}
+
+bool
+margin_is_low_priority(const struct inbound_request *r)
+{
+	const char *priority = inbound_header(r, HEADER_PRIORITY);
+
+	return priority != NULL && strcasecmp(priority, PRIORITY_LOW) == 0;
+}
+
+bool
+margin_is_for_job(const struct inbound_request *r)
+{
+	const char *priority = inbound_header(r, HEADER_PRIORITY);
+
+	return priority != NULL && strcasecmp(priority, PRIORITY_JOB) == 0;
+}
+
+bool
+margin_refuse(struct node *n, struct inbound_request *r)
+{
+	char names[SPACE_NAMES_BYTES], advice[ADVICE_BYTES];
+	char hint[2 * ADVICE_BYTES];
+
+	if (!margin_is_low_priority(r) || !is_short(n, names))
+		return false;
+	if (!n->margins.has_refused)
+		trace_line(n->trace, TRACE_WARNING,
+			   "%s: disk almost full: requests of low priority are "
+			   "refused",
+			   names);
+	n->margins.has_refused = true;
+	snprintf(hint, sizeof hint, "%s; other requests are still accepted",
+		 advise(n, advice));
+	reply_problem(
+		n, r, PROBLEM_DISK_FULL, hint,
+		"%s: disk almost full: requests of low priority must wait",
+		names);
+	return true;
+}
+
+bool
+margin_stops_appends(const struct node *n, char why[MARGIN_WHY_BYTES])
+{
+	char names[SPACE_NAMES_BYTES];
+
+	if (n->margins.hold == NULL || !is_short(n, names))
+		return false;
+	snprintf(why, MARGIN_WHY_BYTES,
+		 "%s: disk almost full, and --keep waits: %s", names,
+		 n->margins.hold);
+	return true;
+}
+
+bool
+margin_warns(const struct node *n, char *text, size_t size)
+{
+	char names[SPACE_NAMES_BYTES], advice[ADVICE_BYTES];
+
+	if (!n->margins.has_refused || !is_short(n, names))
+		return false;
+	snprintf(text, size,
+		 "shippers are waiting, as the disk is almost full on %s: %s; "
+		 "see Full disks in raftkit-troubleshooting(7)",
+		 names, advise(n, advice));
+	return true;
+}
