@@ -369,28 +369,9 @@ struct append {
 	bool has_ignored; /* An ignored key was reported. */
 };
 
-/* The cluster names a refused entry by its number in the request, which began
- * with entries[*at]. Advance `*at` to that entry, and return the reason. */
-static const char *
-find_refused(const char *text, size_t count, size_t *at)
-{
-	size_t number = 0;
-	int end = 0;
-
-	sscanf(text, "line %zu: %n", &number, &end);
-	if (end == 0)
-		sscanf(text, "entry %zu: %n", &number, &end);
-	if (end == 0)
-		sscanf(text, "entry %zu of the request has %n", &number, &end);
-	if (end == 0 || number == 0 || number > count - *at)
-		return text;
-	*at += number - 1;
-	return text + end;
-}
-
 /* A hint if the line is JSON of another form, or part of that; else NULL. */
 static const char *
-json_hint(const struct rk_data *line, const char *why)
+json_hint(const struct rk_data *line, bool lacks_data)
 {
 	const char *p = line->data, *end = p + line->len;
 
@@ -404,7 +385,7 @@ json_hint(const struct rk_data *line, const char *why)
 	if (end - p == 1 && *p == '{')
 		return "-J reads one object per line; convert the input with "
 		       "jq -c .";
-	if (strstr(why, "field \"data\"") != NULL)
+	if (lacks_data)
 		return hints_find(spec.name, "JSON");
 	return NULL;
 }
@@ -422,14 +403,16 @@ note_socket(const struct cmd *c, struct rk_error *err)
 }
 
 /* Add to the error which entry failed, which were appended, and how to repeat.
- * The failed request began with entries[at], of `count`. */
+ * The failed request began with entries[next]. */
 static void
-explain(const struct append *a, size_t at, size_t count, struct rk_error *err)
+explain(const struct append *a, size_t next, struct rk_error *err)
 {
 	static const char nothing[] = "nothing was appended";
 	const char *what = a->input.args != NULL ? "argument" : "line";
 	const struct rk_error plain = *err;
-	const char *why = find_refused(plain.text, count, &at);
+	const struct rk_failure *const f = rk_client_failure(a->client);
+	const size_t at = next + (f->position != 0 ? f->position - 1 : 0);
+	const char *why = f->position != 0 ? f->reason : plain.text;
 	uint64_t number = input_number(&a->input, a->entries, at);
 	const char *hint = plain.hint, *gap = hint[0] != '\0' ? "; " : "";
 	char done[80];
@@ -443,8 +426,8 @@ explain(const struct append *a, size_t at, size_t count, struct rk_error *err)
 		return;
 	}
 	if (a->input.is_json && err->code == RK_USAGE &&
-	    json_hint(&a->entries[at], why) != NULL) {
-		hint = json_hint(&a->entries[at], why);
+	    json_hint(&a->entries[at], f->lacks_data) != NULL) {
+		hint = json_hint(&a->entries[at], f->lacks_data);
 		gap = "; ";
 	} else if (strncmp(hint, nothing, strlen(nothing)) == 0) {
 		hint += strlen(nothing);
@@ -581,8 +564,8 @@ append(struct append *a, size_t count, struct rk_error *err)
 		cmd_warn(&a->cmd, "%s", unsaved.text);
 	if (!rc)
 		return printed;
-	conditions_explain(&a->keyed.conditions, there, err);
-	explain(a, skip + (size_t)done.count, count, err);
+	conditions_explain(&a->keyed.conditions, a->client, there, err);
+	explain(a, skip + (size_t)done.count, err);
 	if (done.expired && a->resume.file.path != NULL)
 		resume_advise(&a->resume,
 			      "the log no longer shows whether a run that was "
@@ -762,7 +745,8 @@ remove_all(struct append *a, char **args)
 				    &err);
 		if (!rc)
 			continue;
-		conditions_explain(&a->keyed.conditions, there, &err);
+		conditions_explain(&a->keyed.conditions, a->client, there,
+				   &err);
 		cmd_fail(&a->cmd, &err);
 		status = err.code;
 	} while (*args != NULL && (!rc || rc == RK_ABSENT));

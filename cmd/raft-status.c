@@ -37,10 +37,13 @@ struct wait {
 static bool
 is_voting(const struct rk_member_status *m)
 {
-	return m->voter && m->reachable && m->leader != 0 &&
-	       (m->error[0] == '\0' ||
-		strncmp(m->error, PROBLEM_CANNOT_REACH,
-			strlen(PROBLEM_CANNOT_REACH)) == 0);
+	char kind[32];
+
+	if (!m->voter || !m->reachable || m->leader == 0)
+		return false;
+	return m->error[0] == '\0' ||
+	       (rk_member_value(m, "error_kind", kind, sizeof kind) &&
+		strcmp(kind, "unreachable") == 0);
 }
 
 /* With full disks there is a leader, who can forget entries or add members. */

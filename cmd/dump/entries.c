@@ -309,27 +309,28 @@ follow_cluster(struct dump *d, struct rk_client *client, struct rk_error *err)
 	return read_entries(d, client, NULL, err);
 }
 
-/* Put the library's advice for forgotten entries in terms of options. */
+/* Advise on forgotten entries. `cut` is as in struct rk_failure. */
 static void
-advise(const struct dump *d, struct rk_error *err)
+advise(const struct dump *d, rk_index cut, struct rk_error *err)
 {
-	const struct rk_error old = *err;
-	const char *const call = strstr(old.hint, "rk_client_set_kept()");
 	const char *const skip =
 		d->what.follow && !d->skips
 			? "--skip continues with the entries that are left"
 			: "";
 
-	if (call != NULL && d->kept != 0)
-		snprintf(err->hint, sizeof err->hint, "%.*s--kept%.200s",
-			 (int)(call - old.hint), old.hint, strchr(call, ' '));
-	else if (call != NULL)
+	if (cut != 0 && d->kept != 0)
+		snprintf(err->hint, sizeof err->hint,
+			 "the log was cut again, so entries may be missing: to "
+			 "accept that, give --kept the new cut, %" PRIu64,
+			 cut);
+	else if (cut != 0)
 		snprintf(
 			err->hint, sizeof err->hint,
 			"%s%sthe setting keep has kept some, perhaps all that "
 			"you select: to get them, leave out -i; to resume such "
-			"a read, give --kept%.200s",
-			skip, skip[0] != '\0' ? "\n  " : "", strchr(call, ' '));
+			"a read, give --kept the cut with which it began (the "
+			"cut is now %" PRIu64 ")",
+			skip, skip[0] != '\0' ? "\n  " : "", cut);
 	else if (skip[0] != '\0')
 		snprintf(err->hint, sizeof err->hint, "%s", skip);
 }
@@ -351,7 +352,7 @@ entries_read(struct dump *d, const char *source, struct rk_error *err)
 	rc = d->what.follow ? follow_cluster(d, client, err)
 			    : read_entries(d, client, NULL, err);
 	if (rc == RK_ABSENT)
-		advise(d, err);
+		advise(d, rk_client_failure(client)->cut, err);
 	if (!rc && !d->what.follow && d->count == 0)
 		(void)check_start(d, client, &(struct rk_error){.code = RK_OK});
 	if (rc && d->what.follow && rk_client_cluster(client)[0] != '\0')

@@ -61,12 +61,12 @@ conditions_cluster(const struct conditions *all)
 }
 
 bool
-conditions_explain(const struct conditions *all, rk_index there,
-		   struct rk_error *err)
+conditions_explain(const struct conditions *all, const struct rk_client *client,
+		   rk_index there, struct rk_error *err)
 {
-	const char *cluster = conditions_cluster(all);
-	const bool is_elsewhere = err->code == RK_DENIED && cluster != NULL &&
-				  strstr(err->text, cluster) != NULL;
+	const bool is_elsewhere = err->code == RK_DENIED &&
+				  conditions_cluster(all) != NULL &&
+				  rk_client_met_other_cluster(client);
 	const bool has_failed = all->is_fenced && there != RK_KEY_NO_INDEX;
 
 	if (is_elsewhere)

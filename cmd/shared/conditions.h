@@ -32,7 +32,8 @@ const char *conditions_cluster(const struct conditions *all);
  * RAFT_IF is easily overlooked. `there` is the result of
  * rk_client_append_keyed(). A fence of another cluster becomes RK_REJECTED,
  * like one that has failed. Returns whether the fence may be the cause. */
-bool conditions_explain(const struct conditions *all, rk_index there,
+bool conditions_explain(const struct conditions *all,
+			const struct rk_client *client, rk_index there,
 			struct rk_error *err);
 
 #endif /* SHARED_CONDITIONS_H */

@@ -139,7 +139,8 @@ request(struct sender *s, struct rk_appended *done, struct rk_error *err)
 		/* A follower repeats a refused request every second. */
 		if (rc == RK_REJECTED)
 			s->size.bytes = BATCH_LEAST_BYTES;
-		ch->has_lost_lock = conditions_explain(&ch->fence, there, err);
+		ch->has_lost_lock =
+			conditions_explain(&ch->fence, ch->client, there, err);
 		rc = err->code;
 	} else {
 		confirm(s, batch.count, len);

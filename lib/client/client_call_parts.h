@@ -77,6 +77,7 @@ struct tries {
 	/* The last unknown outcome that a member reported. */
 	struct rk_error reported;
 	struct rk_error last; /* The error of the last reply. */
+	bool has_expired;     /* That error is PROBLEM_EXPIRED. */
 };
 
 /* ---- client_attempt.c ---- */

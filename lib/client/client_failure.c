@@ -58,12 +58,10 @@ failure_report_doubt(struct tries *t, const struct client_request *q)
 {
 	t->in_doubt = true;
 	t->doubt = t->last;
-	if (strncmp(t->doubt.text, "outcome unknown", 15) != 0)
-		error_wrap(&t->doubt, "outcome unknown");
-	/* A hint about that header is for those who write HTTP themselves. Our
-	 * callers cannot set it. */
-	if (t->doubt.hint[0] == '\0' ||
-	    strstr(t->doubt.hint, "Idempotency-Key") != NULL)
+	error_wrap(&t->doubt, "outcome unknown");
+	/* For a write, a member advises on the header Idempotency-Key, which
+	 * our callers cannot set. */
+	if (t->doubt.hint[0] == '\0' || q->writes_entries)
 		hint_doubt(t, q);
 	t->reported = t->doubt;
 }
@@ -164,7 +162,7 @@ denied(const struct client *c, const struct client_request *q,
 	struct bytes text = {.data = NULL};
 
 	*err = t->last;
-	if (strcmp(err->text, "the certificate has expired") == 0)
+	if (t->has_expired)
 		error_hint(err,
 			   "%s. Get a new one with `raft-setup client', or see "
 			   "raft-cert(1)",

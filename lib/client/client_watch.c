@@ -98,6 +98,18 @@ rk_client_cancelled(const struct rk_client *client)
 	return c != NULL && c->is_cancelled;
 }
 
+const struct rk_failure *
+rk_client_failure(const struct rk_client *client)
+{
+	static const struct rk_failure none;
+	const struct client *c = find_own(client);
+
+	/* In a callback, the failed call has used a clone. */
+	while (c != NULL && c->use != CLIENT_IDLE)
+		c = c->clone;
+	return c != NULL ? &c->failure : &none;
+}
+
 bool
 rk_client_status_partial(const struct rk_client *client)
 {

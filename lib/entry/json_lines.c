@@ -17,7 +17,9 @@ add_data(struct json_lines *j, const json_t *root, struct rk_error *err)
 	struct slice data;
 
 	if (json_object_get(root, "data_base64") == NULL) {
-		if (json_get_data(root, "data", &data, err))
+		j->lacks_data =
+			json_get_data(root, "data", &data, err) != RK_OK;
+		if (j->lacks_data)
 			return err->code;
 		bytes_append(&j->data, data.data, data.len);
 	} else if (json_get_text(root, "data_base64", &base64, err)) {

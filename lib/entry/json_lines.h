@@ -30,6 +30,7 @@ struct json_lines {
 	uint64_t number; /* Of the last line that was read. */
 	/* Why the line `number` is not valid; its code is RK_OK if it is. */
 	struct rk_error error;
+	bool lacks_data; /* The error is about the field `data`. */
 	const struct json_stray *stray; /* The first one; NULL: none. */
 	uint64_t stray_number;          /* Of its line. */
 	struct json_entry *entries;

@@ -38,7 +38,8 @@ struct rk_follow_event {
 	 * the next entry of the log was forgotten. Otherwise as for any call of
 	 * a client, such as RK_DENIED or RK_UNREACHABLE. */
 	const struct rk_error *error;
-	uint64_t spare[8];
+	rk_index cut; /* With RK_ABSENT: as in struct rk_failure. */
+	uint64_t spare[7];
 };
 
 /* A zeroed structure means all data entries, behind a descriptor. */

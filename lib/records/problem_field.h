@@ -22,10 +22,6 @@ enum problem_field {
 	STATUS_FIRST_WARNING = STATUS_ERROR + 1,
 };
 
-/* The beginnings of two errors that the verdict depends on. */
-#define PROBLEM_NO_COMMIT    "nothing was committed for "
-#define PROBLEM_CANNOT_REACH "cannot reach "
-
 /* What rk_cluster_signer_text() says if that needs attention. */
 #define PROBLEM_SIGNER_LOST                                                    \
 	"no member can sign certificates: raft-setup authority load"

@@ -101,7 +101,8 @@ read_joined(const json_t *root, struct joined *j, struct rk_error *err)
 			    err);
 }
 
-/* A member of 0.10.0 admits only admins to a route that it does not have. */
+/* A member of 0.10.0 admits only admins to a route that it does not have, and
+ * says so only in words. */
 static bool
 lacks_route(const struct client *c, const struct rk_error *err)
 {

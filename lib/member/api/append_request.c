@@ -46,12 +46,13 @@ add_entry(struct splitter *c, const uint8_t *data, size_t len)
 	struct node *n = c->node;
 
 	if (len > n->settings.max_entry_bytes) {
-		reply_problem(n, c->request, PROBLEM_TOO_LARGE,
-			      "split it, or start the members with a larger "
-			      "--max-entry-bytes",
-			      "entry %zu of the request has %zu bytes; "
-			      "at most %" PRIu64,
-			      b->count + 1, len, n->settings.max_entry_bytes);
+		reply_refuse_entry(
+			n, c->request, PROBLEM_TOO_LARGE,
+			"split it, or start the members with a larger "
+			"--max-entry-bytes",
+			REPLY_ENTRY_HAS, b->count + 1,
+			"%zu bytes; at most %" PRIu64, len,
+			n->settings.max_entry_bytes);
 		return false;
 	}
 	if (b->count == LIMIT_REQUEST_ENTRIES) {
@@ -124,21 +125,22 @@ add_json_entries(struct splitter *c, const struct json_lines *j)
 	}
 	c->is_other = c->may_be_other && (j->error.code || j->count == 0);
 	if (!j->error.code && j->stray != NULL && !is_of_library(c->request)) {
-		reply_problem(c->node, c->request, PROBLEM_BAD_REQUEST,
-			      j->stray->hint,
-			      "line %" PRIu64
-			      ": field \"%s\" has no effect here",
-			      j->stray_number, j->stray->name);
+		reply_refuse_entry(c->node, c->request, PROBLEM_BAD_REQUEST,
+				   j->stray->hint, REPLY_LINE, j->stray_number,
+				   "field \"%s\" has no effect here",
+				   j->stray->name);
 		return false;
 	}
 	if (!j->error.code || c->is_other)
 		return !c->is_other;
 	/* This may free `j`. */
-	reply_problem(c->node, c->request, PROBLEM_BAD_REQUEST,
-		      j->error.hint[0] != '\0'
-			      ? j->error.hint
-			      : "each line needs data or data_base64",
-		      "line %" PRIu64 ": %s", j->number, j->error.text);
+	reply_refuse_entry(c->node, c->request,
+			   j->lacks_data ? PROBLEM_NO_DATA
+					 : PROBLEM_BAD_REQUEST,
+			   j->error.hint[0] != '\0'
+				   ? j->error.hint
+				   : "each line needs data or data_base64",
+			   REPLY_LINE, j->number, "%s", j->error.text);
 	return false;
 }
 
@@ -280,9 +282,10 @@ append_body_check_lines(struct node *n, struct inbound_request *r,
 		if (append_body_key(b, i).len > 0 ||
 		    !feed_refuses(n, b->entries[i]))
 			continue;
-		reply_problem(n, r, PROBLEM_BAD_REQUEST,
-			      "the machine accepts only one line per entry",
-			      "entry %zu of the request has a newline", i + 1);
+		reply_refuse_entry(
+			n, r, PROBLEM_BAD_REQUEST,
+			"the machine accepts only one line per entry",
+			REPLY_ENTRY_HAS, i + 1, "a newline");
 		return false;
 	}
 	return true;
@@ -336,32 +339,49 @@ read_in(const char *text, uint64_t *in_ms, struct rk_error *err)
 			 LIMIT_LATER_MS / 86400000);
 }
 
-enum rk_code
-append_body_read_delay(const struct inbound_request *r, struct append_body *b,
-		       struct rk_error *err)
+/* If a key is too long for a delayed entry, answer `r` and return false. */
+static bool
+check_delayed_keys(struct node *n, struct inbound_request *r,
+		   const struct append_body *b)
+{
+	for (uint64_t i = 0; i < b->count; i++) {
+		if (append_body_key(b, i).len <= LIMIT_LATER_KEY_BYTES)
+			continue;
+		reply_refuse_entry(
+			n, r, PROBLEM_BAD_REQUEST, NULL, REPLY_ENTRY, i + 1,
+			"the key of a delayed entry has at most %d bytes",
+			LIMIT_LATER_KEY_BYTES);
+		return false;
+	}
+	return true;
+}
+
+bool
+append_body_read_delay(struct node *n, struct inbound_request *r,
+		       struct append_body *b)
 {
 	const char *at = inbound_query(r, "at"), *in = inbound_query(r, "in");
 	struct body_keys *k = &b->keys;
-	uint64_t i;
+	struct rk_error err;
+	enum rk_code rc;
 
 	k->is_delayed = strcmp(inbound_path(r), "/v1/later") == 0;
 	if (!k->is_delayed)
-		return RK_OK;
+		return true;
 	if ((at == NULL) == (in == NULL))
-		return error_set(err, RK_USAGE,
-				 "give either at=TIME or in=DURATION");
-	if (k->deletes != NULL)
-		return error_set(err, RK_USAGE, "a deletion cannot be delayed");
-	for (i = 0; i < b->count; i++) {
-		if (append_body_key(b, i).len > LIMIT_LATER_KEY_BYTES)
-			return error_set(err, RK_USAGE,
-					 "entry %" PRIu64
-					 ": the key of a delayed entry has at "
-					 "most %d bytes",
-					 i + 1, LIMIT_LATER_KEY_BYTES);
-	}
-	return at != NULL ? read_at(at, &k->at_ms, err)
-			  : read_in(in, &k->in_ms, err);
+		rc = error_set(&err, RK_USAGE,
+			       "give either at=TIME or in=DURATION");
+	else if (k->deletes != NULL)
+		rc = error_set(&err, RK_USAGE, "a deletion cannot be delayed");
+	else if (!check_delayed_keys(n, r, b))
+		return false;
+	else if (at != NULL)
+		rc = read_at(at, &k->at_ms, &err);
+	else
+		rc = read_in(in, &k->in_ms, &err);
+	if (rc)
+		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
+	return !rc;
 }
 
 /* ---- which key, under which conditions, for how long ---- */

@@ -37,11 +37,10 @@ const char *append_key_for_leader(const struct inbound_request *r,
 				  const char *value,
 				  char text[APPEND_KEY_BYTES]);
 
-/* Read the parameters at and in, of which /v1/later needs one. RK_USAGE: they
- * are not valid, or do not suit the keys. */
-RK_CHECKED enum rk_code append_body_read_delay(const struct inbound_request *r,
-					       struct append_body *b,
-					       struct rk_error *err);
+/* Read the parameters at and in, of which /v1/later needs one. If they are not
+ * valid, or do not suit the keys, answer `r` and return false. */
+bool append_body_read_delay(struct node *n, struct inbound_request *r,
+			    struct append_body *b);
 
 /* ---- which key, under which conditions, for how long ---- */
 

@@ -11,7 +11,6 @@
 #include "member/api/proxy.h"
 #include "member/api/request_authors.h"
 #include "member/api/waiter.h"
-#include "member/cluster/join.h"
 #include "member/cluster/members.h"
 #include "member/cluster/read_index.h"
 #include "member/reply/reply.h"
@@ -99,9 +98,7 @@ find_next(struct probe *v)
 static bool
 says_clone(const json_t *status)
 {
-	const char *error = json_string_value(json_object_get(status, "error"));
-
-	return error != NULL && strstr(error, JOIN_IS_CLONE) != NULL;
+	return strcmp(json_optional_text(status, "error_kind"), "clone") == 0;
 }
 
 /* Whether the reply is from v->member, in this cluster. If so, `advertised` is
@@ -180,16 +177,17 @@ on_old_address(struct probe *v, const struct outbound_reply *reply)
 		return;
 	}
 	if (v->is_at_new) {
+		/* A clone of 0.10.0 recognizes the last three words. */
 		error_set(&v->why, RK_REJECTED,
 			  "member %" PRIu64 " still runs at %s, so the one at "
-			  "%s " JOIN_IS_CLONE,
+			  "%s is a clone",
 			  v->member.id, node_show_url(v->node, v->old_url).text,
 			  node_show_url(v->node, v->member.url).text);
 		error_hint(&v->why, "stop the clone, and see Snapshots, clones "
 				    "and restored machines in "
 				    "raftkit-operations(7)");
 	}
-	refuse(v, PROBLEM_CONFLICT);
+	refuse(v, v->is_at_new ? PROBLEM_CLONE : PROBLEM_CONFLICT);
 }
 
 static void

@@ -367,8 +367,8 @@ on_answer(void *user, struct outbound_call *call,
 	} else {
 		problem_decode(reply->status, reply->body, &err, NULL);
 	}
-	j->is_clone = err.code == RK_REJECTED &&
-		      strstr(err.text, JOIN_IS_CLONE) != NULL;
+	j->is_clone = reply->outcome == OUTBOUND_OK &&
+		      problem_is(reply->body, PROBLEM_CLONE);
 	if (j->is_clone)
 		trace_line(n->trace, TRACE_ERROR,
 			   "the new address is refused: %s; %s", err.text,

@@ -5,10 +5,6 @@
 
 #include "member/node/node.h"
 
-/* How the leader's refusal ends if the member still runs at its old address.
- * The clone recognizes this text, so it must not change. */
-#define JOIN_IS_CLONE "is a clone"
-
 /* Call this before the directory is opened. It finds the cluster's id and its
  * members. `cluster` is "" if the directory has an identity already. */
 RK_CHECKED enum rk_code join_begin(struct node *n,

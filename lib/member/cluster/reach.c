@@ -10,7 +10,6 @@
 #include "core/configuration.h"
 #include "member/cluster/contact.h"
 #include "member/cluster/members.h"
-#include "records/problem_field.h"
 
 /* Times, in halves of the longest election timeout. */
 enum {
@@ -557,7 +556,7 @@ reach_trouble(const struct node *n, char *text, size_t size)
 	if (misses->count == 0)
 		return NULL;
 	space_name_members(misses, members);
-	snprintf(text, size, PROBLEM_CANNOT_REACH "%s: %s", members,
+	snprintf(text, size, "cannot reach %s: %s", members,
 		 find(n, misses->ids[0])->why);
 	return text;
 }

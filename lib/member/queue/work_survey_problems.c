@@ -168,8 +168,7 @@ describe_job(struct problem_text *t, const struct job_facts *j,
 	}
 	snprintf(t->message, sizeof t->message, "%s", run->message);
 	if (kind == FINDING_FAILED && j->state == RUN_FAILED &&
-	    (run->message[0] == '\0' ||
-	     strncmp(run->message, RUN_KILLED, strlen(RUN_KILLED)) == 0))
+	    !run_record_has_output(run))
 		refer_to_host(t, run->host, "raft-once");
 }
 

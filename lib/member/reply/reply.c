@@ -219,6 +219,29 @@ reply_error(struct node *n, struct inbound_request *r, enum problem_kind kind,
 }
 
 void
+reply_refuse_entry(struct node *n, struct inbound_request *r,
+		   enum problem_kind kind, const char *hint,
+		   enum reply_naming naming, uint64_t position,
+		   const char *format, ...)
+{
+	struct problem_entry entry = {.position = position};
+	struct bytes body = {0};
+	char detail[sizeof entry.reason + 64];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(entry.reason, sizeof entry.reason, format, args);
+	va_end(args);
+	snprintf(detail, sizeof detail, "%s %" PRIu64 "%s%s",
+		 naming == REPLY_LINE ? "line" : "entry", position,
+		 naming == REPLY_ENTRY_HAS ? " of the request has " : ": ",
+		 entry.reason);
+	problem_encode_entry(&body, kind, detail, leader_url(n), hint, &entry);
+	reply_send(n, r, problem_status(kind), "application/problem+json",
+		   &body);
+}
+
+void
 reply_ask_another(struct node *n, struct inbound_request *r, const char *detail)
 {
 	struct bytes body = {0};

@@ -40,6 +40,20 @@ void reply_problem(struct node *n, struct inbound_request *r,
 /* Like reply_problem(), with the text and the hint of `err`. */
 void reply_error(struct node *n, struct inbound_request *r,
 		 enum problem_kind kind, const struct rk_error *err);
+/* How the detail of a refusal names an entry, before the reason. */
+enum reply_naming {
+	REPLY_ENTRY,     /* "entry 3: " */
+	REPLY_ENTRY_HAS, /* "entry 3 of the request has " */
+	REPLY_LINE,      /* "line 3: " */
+};
+
+/* Like reply_problem(), because the entry at `position` is not valid. The
+ * format gives the reason. */
+void reply_refuse_entry(struct node *n, struct inbound_request *r,
+			enum problem_kind kind, const char *hint,
+			enum reply_naming naming, uint64_t position,
+			const char *format, ...)
+	__attribute__((format(printf, 7, 8)));
 /* Like reply_problem(), for a request of which only a part was done. */
 void reply_problem_partial(struct node *n, struct inbound_request *r,
 			   enum problem_kind kind, const char *hint,

@@ -14,7 +14,8 @@
 #define HEALTH_TEXT_BYTES 8192 /* A message may have a path. */
 
 struct health_check {
-	const char *kind; /* A label of the metric: never rename it. */
+	const char *kind; /* A label of the metric, and `error_kind`: never
+			     rename it. */
 	enum problem_field
 		field; /* It shows the first of its rows that holds. */
 	/* The message, or NULL if all is well. It may be in `text`, which has

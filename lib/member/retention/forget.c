@@ -250,7 +250,7 @@ copy_survivors(struct node *n, struct change *c, rk_index before,
 		if (rc)
 			return rc;
 	}
-	rc = keep_keys(n, *first, c->request != NULL, &c->needs_time, err);
+	rc = keep_keys(n, c, *first, err);
 	if (!rc || keep_keys_until(n) == 0)
 		return rc;
 	note_unfinished(n, c, *first);
@@ -338,6 +338,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	enum rk_code rc;
 
 	c->needs_time = true;
+	forget_spec_of(c)->is_unfinished = false;
 	c->spec.kept = c->before.addresses.kept;
 	before = c->spec.kept.index != 0 ? c->spec.kept.index : 1;
 	if (attempts->before != before) {
@@ -392,7 +393,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 				note_unfinished(n, c, first);
 		}
 		if (rc && c->request != NULL &&
-		    strcmp(err->hint, FORGET_SOON) == 0)
+		    forget_spec_of(c)->is_unfinished)
 			name_safe_repeat(first, err);
 		if (!rc && first > before)
 			rc = history_find_beginning(h, first, &c->spec.kept,

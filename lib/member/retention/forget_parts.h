@@ -3,12 +3,21 @@
 #ifndef MEMBER_RETENTION_FORGET_PARTS_H
 #define MEMBER_RETENTION_FORGET_PARTS_H
 
+#include "base/error.h"
 #include "member/keep/keep_limits.h"
 #include "member/retention/forget_spec.h"
 #include "member/retention/keep_fate.h"
 
-/* The hint of a refusal that only means that the work is unfinished. */
 #define FORGET_SOON "try again soon"
+
+/* Mark the refusal in `err` as one that only means that the work is unfinished.
+ * Returns its code. */
+static inline enum rk_code
+forget_defer(struct change *c, struct rk_error *err)
+{
+	forget_spec_of(c)->is_unfinished = true;
+	return error_hint(err, FORGET_SOON);
+}
 
 /* The size of a reason why the setting is held up. */
 #define FORGET_WHY_BYTES 640

@@ -50,6 +50,7 @@ struct forget_spec {
 	/* The cut that it would make without groups; 0: none so far. */
 	rk_index wanted;
 	bool has_read_groups;
+	bool is_unfinished; /* The last refusal was by forget_defer(). */
 	struct group_hold hold;
 	/* What keep_older.c has done for this change. */
 	uint64_t read_bytes;

@@ -173,7 +173,7 @@ postpone(const struct groups_pass *p, struct change *c, struct rk_error *err)
 	else
 		error_set(err, RK_REJECTED, "still %s the positions of groups",
 			  p->must_wait ? "writing" : "reading");
-	return error_hint(err, FORGET_SOON);
+	return forget_defer(c, err);
 }
 
 /* Go on with the same group in the next step. */

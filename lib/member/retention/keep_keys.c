@@ -140,7 +140,7 @@ copy_some(struct node *n, const struct keys *keys, bool is_requested,
 }
 
 enum rk_code
-keep_keys(struct node *n, rk_index first, bool is_requested, bool *may_come,
+keep_keys(struct node *n, struct change *c, rk_index first,
 	  struct rk_error *err)
 {
 	struct keeping *k = &n->forgetting->keeping;
@@ -153,8 +153,8 @@ keep_keys(struct node *n, rk_index first, bool is_requested, bool *may_come,
 		*k = (struct keeping){.first = first,
 				      .rebuilds = n->table.rebuilds};
 	if (keys != NULL && leader_is_up_to_date(n) &&
-	    copy_some(n, keys, is_requested, may_come, err)) {
-		if (!*may_come)
+	    copy_some(n, keys, c->request != NULL, &c->needs_time, err)) {
+		if (!c->needs_time)
 			*k = (struct keeping){.first = 0};
 		return err->code;
 	}
@@ -168,7 +168,7 @@ keep_keys(struct node *n, rk_index first, bool is_requested, bool *may_come,
 	}
 	error_set(err, RK_REJECTED,
 		  "still copying the newest entries of keys, which stay");
-	return error_hint(err, FORGET_SOON);
+	return forget_defer(c, err);
 }
 
 /* The copies come before the configuration that forgets their originals. A

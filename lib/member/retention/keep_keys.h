@@ -7,15 +7,15 @@
 #ifndef MEMBER_RETENTION_KEEP_KEYS_H
 #define MEMBER_RETENTION_KEEP_KEYS_H
 
+#include "member/leader/changes.h"
 #include "member/node/node.h"
 
 /* Whether no key has its newest entry before `first`, so that all these may be
  * forgotten. If not, some are copied; ask again in the next pass, unless
- * `*may_come` is set to false. With `is_requested` (by an operator), a few
- * copies are made even though the disks are full. */
-RK_CHECKED enum rk_code keep_keys(struct node *n, rk_index first,
-				  bool is_requested, bool *may_come,
-				  struct rk_error *err);
+ * `c->needs_time` is set to false. For an operator's request, a few copies are
+ * made even though the disks are full. */
+RK_CHECKED enum rk_code keep_keys(struct node *n, struct change *c,
+				  rk_index first, struct rk_error *err);
 
 /* The entry for which keep_keys() has been asked and that is not reached yet;
  * 0: none. A later one would never be reached, as copies make the log longer.

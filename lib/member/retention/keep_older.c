@@ -129,7 +129,7 @@ go_on(struct node *n, struct change *c, struct rk_error *err)
 	if (c->request == NULL)
 		c->until_ms = n->now_ms + FORGET_OWN_MS;
 	error_set(err, RK_REJECTED, "still copying entries that --keep keeps");
-	return error_hint(err, FORGET_SOON);
+	return forget_defer(c, err);
 }
 
 /* ---- whether it is time to forget ---- */

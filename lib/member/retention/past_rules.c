@@ -278,7 +278,7 @@ past_rules_record(struct node *n, struct change *c, struct rk_error *err)
 	if (c->request == NULL)
 		c->until_ms = n->now_ms + FORGET_OWN_MS;
 	error_set(err, RK_REJECTED, "still recording the setting keep");
-	return error_hint(err, FORGET_SOON);
+	return forget_defer(c, err);
 }
 
 void

@@ -76,6 +76,7 @@ access_verify(struct link *l)
 		note_expiry(l);
 		return;
 	}
+	l->has_expired = who->has_expired;
 	access_set_scope(l, SCOPE_NONE);
 	l->refusal = mem_strdup(why);
 	inbound_warn(l->in, "client refused", why);
@@ -339,6 +340,8 @@ access_check(struct inbound_request *r)
 		/* The certificate is the forwarder's, and not its client's. */
 		if (inbound_header(r, "Raft-Forwarded") != NULL)
 			fault.kind = PROBLEM_NO_LEADER;
+		else if (l->has_expired)
+			fault.kind = PROBLEM_EXPIRED;
 	} else if (in->trust == NULL && wanted == SCOPE_MEMBER) {
 		users_explain(l, SCOPE_ADMIN);
 	} else if (l->is_user && !has_token(r) && wanted != SCOPE_MEMBER) {

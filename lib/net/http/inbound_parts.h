@@ -97,6 +97,7 @@ struct link {
 	const struct who *who;
 	struct who *own_who;
 	char *refusal;    /* Why its certificate was rejected, or NULL. */
+	bool has_expired; /* That is the reason in `refusal`. */
 	const char *hint; /* For the refusal of its last request, or NULL. */
 	struct inbound_request *request; /* NULL: none, or answered. */
 	struct inbound_stream *stream;

@@ -429,7 +429,7 @@ explain_silence(struct census *s, struct rk_error *err)
 	else
 		error_wrap(err, "cannot reach %s",
 			   status_short_url(s->queries[0]->url));
-	if (strncmp(why->text, OUTBOUND_NO_TLS, strlen(OUTBOUND_NO_TLS)) == 0)
+	if (cause_of(s->queries[0]) == CAUSE_NO_TLS)
 		return error_hint(err, "check the address, and the TLS "
 				       "settings of the server there");
 	return error_hint(err, "is a member running there? -e or "

@@ -36,10 +36,13 @@ find_leader(const struct rk_cluster_status *s)
 }
 
 bool
-status_has_error(const struct rk_member_status *m, const char *beginning)
+status_has_error(const struct rk_member_status *m, const char *kind)
 {
-	return m->reachable &&
-	       strncmp(m->error, beginning, strlen(beginning)) == 0;
+	char found[32];
+
+	return m->reachable && m->error[0] != '\0' &&
+	       rk_member_value(m, "error_kind", found, sizeof found) &&
+	       strcmp(found, kind) == 0;
 }
 
 /* What is wrong with a member; NULL: nothing. */
@@ -144,13 +147,13 @@ add_apart(struct rk_cluster_status *s, const struct rk_member_status *named,
 	if (named->leader == 0 && named->has_stream &&
 	    named->stream.contact_ms_ago > SILENT_MS &&
 	    named->uptime_ms > SILENT_MS) {
-		snprintf(what, sizeof what,
-			 PROBLEM_CANNOT_REACH "member %" PRIu64, named->id);
+		snprintf(what, sizeof what, "cannot reach member %" PRIu64,
+			 named->id);
 		add_problem(s, leader, what);
 		return;
 	}
 	for (; m < s->members + s->count; m++) {
-		if (m != named && status_has_error(m, PROBLEM_CANNOT_REACH)) {
+		if (m != named && status_has_error(m, "unreachable")) {
 			add_problem(s, m, m->error);
 			return;
 		}
@@ -168,8 +171,7 @@ find_troubled(const struct rk_cluster_status *s,
 	for (m = s->members; m < s->members + s->count; m++) {
 		const char *what = find_problem(m, leader);
 
-		if (what == m->error &&
-		    status_has_error(m, PROBLEM_CANNOT_REACH))
+		if (what == m->error && status_has_error(m, "unreachable"))
 			reporter = reporter != NULL ? reporter : m;
 		else if (what != NULL)
 			return m;
@@ -227,7 +229,7 @@ status_judge(struct rk_cluster_status *s)
 		add_down(s, NULL);
 		return;
 	}
-	if (status_has_error(leader, PROBLEM_NO_COMMIT)) {
+	if (status_has_error(leader, "no-commit")) {
 		explain_no_commit(s, leader);
 		return;
 	}

@@ -12,7 +12,7 @@ void status_judge(struct rk_cluster_status *s);
  * answered. Otherwise one may only be slow. */
 bool status_are_absent_down(const struct rk_cluster_status *s);
 
-/* Whether the member is up, and its error begins so. */
-bool status_has_error(const struct rk_member_status *m, const char *beginning);
+/* Whether the member is up, and has an error of this `error_kind`. */
+bool status_has_error(const struct rk_member_status *m, const char *kind);
 
 #endif /* NET_STATUS_VERDICT_H */

@@ -293,6 +293,9 @@ trust_verify(const struct trust *t, gnutls_x509_crt_t *chain, unsigned count,
 		return true;
 	snprintf(why, TLS_WHY_BYTES, "the certificate %s", wrong);
 	who->scope = SCOPE_NONE;
+	who->has_expired =
+		(status & (GNUTLS_CERT_REVOKED | GNUTLS_CERT_EXPIRED)) ==
+		GNUTLS_CERT_EXPIRED;
 	return false;
 }
 

@@ -22,7 +22,8 @@ enum who_scope {
 
 struct who {
 	enum who_scope scope;
-	rk_id member;              /* 0: none; any, if SCOPE_MEMBER. */
+	bool has_expired; /* The scope is SCOPE_NONE for that reason. */
+	rk_id member;     /* 0: none; any, if SCOPE_MEMBER. */
 	char name[WHO_NAME_BYTES]; /* "": not authenticated. */
 	/* The patterns of the keys to which it is limited, each followed by a
 	 * newline. "": it is not limited. */

@@ -19,64 +19,75 @@ struct problem {
 	bool is_retryable; /* The same request may succeed later. */
 	const char *slug;
 	const char *title;
+	const char *cause; /* NULL: none. */
 };
 
 static const struct problem problems[] = {
 	[PROBLEM_BAD_REQUEST] = {400, RK_USAGE, false, "bad-request",
-				 "Bad request"},
+				 "Bad request", NULL},
+	[PROBLEM_NO_DATA] = {400, RK_USAGE, false, "bad-request", "Bad request",
+			     "data"},
 	[PROBLEM_UNAUTHORIZED] = {401, RK_DENIED, false, "unauthorized",
-				  "Unauthorized"},
+				  "Unauthorized", NULL},
 	[PROBLEM_WRONG_CLUSTER] = {403, RK_DENIED, false, "wrong-cluster",
-				   "Wrong cluster"},
-	[PROBLEM_FORBIDDEN] = {403, RK_DENIED, false, "forbidden", "Forbidden"},
+				   "Wrong cluster", NULL},
+	[PROBLEM_FORBIDDEN] = {403, RK_DENIED, false, "forbidden", "Forbidden",
+			       NULL},
+	[PROBLEM_EXPIRED] = {403, RK_DENIED, false, "forbidden", "Forbidden",
+			     "expired"},
 	[PROBLEM_OTHER_KEYS] = {403, RK_DENIED, false, "other-keys",
-				"Limited to other keys"},
+				"Limited to other keys", NULL},
 	[PROBLEM_TLS_REQUIRED] = {403, RK_DENIED, false, "tls-required",
-				  "Only encrypted requests"},
+				  "Only encrypted requests", NULL},
 	[PROBLEM_REMOVED] = {403, RK_DENIED, false, "removed",
-			     "Removed from the cluster"},
+			     "Removed from the cluster", NULL},
 	[PROBLEM_WAS_REMOVED] = {403, RK_DENIED, false, "was-removed",
-				 "Removed meanwhile"},
+				 "Removed meanwhile", NULL},
 	[PROBLEM_REPLACED] = {403, RK_DENIED, false, "replaced",
-			      "Replaced by another incarnation"},
-	[PROBLEM_NOT_FOUND] = {404, RK_ABSENT, false, "not-found", "Not found"},
+			      "Replaced by another incarnation", NULL},
+	[PROBLEM_NOT_FOUND] = {404, RK_ABSENT, false, "not-found", "Not found",
+			       NULL},
 	[PROBLEM_METHOD] = {405, RK_USAGE, false, "method-not-allowed",
-			    "Method not allowed"},
-	[PROBLEM_CONFLICT] = {409, RK_REJECTED, false, "conflict", "Conflict"},
+			    "Method not allowed", NULL},
+	[PROBLEM_CONFLICT] = {409, RK_REJECTED, false, "conflict", "Conflict",
+			      NULL},
+	[PROBLEM_CLONE] = {409, RK_REJECTED, false, "conflict", "Conflict",
+			   "clone"},
 	[PROBLEM_CONDITION] = {412, RK_REJECTED, false, "condition",
-			       "Condition does not hold"},
+			       "Condition does not hold", NULL},
 	[PROBLEM_TOO_LARGE] = {413, RK_REJECTED, false, "too-large",
-			       "Too large"},
+			       "Too large", NULL},
 	[PROBLEM_RANGE] = {416, RK_USAGE, false, "range",
-			   "Range not satisfiable"},
+			   "Range not satisfiable", NULL},
 	[PROBLEM_KEY_REUSED] = {422, RK_REJECTED, false, "key-reused",
-				"Idempotency key reused"},
+				"Idempotency key reused", NULL},
 	[PROBLEM_SESSION_EXPIRED] = {410, RK_REJECTED, false, "session-expired",
-				     "Session expired"},
-	[PROBLEM_FORGOTTEN] = {410, RK_ABSENT, false, "forgotten", "Forgotten"},
-	[PROBLEM_ERASED] = {410, RK_ABSENT, false, "erased", "Erased"},
-	[PROBLEM_BUSY] = {429, RK_REJECTED, true, "busy", "Busy"},
+				     "Session expired", NULL},
+	[PROBLEM_FORGOTTEN] = {410, RK_ABSENT, false, "forgotten", "Forgotten",
+			       NULL},
+	[PROBLEM_ERASED] = {410, RK_ABSENT, false, "erased", "Erased", NULL},
+	[PROBLEM_BUSY] = {429, RK_REJECTED, true, "busy", "Busy", NULL},
 	[PROBLEM_NO_LEADER] = {503, RK_NO_LEADER, true, "no-leader",
-			       "No leader"},
+			       "No leader", NULL},
 	[PROBLEM_SHUTTING_DOWN] = {503, RK_NO_LEADER, true, "shutting-down",
-				   "Shutting down"},
+				   "Shutting down", NULL},
 	[PROBLEM_HOPS] = {503, RK_NO_LEADER, true, "too-many-hops",
-			  "Forwarded twice"},
+			  "Forwarded twice", NULL},
 	/* Only with the same Idempotency-Key. */
 	[PROBLEM_OUTCOME_UNKNOWN] = {504, RK_UNKNOWN, true, "outcome-unknown",
-				     "Outcome unknown"},
-	[PROBLEM_DISK_FULL] = {507, RK_REJECTED, true, "disk-full",
-			       "Disk full"},
+				     "Outcome unknown", NULL},
+	[PROBLEM_DISK_FULL] = {507, RK_REJECTED, true, "disk-full", "Disk full",
+			       NULL},
 	[PROBLEM_HEAD_TOO_LARGE] = {431, RK_USAGE, false, "head-too-large",
-				    "Request head too large"},
+				    "Request head too large", NULL},
 	[PROBLEM_TARGET_TOO_LONG] = {414, RK_USAGE, false, "target-too-long",
-				     "Request target too long"},
+				     "Request target too long", NULL},
 	[PROBLEM_ENCODING] = {415, RK_USAGE, false, "content-encoding",
-			      "Content encoding not supported"},
+			      "Content encoding not supported", NULL},
 	[PROBLEM_HTTP_VERSION] = {505, RK_USAGE, false, "http-version",
-				  "HTTP version not supported"},
+				  "HTTP version not supported", NULL},
 	[PROBLEM_INTERNAL] = {500, RK_FAILED, false, "internal",
-			      "Internal error"},
+			      "Internal error", NULL},
 };
 _Static_assert(LEN(problems) == PROBLEM_INTERNAL + 1, "describe every kind");
 
@@ -105,10 +116,9 @@ problem_code(enum problem_kind kind)
 	return problem_of(kind)->code;
 }
 
-static void
-encode(struct bytes *out, enum problem_kind kind, const char *outcome,
-       bool ask_another, const char *detail, const char *leader,
-       const char *hint)
+static json_t *
+object_of(enum problem_kind kind, const char *detail, const char *leader,
+	  const char *hint)
 {
 	const struct problem *p = problem_of(kind);
 	json_t *object;
@@ -116,14 +126,23 @@ encode(struct bytes *out, enum problem_kind kind, const char *outcome,
 	object = json_pack("{s:s+, s:s, s:i}", "type", TYPE_PREFIX, p->slug,
 			   "title", p->title, "status", p->status);
 	json_object_set_new(object, "detail", json_text(detail));
-	json_object_set_new(object, "outcome", json_text(outcome));
+	json_object_set_new(
+		object, "outcome",
+		json_text(p->code == RK_UNKNOWN ? "unknown" : "none"));
 	json_object_set_new(object, "retryable", json_boolean(p->is_retryable));
-	if (ask_another)
-		json_object_set_new(object, "ask_another", json_true());
+	if (p->cause != NULL)
+		json_object_set_new(object, "cause", json_text(p->cause));
 	if (leader != NULL)
 		json_object_set_new(object, "leader", json_text(leader));
 	if (hint != NULL)
 		json_object_set_new(object, "hint", json_text(hint));
+	return object;
+}
+
+/* Append `object` as a line, and release it. */
+static void
+put_line(struct bytes *out, json_t *object)
+{
 	json_write_steal(out, object);
 	bytes_append_char(out, '\n');
 }
@@ -132,23 +151,41 @@ void
 problem_encode(struct bytes *out, enum problem_kind kind, const char *detail,
 	       const char *leader, const char *hint)
 {
-	encode(out, kind, kind == PROBLEM_OUTCOME_UNKNOWN ? "unknown" : "none",
-	       false, detail, leader, hint);
+	put_line(out, object_of(kind, detail, leader, hint));
 }
 
 void
 problem_encode_partial(struct bytes *out, enum problem_kind kind,
 		       const char *detail, const char *leader, const char *hint)
 {
-	encode(out, kind, "partial", false, detail, leader, hint);
+	json_t *const object = object_of(kind, detail, leader, hint);
+
+	json_object_set_new(object, "outcome", json_text("partial"));
+	put_line(out, object);
+}
+
+void
+problem_encode_entry(struct bytes *out, enum problem_kind kind,
+		     const char *detail, const char *leader, const char *hint,
+		     const struct problem_entry *entry)
+{
+	json_t *const object = object_of(kind, detail, leader, hint);
+
+	json_object_set_new(object, "position",
+			    json_integer((json_int_t)entry->position));
+	json_object_set_new(object, "reason", json_text(entry->reason));
+	put_line(out, object);
 }
 
 void
 problem_encode_ask_another(struct bytes *out, const char *detail,
 			   const char *leader)
 {
-	encode(out, PROBLEM_INTERNAL, "none", true, detail, leader,
-	       "ask another member");
+	json_t *const object = object_of(PROBLEM_INTERNAL, detail, leader,
+					 "ask another member");
+
+	json_object_set_new(object, "ask_another", json_true());
+	put_line(out, object);
 }
 
 /* The code for a reply without a problem object of ours. It did not come from a
@@ -243,6 +280,19 @@ problem_decode(int status, struct slice body, struct rk_error *err,
 	json_decref(root);
 }
 
+void
+problem_decode_entry(struct slice body, struct problem_entry *entry)
+{
+	json_t *const root = parse(body);
+	const json_int_t position =
+		json_integer_value(json_object_get(root, "position"));
+
+	entry->position = position > 0 ? (uint64_t)position : 0;
+	snprintf(entry->reason, sizeof entry->reason, "%s",
+		 json_optional_text(root, "reason"));
+	json_decref(root);
+}
+
 bool
 problem_is_any(struct slice body)
 {
@@ -257,8 +307,12 @@ bool
 problem_is(struct slice body, enum problem_kind kind)
 {
 	json_t *root = parse(body);
+	const struct problem *const p = problem_of(kind);
 	const char *slug = slug_of(root);
-	const bool is = slug != NULL && strcmp(slug, problem_slug(kind)) == 0;
+	const bool is =
+		slug != NULL && strcmp(slug, p->slug) == 0 &&
+		(p->cause == NULL ||
+		 strcmp(json_optional_text(root, "cause"), p->cause) == 0);
 
 	json_decref(root);
 	return is;

@@ -8,7 +8,7 @@ from types import GeneratorType
 from typing import Any
 
 from . import _c
-from ._base import Error, OutcomeUnknown, c_ms, c_number, c_text, data_of, text_of
+from ._base import Absent, Error, OutcomeUnknown, c_ms, c_number, c_text, data_of, text_of
 from ._c import lib
 from ._connection import Pool
 from ._work import log
@@ -109,12 +109,14 @@ def _list_of(indexes: Iterable[int]) -> list[int]:
     return [_index_of(index) for index in indexes]
 
 
-def _explain(error: Error, count: int) -> Error:
-    """Say how far the call got, and replace the library's advice about raft-each's options."""
+def _explain(error: Error, count: int, is_chosen: bool) -> Error:
+    """Say how far the call got, and advise in terms of this module."""
     text = f"{error.text}; jobs changed before that: {count}" if count else error.text
     if isinstance(error, OutcomeUnknown):
         return OutcomeUnknown(text, "more jobs may be changed; failed() lists those that are left")
-    return type(error)(text, error.hint.replace("see --failed", "see failed()"))
+    if isinstance(error, Absent) and is_chosen and not count:
+        return Absent(text, "nothing was changed; see failed(), and jobs() for any other job")
+    return type(error)(text, error.hint)
 
 
 def read_failed(pool: Pool, group: str) -> list[FailedJob]:
@@ -130,7 +132,7 @@ def change_failed(pool: Pool, function: Any, group: str, indexes: Iterable[int] 
     try:
         erased = _call(pool, function, name, chosen, byref(count))
     except Error as error:
-        raise _explain(error, count.value) from None
+        raise _explain(error, count.value, bool(chosen)) from None
     for job in erased:
         log.warning("job %d of the group %s was erased; drop() removes it", job.index, group)
     return count.value

@@ -170,12 +170,15 @@ voters_that_are_apart_cost_the_tolerance(void **state)
 	fill(&f, 9000, 9001, 0);
 	strcpy(f.members[1].error, "cannot reach member 3: timed out");
 	strcpy(f.members[2].error, "cannot reach member 2: timed out");
+	f.members[1].json = f.members[2].json =
+		(char[]){"{\"error_kind\":\"unreachable\"}"};
 	expect(&f,
 	       "degraded: member 2: cannot reach member 3: timed out; member "
 	       "3: cannot reach member 2: timed out; l",
 	       NEXT, NULL);
 	/* A cause comes before its effect. */
 	strcpy(f.members[2].error, "its certificate has expired");
+	f.members[2].json = (char[]){"{\"error_kind\":\"certificate\"}"};
 	expect(&f,
 	       "degraded: member 3: its certificate has expired; member 2: "
 	       "cannot reach member 3: timed out; l",
@@ -208,6 +211,7 @@ cluster_that_commits_nothing_has_no_quorum(void **state)
 	(void)state;
 	fill(&f, 9000, 9001, 0);
 	strcpy(f.members[0].error, "nothing was committed for 7 s");
+	f.members[0].json = (char[]){"{\"error_kind\":\"no-commit\"}"};
 	strcpy(f.members[1].error, "the disk hangs");
 	expect(&f,
 	       "no-quorum: nothing was committed for 7 s; member 2: the disk "

@@ -35,6 +35,7 @@ every_kind_comes_back_as_its_code(void **state)
 static void
 every_kind_is_described(void **state)
 {
+	struct bytes out = {.data = NULL};
 	int kind, other;
 
 	(void)state;
@@ -43,11 +44,16 @@ every_kind_is_described(void **state)
 				599);
 		assert_int_not_equal(problem_code((enum problem_kind)kind),
 				     RK_OK);
-		for (other = 0; other < kind; other++)
-			assert_string_not_equal(
-				problem_slug((enum problem_kind)kind),
-				problem_slug((enum problem_kind)other));
+		for (other = 0; other < kind; other++) {
+			out.len = 0;
+			problem_encode(&out, (enum problem_kind)other, "", NULL,
+				       NULL);
+			assert_false(
+				problem_is((struct slice){out.data, out.len},
+					   (enum problem_kind)kind));
+		}
 	}
+	bytes_close(&out);
 }
 
 static void
@@ -184,6 +190,43 @@ leader_that_is_too_long_is_dropped(void **state)
 	bytes_close(&body);
 }
 
+static void
+kinds_of_one_type_differ_in_their_cause(void **state)
+{
+	struct bytes clone = {.data = NULL}, other = {.data = NULL};
+
+	(void)state;
+	problem_encode(&clone, PROBLEM_CLONE, "any words", NULL, NULL);
+	problem_encode(&other, PROBLEM_CONFLICT, "it is a clone", NULL, NULL);
+	assert_true(problem_is((struct slice){clone.data, clone.len},
+			       PROBLEM_CLONE));
+	assert_true(problem_is((struct slice){clone.data, clone.len},
+			       PROBLEM_CONFLICT));
+	assert_false(problem_is((struct slice){other.data, other.len},
+				PROBLEM_CLONE));
+	bytes_close(&clone);
+	bytes_close(&other);
+}
+
+static void
+refused_entry_round_trip(void **state)
+{
+	const struct problem_entry sent = {3, "no separator"};
+	struct bytes body = {.data = NULL};
+	struct problem_entry got;
+
+	(void)state;
+	problem_encode_entry(&body, PROBLEM_BAD_REQUEST, "line 9: other words",
+			     NULL, NULL, &sent);
+	problem_decode_entry((struct slice){body.data, body.len}, &got);
+	assert_int_equal(got.position, 3);
+	assert_string_equal(got.reason, "no separator");
+	problem_decode_entry(
+		slice_of("{\"detail\":\"line 9: x\",\"position\":-1}"), &got);
+	assert_int_equal(got.position, 0);
+	bytes_close(&body);
+}
+
 int
 main(void)
 {
@@ -197,6 +240,8 @@ main(void)
 		cmocka_unit_test(
 			what_is_no_problem_object_is_judged_by_its_status),
 		cmocka_unit_test(leader_that_is_too_long_is_dropped),
+		cmocka_unit_test(kinds_of_one_type_differ_in_their_cause),
+		cmocka_unit_test(refused_entry_round_trip),
 	};
 
 	return unit_run("problem", tests, LEN(tests));
