@@ -32,6 +32,40 @@ call() { # FUNCTION
 	end
 }
 
+@test "python: a child that is forked during the first call of a thread can make that call" {
+	cluster_start 1
+	raft-append -k k v
+	timeout "${PATIENCE:-120}" python3 - <<-'end'
+		import os, signal, sys, threading, time, raftkit
+		importing = threading.Event()
+		def delay(event, arguments):
+		    if event == "import" and arguments[0] == "raftkit._entry" and not importing.is_set():
+		        importing.set()
+		        time.sleep(0.5)
+		sys.addaudithook(delay)
+		threading.Thread(target=raftkit.keys).start()
+		importing.wait()
+		if (child := os.fork()) == 0:
+		    signal.alarm(30)
+		    os._exit(raftkit.keys("k")["k"].data != b"v")
+		assert os.waitpid(child, 0)[1] == 0
+	end
+}
+
+@test "python: a function that was used before works while the interpreter ends" {
+	cluster_start 1
+	raft-append -k k v
+	python3 - >got 2>&1 <<-'end'
+		import os, raftkit
+		class Last:
+		    def __del__(self, get=raftkit.get, write=os.write):
+		        write(1, get("k").data)
+		last = Last()
+		raftkit.get("k")
+	end
+	[ "$(<got)" = v ]
+}
+
 @test "python: each kind of failure is an exception" {
 	cluster_start 1
 	call errors
