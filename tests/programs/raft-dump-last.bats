@@ -75,3 +75,13 @@ append_bursts() { # SEED
 		((bytes > 0 && bytes < 200000 + 3000 * count))
 	done
 }
+
+# bats test_tags=full
+@test "raft-dump -n: many deletions after the last entries take few requests" {
+	needs_strace
+	seq 5000 | sed 's|.*|s/&=&|' | raft-append --print=none -K=
+	seq 5000 | sed 's|.*|{"type":"delete","key":"s/&"}|' | raft-append --print=none -J
+	strace -f -s 20 -e trace=sendto,sendmsg,write,writev -o calls raft-dump -k 's/*' -n 10 --raw >got
+	raft-dump -k 's/*' --raw | tail | cmp - got
+	(($(grep -c 'GET /v1' calls) > 1 && $(grep -c 'GET /v1' calls) < 40))
+}
