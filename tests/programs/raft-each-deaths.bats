@@ -37,6 +37,10 @@ fifos() {
 	done
 }
 
+has_fifos() { # COUNT
+	[ "$(fifos | grep -cv '[*]')" = "$1" ]
+}
+
 # A worker joins, waits for a job, and leaves; the only lease stays.
 lease_stays() {
 	local fifo
@@ -60,11 +64,31 @@ lease_stays() {
 	kill_run 1
 	wait_for has_lines 2
 	start_holder
+	add b
+	wait_for has_lines 3
+	start_holder
+	wait_for has_workers 3
+	kill_run 3
+	wait_for has_lines 4
+	[ "$(cut -d ' ' -f 1 out | xargs)" = 'a a b b' ]
+	has_workers 2
+}
+
+@test "deaths: a job that has lost a worker before waits for the lease" {
+	add a
+	start_holder
+	wait_for has_lines 1
+	start_holder
+	wait_for has_workers 2
+	kill_run 1
+	wait_for has_lines 2
+	start_holder
 	wait_for has_workers 2
 	kill_run 2
-	wait_for has_lines 3
-	[ "$(cut -d ' ' -f 1 out | xargs)" = 'a a a' ]
-	has_workers 1
+	# The idle worker removes the dead one's FIFO.
+	wait_for has_fifos 1
+	has_workers 2
+	has_lines 2
 }
 
 @test "deaths: a worker that joins gets the jobs of all that were killed before" {
@@ -106,7 +130,7 @@ lease_stays() {
 @test "deaths: a job that kills its worker is set aside" {
 	add poison
 	for round in 1 2 3; do
-		start_holder
+		start_worker --ttl=3s -- sh -c "$HOLD"
 		wait_for has_lines "$round"
 		kill_run "$round"
 	done
@@ -182,6 +206,34 @@ lease_stays() {
 }
 
 # bats test_tags=full
+@test "deaths: a FIFO that is seen through an overlay proves nothing" {
+	needs_namespaces
+	add a
+	start_holder
+	wait_for has_lines 1
+	add b
+	mkdir top
+	unshare --map-root-user --mount sh -ec 'mount -t tmpfs none top; mkdir top/upper top/work
+		mount -t overlay -o lowerdir=/dev/shm,upperdir=top/upper,workdir=top/work none /dev/shm
+		exec raft-each -g g -k jobs -- cat' >other 3>&- &
+	wait_for grep -q b other
+	sleep 0.5
+	kill $!
+	ends_with 143 $!
+	[ "$(<other)" = b ]
+	has_workers 1
+}
+
+@test "deaths: a worker reports its last jobs before it closes its FIFO" {
+	needs_strace
+	add a
+	strace -f -s 200 -e trace=unlink,unlinkat,sendto,sendmsg,write,writev -o calls \
+		raft-each -g g -k jobs --drain -- true
+	grep -E 'POST /v1/take|unlink.*/dev/shm/raftkit' calls >order
+	grep -q POST order
+	tail -n 1 order | grep unlink
+}
+
 @test "deaths: workers need no /dev/shm, and none that they can write" {
 	local setup
 	needs_namespaces

@@ -512,18 +512,13 @@ claim_adopt(struct claim *c, struct rk_client *client,
 	return client_lock_adopt(client, lease, chore, &c->lock, err);
 }
 
-enum rk_code
-claim_leave(struct claim *c, struct rk_client *handle, struct rk_error *err)
+static enum rk_code
+send_leave(struct claim *c, struct rk_client *handle, struct rk_error *err)
 {
 	struct client *client;
 	struct take_reply reply;
 	enum rk_code rc;
 
-	if (c->lock != NULL)
-		client_lock_abandon(handle, c->lock);
-	/* From here on there is no other thread. */
-	c->lock = NULL;
-	life_end(&c->life, true);
 	return_rest(c);
 	if (c->lease[0] == '\0')
 		return RK_OK;
@@ -541,6 +536,22 @@ claim_leave(struct claim *c, struct rk_client *handle, struct rk_error *err)
 	c->lease[0] = '\0';
 	c->number = 0;
 	drop_outcomes(c, c->reported_count + c->outcome_count, NULL);
+	return rc;
+}
+
+enum rk_code
+claim_leave(struct claim *c, struct rk_client *handle, struct rk_error *err)
+{
+	enum rk_code rc;
+
+	if (c->lock != NULL)
+		client_lock_abandon(handle, c->lock);
+	/* From here on there is no other thread. */
+	c->lock = NULL;
+	rc = send_leave(c, handle, err);
+	/* Close the FIFO only after the report. A process that has dropped its
+	 * rights cannot remove the name, and then counts as dead. */
+	life_end(&c->life, true);
 	return rc;
 }
 

@@ -6,11 +6,13 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <inttypes.h>
+#include <linux/magic.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -30,6 +32,11 @@
 /* A FIFO has this name until it has a writer. */
 #define EARLY_PREFIX PREFIX "new-"
 
+#define MODE 0600
+
+/* This bit of the mode means that the lease stays after the worker's death. */
+#define KEEPS_LEASE S_IXUSR
+
 #define FLAGS (O_NONBLOCK | O_CLOEXEC | O_NOFOLLOW | O_NOCTTY)
 
 /* ---- one FIFO ---- */
@@ -41,13 +48,18 @@ is_own_fifo(const struct stat *s)
 	return S_ISFIFO(s->st_mode) && s->st_uid == geteuid();
 }
 
+/* Through an overlay or a network, the same name leads to another pipe, which
+ * has no writer although the worker lives. So only a FIFO in a tmpfs counts. */
 static int
 open_fifo(const char *path, int mode)
 {
 	const int fd = open(path, mode | FLAGS);
+	struct statfs system;
 	struct stat s;
 
-	if (fd < 0 || (fstat(fd, &s) == 0 && is_own_fifo(&s)))
+	if (fd < 0 ||
+	    (fstat(fd, &s) == 0 && is_own_fifo(&s) &&
+	     fstatfs(fd, &system) == 0 && system.f_type == TMPFS_MAGIC))
 		return fd;
 	close(fd);
 	return -1;
@@ -172,18 +184,21 @@ watch_next(struct life *l)
 	globfree(&ring);
 }
 
-/* Delete the lease of a dead worker, and then its FIFO. False: the FIFO stays.
- */
+/* Delete the lease of the dead worker whose FIFO is polls[i], and then the
+ * FIFO. False: the FIFO stays. */
 static bool
-end_lease(const struct life *l, const char *path, struct rk_client *client)
+end_lease(const struct life *l, size_t i, struct rk_client *client)
 {
+	const char *const path = l->paths[i];
 	const char *const name = path + PROCESS_LEN;
 	const char *const dash = strrchr(name, '-');
 	char key[sizeof l->folder + LIFE_PATH_BYTES];
 	struct rk_error ignored;
+	struct stat s;
 	rk_index there;
 
-	if (dash != NULL) {
+	if (dash != NULL && fstat(l->polls[i].fd, &s) == 0 &&
+	    (s.st_mode & KEEPS_LEASE) == 0) {
 		const struct rk_keyed keyed = {
 			.key = key, .only_if = dash + 1, .reserved = true};
 
@@ -204,7 +219,7 @@ life_serve(struct life *l, struct rk_client *client)
 	(void)!read(life_fd(l), wakeups, sizeof wakeups);
 	while (i < LIFE_POLLS && !has_died(l->polls[i].fd))
 		i++;
-	if (i == LIFE_POLLS || end_lease(l, l->paths[i], client))
+	if (i == LIFE_POLLS || end_lease(l, i, client))
 		watch_next(l);
 	else
 		close_from(l, 1);
@@ -274,7 +289,7 @@ make_fifo(const char *path)
 	int fd;
 
 	snprintf(early, sizeof early, EARLY_PREFIX "%s", path + strlen(PREFIX));
-	if (mkfifo(early, 0600) < 0)
+	if (mkfifo(early, MODE) < 0)
 		return -1;
 	fd = open_fifo(early, O_RDWR);
 	if (fd >= 0 && rename(early, path) == 0)
@@ -299,6 +314,7 @@ life_begin(struct life *l, const char *cluster, const struct lock_grant *lease)
 	if (cluster[0] == '\0' || !set_names(l, cluster, lease))
 		return;
 	remove_leftovers();
+	l->keeps_lease = false;
 	l->polls[0].fd = make_fifo(l->paths[0]);
 	if (life_fd(l) < 0)
 		return;
@@ -311,6 +327,14 @@ life_touch(const struct life *l)
 {
 	if (life_fd(l) >= 0)
 		futimens(life_fd(l), NULL);
+}
+
+void
+life_keep_lease(struct life *l, bool keeps_lease)
+{
+	if (keeps_lease != l->keeps_lease && life_fd(l) >= 0)
+		fchmod(life_fd(l), keeps_lease ? MODE | KEEPS_LEASE : MODE);
+	l->keeps_lease = keeps_lease;
 }
 
 int

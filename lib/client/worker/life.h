@@ -13,6 +13,10 @@
  * own, whose workers then look at the ring again. The FIFOs of a process are
  * neighbours, and need no watching by that process.
  *
+ * A job that has lost a worker before waits for the lease all the same.
+ * Otherwise it could follow the workers of a host as they are restarted, and
+ * use up its losses within a moment. The FIFO's mode says so.
+ *
  * Nothing here reports a failure: without a proof, the lease runs out.
  *
  * Locks get no such proof. If a holder and its guard are killed, the rest of
@@ -36,6 +40,7 @@ struct life {
 	struct pollfd polls[LIFE_POLLS];
 	char paths[LIFE_POLLS][LIFE_PATH_BYTES];
 	char folder[RK_KEY_BYTES + 1]; /* Of the group's leases. */
+	bool keeps_lease;              /* See life_keep_lease(). */
 };
 
 void life_init(struct life *l);
@@ -50,6 +55,9 @@ void life_serve(struct life *l, struct rk_client *client);
 /* Keep others from taking the FIFO for a leftover as soon as the worker dies.
  * Any thread may call this. */
 void life_touch(const struct life *l);
+
+/* Set whether the lease is to run out even if the worker is proven dead. */
+void life_keep_lease(struct life *l, bool keeps_lease);
 
 /* The worker's own FIFO; or -1. */
 int life_fd(const struct life *l);

@@ -443,6 +443,7 @@ proceed(struct worker *w, struct rk_error *err)
 	if (now_ms < w->pace.began_ms)
 		return sleep_until(w, w->pace.began_ms);
 	w->counts = first->counts;
+	life_keep_lease(&w->claim.life, w->counts.lost != 0);
 	if (!enter_gate(w))
 		return step_back(w, err);
 	if (w->gate == RK_GATE_ENTER_ALONE && now_ms < w->entered_ms + ALONE_MS)

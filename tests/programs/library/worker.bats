@@ -67,7 +67,14 @@ setup() {
 	kill -KILL "$(<began)"
 	wait_for awk 'END { exit NR != 2 }' began
 	kill -KILL "$(tail -n 1 began)"
-	[ "$("$LIBRARY_TESTS/worker" print)" = 1 ]
+}
+
+@test "worker: one that joins gets the job of one that was killed" {
+	raft-append -k jobs 1
+	"$LIBRARY_TESTS/worker" hold >began 3>&- &
+	wait_for test -s began
+	kill -KILL "$(<began)"
+	[ "$(timeout "${PATIENCE:-120}" "$LIBRARY_TESTS/worker" print)" = 1 ]
 }
 
 # Its program may be about to run a job that kills it.
