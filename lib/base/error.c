@@ -8,21 +8,6 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/mem.h"
-
-static const char *const code_name[] = {
-	[RK_OK] = "ok",
-	[RK_FAILED] = "failed",
-	[RK_USAGE] = "usage",
-	[RK_ABSENT] = "absent",
-	[RK_UNREACHABLE] = "unreachable",
-	[RK_NO_LEADER] = "no-leader",
-	[RK_UNKNOWN] = "unknown",
-	[RK_REJECTED] = "rejected",
-	[RK_DENIED] = "denied",
-	[RK_CORRUPT] = "corrupt",
-};
-_Static_assert(LEN(code_name) == RK_CORRUPT + 1, "name every code");
 
 /* If the text was truncated inside a UTF-8 character, remove that character. */
 static void
@@ -118,12 +103,6 @@ error_hint(struct rk_error *err, const char *format, ...)
 	va_end(args);
 	blank_control_bytes(err->hint, true);
 	return err->code;
-}
-
-const char *
-rk_code_name(enum rk_code code)
-{
-	return (size_t)code < LEN(code_name) ? code_name[code] : "invalid";
 }
 
 enum rk_code

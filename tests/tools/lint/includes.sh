@@ -13,8 +13,8 @@ service="member/leader/(service|changes|newcomer) member/(feed|snapshots) $clust
 leader="member/(leader|feed|snapshots) $cluster"
 services="member/(queue|services|retention|certs) $leader"
 rules="
-records
-base records
+base
+records base
 entry base records
 core base/(bytes|mem|prng|trace|limits)
 net/tls raftkit_tls entry base
@@ -77,8 +77,10 @@ bad() {
 		own=${own#raft-}
 		own=${own%%[/.]*}
 		bad '^#include "' "$file" \
-			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z_]+|records/[a-z_]+|base/(bytes|crc32c|hash|journal|mem|notify_send|path|statx|thread))\.h\""
+			"#include \"(raftkit(_[a-z]+)?|(shared|$own|records|base)/[a-z0-9_]+)\.h\""
 	done
+	# See LIBRARY_ONLY in the Makefile.
+	bad '^#include "base/(json|lazy|quantity)\.h' "$(git ls-files 'cmd/*.[ch]' 'lib/records/*.[ch]')" '^$'
 	files=$(git ls-files 'lib/*.c' 'lib/*.h' 'cmd/*.c' 'cmd/*.h')
 	[ -z "$files" ] || {
 		bad '#include <jansson' "$files" '^lib/(base/json|net/(wire|status)/codec)'
