@@ -41,6 +41,12 @@ setup() {
 	[ "$(raft-dump --raw | xargs)" = '1 2' ]
 }
 
+@test "raft-append --resume: the hash of the input is the same in every version" {
+	# One line has bytes above 127, and the other a length above 255.
+	printf '\303\251\n%0300d\n' 0 | raft-append --resume=ck
+	grep -x 'input 2 bdcec60d9882507f' ck
+}
+
 @test "raft-append --resume: a line that a quiet file has cut is appended whole" {
 	printf 'one\nt' >log
 	touch -d '1 minute ago' log
