@@ -8,22 +8,17 @@
 #include <string.h>
 
 #include "append/text.h"
+#include "base/hash.h"
 #include "shared/expired.h"
 
 /* ---- hashes of the input ---- */
-
-#define HASH_PRIME UINT64_C(0x100000001b3)
 
 /* FNV-1a, over the bytes of each entry and then its length. */
 static uint64_t
 hash_add(uint64_t hash, const struct rk_data *entry)
 {
-	const unsigned char *p = entry->data;
-	size_t i;
-
-	for (i = 0; i < entry->len; i++)
-		hash = (hash ^ p[i]) * HASH_PRIME;
-	return (hash ^ entry->len) * HASH_PRIME;
+	return hash_fnv_number(hash_fnv(hash, entry->data, entry->len),
+			       entry->len);
 }
 
 /* A hash as a number of the file; never 0. */
@@ -42,8 +37,8 @@ find_fragment(uint64_t hash, const struct rk_data *entry, uint64_t wanted)
 	size_t len;
 
 	for (len = 1; len < entry->len; len++) {
-		hash = (hash ^ p[len - 1]) * HASH_PRIME;
-		if (in_short((hash ^ len) * HASH_PRIME) == wanted)
+		hash = hash_fnv_number(hash, p[len - 1]);
+		if (in_short(hash_fnv_number(hash, len)) == wanted)
 			return len;
 	}
 	return 0;
@@ -74,7 +69,7 @@ resume_open(const struct cmd *c, const char *session, struct resume *r)
 	struct rk_error err;
 
 	r->cmd = c;
-	r->file.hash = r->seen_hash = RESUME_EMPTY_HASH;
+	r->file.hash = r->seen_hash = HASH_FNV_EMPTY;
 	r->is_own = session == NULL && r->file.path == NULL;
 	begin(c, session, r);
 	if (r->file.path != NULL && resume_file_open(c, &r->file, &err))

@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/hash.h"
+
 /* ---- the text ---- */
 
 /* Read the line about the input. If it is missing, or is about another number
@@ -22,7 +24,7 @@ parse_input(const char *text, struct resume_file *f)
 	char hash[17];
 	int end = 0;
 
-	f->hash = f->acknowledged == 0 ? RESUME_EMPTY_HASH : 0;
+	f->hash = f->acknowledged == 0 ? HASH_FNV_EMPTY : 0;
 	sscanf(text, "input %16[0-9] %16[0-9a-f]%n", number, hash, &end);
 	if (end == 0)
 		return text;

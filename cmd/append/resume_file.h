@@ -27,9 +27,6 @@
 
 #define RESUME_FILE_BYTES 512
 
-/* The hash of no entries. */
-#define RESUME_EMPTY_HASH UINT64_C(0xcbf29ce484222325)
-
 struct resume_file {
 	const char *path; /* NULL: the run has no file. */
 	char session[65];

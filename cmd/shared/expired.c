@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "raftkit_keys.h"
 
 /* The end of the log is read in windows that grow by this factor. */
@@ -124,12 +125,9 @@ void
 expired_name_successor(const char *session, uint64_t replaced, uint64_t before,
 		       char id[17])
 {
-	const uint64_t prime = UINT64_C(0x100000001b3);
-	uint64_t hash = UINT64_C(0xcbf29ce484222325) + replaced;
-	size_t len;
+	const size_t len = strlen(session);
+	uint64_t hash = hash_fnv(HASH_FNV_EMPTY + replaced, session, len);
 
-	for (len = 0; session[len] != '\0'; len++)
-		hash = (hash ^ (unsigned char)session[len]) * prime;
-	snprintf(id, 17, "%016" PRIx64,
-		 (((hash ^ len) * prime) ^ before) * prime);
+	hash = hash_fnv_number(hash_fnv_number(hash, len), before);
+	snprintf(id, 17, "%016" PRIx64, hash);
 }

@@ -13,12 +13,18 @@ mix(uint64_t hash)
 }
 
 uint64_t
+hash_fnv_number(uint64_t hash, uint64_t number)
+{
+	return (hash ^ number) * FNV_PRIME;
+}
+
+uint64_t
 hash_fnv(uint64_t hash, const void *data, size_t len)
 {
 	const uint8_t *const p = data;
 
 	for (size_t i = 0; i < len; i++)
-		hash = (hash ^ p[i]) * FNV_PRIME;
+		hash = hash_fnv_number(hash, p[i]);
 	return hash;
 }
 

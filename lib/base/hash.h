@@ -11,6 +11,9 @@
 #define HASH_FNV_EMPTY UINT64_C(0xcbf29ce484222325)
 uint64_t hash_fnv(uint64_t hash, const void *data, size_t len);
 
+/* One step of hash_fnv(), with a whole number in place of a byte. */
+uint64_t hash_fnv_number(uint64_t hash, uint64_t number);
+
 /* FNV-1a with a final mix, so that all bits are well distributed. Snapshots
  * store these hashes, so the function must never change. */
 uint64_t hash_bytes(const void *data, size_t len);

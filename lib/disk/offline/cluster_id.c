@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/hash.h"
 #include "disk/offline/cluster_id.h"
 
 /* Write the hash of `seed` to `text`, and close `seed`. The hash is FNV-1a,
@@ -11,11 +12,8 @@
 static void
 finish(struct bytes *seed, char text[STORE_ID_TEXT])
 {
-	uint64_t h = UINT64_C(0xcbf29ce484222325);
-	size_t i;
+	uint64_t h = hash_fnv(HASH_FNV_EMPTY, seed->data, seed->len);
 
-	for (i = 0; i < seed->len; i++)
-		h = (h ^ seed->data[i]) * UINT64_C(0x100000001b3);
 	h = (h ^ (h >> 32)) * UINT64_C(0x9e3779b97f4a7c15);
 	snprintf(text, STORE_ID_TEXT, "%016" PRIx64, h ^ (h >> 29));
 	bytes_close(seed);
