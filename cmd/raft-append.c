@@ -12,6 +12,7 @@
 #include "append/input.h"
 #include "append/resume.h"
 #include "append/text.h"
+#include "base/timestamp.h"
 #include "raftkit_config.h"
 #include "raftkit_machine.h"
 #include "records/date.h"
@@ -201,7 +202,7 @@ parse_key(const struct cmd *c, struct keyed *k)
 static void
 parse_delay(const struct cmd *c, struct keyed *k, int option)
 {
-	char time[CMD_TIME_BYTES];
+	char time[TIMESTAMP_BYTES];
 
 	if (k->is_delayed)
 		cmd_usage(c, "only one of --at and --in");
@@ -211,8 +212,8 @@ parse_delay(const struct cmd *c, struct keyed *k, int option)
 		return;
 	}
 	k->later.at_ms = cmd_future_ms(c, "--at", optarg);
-	cmd_format_time(time, k->later.at_ms);
-	if (k->later.at_ms > DATE_LAST_MS)
+	timestamp_format(k->later.at_ms, time);
+	if (k->later.at_ms > TIMESTAMP_LAST_MS)
 		cmd_usage(c, "--at: %s is after the year 9999", optarg);
 	if (k->later.at_ms + PAST_MS < cmd_unix_ms())
 		cmd_note(c, "--at: %s has passed; the entries are due at once",

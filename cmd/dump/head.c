@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/timestamp.h"
 #include "shared/progress.h"
 
 struct printer {
@@ -18,11 +19,11 @@ static bool
 print_head(void *user, const struct rk_entry *entry)
 {
 	struct printer *const p = user;
-	char line[RK_HEAD_LINE_BYTES], time[CMD_TIME_BYTES];
+	char line[RK_HEAD_LINE_BYTES], time[TIMESTAMP_BYTES];
 
 	if (rk_head_line(entry->data, entry->len, line, &p->error))
 		return false;
-	cmd_format_time(time, entry->time_ms);
+	timestamp_format(entry->time_ms, time);
 	if (p->is_json)
 		printf("{\"head\":\"%s\",\"index\":%" PRIu64
 		       ",\"time\":\"%s\"}\n",
@@ -61,9 +62,9 @@ static void
 print_erased(void *user, rk_index index, rk_index record, uint64_t time_ms)
 {
 	const bool *is_json = user;
-	char time[CMD_TIME_BYTES];
+	char time[TIMESTAMP_BYTES];
 
-	cmd_format_time(time, time_ms);
+	timestamp_format(time_ms, time);
 	if (*is_json)
 		printf("{\"erased\":%" PRIu64 ",\"record\":%" PRIu64
 		       ",\"time\":\"%s\"}\n",
@@ -78,9 +79,9 @@ static void
 print_result(const struct cmd *c, const struct rk_head_check *what,
 	     const struct rk_head_result *r)
 {
-	char time[CMD_TIME_BYTES];
+	char time[TIMESTAMP_BYTES];
 
-	cmd_format_time(time, r->time_ms);
+	timestamp_format(r->time_ms, time);
 	if (c->json) {
 		printf("{\"whole\":%s,\"first\":%" PRIu64 ",\"last\":%" PRIu64
 		       ",\"source_last\":%" PRIu64 ",\"signer\":%" PRIu64

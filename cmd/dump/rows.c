@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/timestamp.h"
 #include "dump/rows.h"
 #include "raftkit_authors.h"
 
@@ -43,11 +44,11 @@ add_to_table(struct table *t, const struct rk_entry *entry, const char *key)
 					       NULL};
 	/* Escape only what can fit; a character has up to four bytes. */
 	size_t most = 4 * t->terminal_width;
-	char type[48], time[CMD_TIME_BYTES], author[RK_AUTHOR_BYTES + 1];
+	char type[48], time[TIMESTAMP_BYTES], author[RK_AUTHOR_BYTES + 1];
 
 	snprintf(type, sizeof type, "%s%s", rk_entry_type_name(entry->type),
 		 marks(entry));
-	cmd_format_time(time, entry->time_ms);
+	timestamp_format(entry->time_ms, time);
 	rk_entry_author(entry, author);
 	t->enough_width = DATA_WIDTH_ENOUGH;
 	if (strcmp(type, "data") != 0)
@@ -133,7 +134,8 @@ print_fixed(struct rows *r, const struct rk_entry *entry, const char *key)
 		widen(&r->type_width, len);
 	pad(r->type_width, len);
 	text[0] = ' ';
-	len = 1 + cmd_format_time(text + 1, entry->time_ms);
+	timestamp_format(entry->time_ms, text + 1);
+	len = 1 + TIMESTAMP_LEN;
 	text[len++] = ' ';
 	len += cmd_put_number(text + len, entry->len, 7, ' ');
 	text[len++] = ' ';

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/timestamp.h"
 #include "dump/stats.h"
 #include "shared/table.h"
 
@@ -77,14 +78,14 @@ span_count(const struct stats *s)
 static void
 print_spans(const struct stats *s, bool is_json)
 {
-	char time[CMD_TIME_BYTES];
+	char time[TIMESTAMP_BYTES];
 	double highest = 0;
 	size_t i;
 
 	for (i = 0; i < span_count(s); i++)
 		highest = span_rate(s, i) > highest ? span_rate(s, i) : highest;
 	for (i = 0; i < span_count(s); i++) {
-		cmd_format_time(time, s->start_ms + i * s->span_ms);
+		timestamp_format(s->start_ms + i * s->span_ms, time);
 		printf(is_json ? "%s{\"time\":\"%s\",\"entries\":%" PRIu64
 				 ",\"bytes\":%" PRIu64
 				 ",\"entries_per_second\":%.1f}"
@@ -101,7 +102,7 @@ print_spans(const struct stats *s, bool is_json)
 static void
 print_text(const struct stats *s)
 {
-	char start[CMD_TIME_BYTES], end[CMD_TIME_BYTES];
+	char start[TIMESTAMP_BYTES], end[TIMESTAMP_BYTES];
 
 	printf("entries %" PRIu64 ": %" PRIu64 " data, %" PRIu64
 	       " noop, %" PRIu64 " configuration",
@@ -119,8 +120,8 @@ print_text(const struct stats *s)
 	printf("\nbytes %" PRIu64 "\n", s->bytes);
 	if (s->entries == 0)
 		return;
-	cmd_format_time(start, s->start_ms);
-	cmd_format_time(end, s->end_ms);
+	timestamp_format(s->start_ms, start);
+	timestamp_format(s->end_ms, end);
 	printf("index %" PRIu64 " to %" PRIu64 "\n", s->first, s->last);
 	printf("time %s to %s\n", start, end);
 	printf("rate %.1f entries/s\n\n",

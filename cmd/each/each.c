@@ -11,9 +11,9 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "base/timestamp.h"
 #include "each/each.h"
 #include "shared/overtime.h"
 #include "shared/progress.h"
@@ -31,16 +31,12 @@ static void
 set_variables(const struct rk_job *job, struct cmd_task *t)
 {
 	const size_t size = sizeof t->variables[0];
-	const time_t seconds = (time_t)(job->time_ms / 1000);
-	char time[32];
-	struct tm tm;
+	char time[TIMESTAMP_BYTES];
 
-	strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%S",
-		 gmtime_r(&seconds, &tm));
+	timestamp_format(job->time_ms, time);
 	snprintf(t->variables[0], size, "RAFT_INDEX=%" PRIu64, job->index);
 	snprintf(t->variables[1], size, "RAFT_KEY=%s", job->key);
-	snprintf(t->variables[2], size, "RAFT_TIME=%s.%03uZ", time,
-		 (unsigned)(job->time_ms % 1000));
+	snprintf(t->variables[2], size, "RAFT_TIME=%s", time);
 	snprintf(t->variables[3], size, "RAFT_AUTHOR=%s", job->author);
 }
 

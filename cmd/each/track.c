@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/timestamp.h"
 #include "each/failed.h"
 
 /* A long table is printed in parts of so many rows. */
@@ -15,10 +16,10 @@
 static bool
 print_row(void *user, const struct rk_job_status *job)
 {
-	char since[CMD_TIME_BYTES];
+	char since[TIMESTAMP_BYTES];
 	struct table *t = user;
 
-	cmd_format_time(since, job->since_ms);
+	timestamp_format(job->since_ms, since);
 	table_number(t, "index", "INDEX", 5, job->index);
 	table_text(t, "state", "STATE", -5, job->state_name);
 	table_text(t, "host", "HOST", -4,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/timestamp.h"
 #include "once/jobs.h"
 #include "once/notice.h"
 #include "once/zone.h"
@@ -196,10 +197,10 @@ static void
 add_time(struct table *t, const char *name, const char *heading,
 	 uint64_t time_ms)
 {
-	char text[CMD_TIME_BYTES];
+	char text[ZONE_TEXT_BYTES];
 
 	if (t->is_json)
-		cmd_format_time(text, time_ms);
+		timestamp_format(time_ms, text);
 	else
 		zone_date(text, time_ms);
 	table_text(t, name, heading, -1, time_ms != 0 ? text : NULL);

@@ -218,10 +218,6 @@ void cmd_print_json_text(FILE *to, const char *text);
 /* Print an option, which may be "", and its value as one word for a shell. */
 void cmd_print_word(const char *option, const char *value);
 
-/* Write a time as 2026-11-23T07:12:13.794Z, with a NUL; returns its length. */
-#define CMD_TIME_BYTES 64
-size_t cmd_format_time(char *to, uint64_t time_ms);
-
 /* Write a number, padded to `width`, without a NUL; returns its length.
  * printf() is several times slower, which matters for a million rows. */
 size_t cmd_put_number(char *to, uint64_t number, size_t width, char fill);

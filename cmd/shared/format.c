@@ -1,12 +1,12 @@
-/* format.c - numbers, times and sizes as text, and entries by --format. */
+/* format.c - numbers and sizes as text, and entries by --format. */
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "base/timestamp.h"
 #include "raftkit_authors.h"
 #include "shared/cmd.h"
 
@@ -33,7 +33,7 @@ cmd_can_erase(int fd)
 	       strcmp(term, "dumb") != 0;
 }
 
-/* ---- numbers, times and sizes ---- */
+/* ---- numbers and sizes ---- */
 
 size_t
 cmd_put_number(char *to, uint64_t number, size_t width, char fill)
@@ -50,33 +50,6 @@ cmd_put_number(char *to, uint64_t number, size_t width, char fill)
 	while (len > 0)
 		to[at++] = digits[--len];
 	return at;
-}
-
-size_t
-cmd_format_time(char *to, uint64_t time_ms)
-{
-	time_t seconds = (time_t)(time_ms / 1000);
-	char *p = to;
-	struct tm tm;
-
-	if (gmtime_r(&seconds, &tm) != NULL) {
-		p += cmd_put_number(p, (uint64_t)tm.tm_year + 1900, 4, '0');
-		*p++ = '-';
-		p += cmd_put_number(p, (uint64_t)tm.tm_mon + 1, 2, '0');
-		*p++ = '-';
-		p += cmd_put_number(p, (uint64_t)tm.tm_mday, 2, '0');
-		*p++ = 'T';
-		p += cmd_put_number(p, (uint64_t)tm.tm_hour, 2, '0');
-		*p++ = ':';
-		p += cmd_put_number(p, (uint64_t)tm.tm_min, 2, '0');
-		*p++ = ':';
-		p += cmd_put_number(p, (uint64_t)tm.tm_sec, 2, '0');
-	}
-	*p++ = '.';
-	p += cmd_put_number(p, time_ms % 1000, 3, '0');
-	*p++ = 'Z';
-	*p = '\0';
-	return (size_t)(p - to);
 }
 
 void
@@ -128,7 +101,7 @@ print_field(FILE *to, char field, const struct rk_entry *e,
 {
 	char key[RK_KEY_BYTES + 1];
 	char author[RK_AUTHOR_BYTES + 1];
-	char time[CMD_TIME_BYTES];
+	char time[TIMESTAMP_BYTES];
 
 	switch (field) {
 	case 'i':
@@ -149,7 +122,8 @@ print_field(FILE *to, char field, const struct rk_entry *e,
 		fputs(rk_entry_type_name(e->type), to);
 		break;
 	case 'T':
-		fwrite(time, 1, cmd_format_time(time, e->time_ms), to);
+		timestamp_format(e->time_ms, time);
+		fputs(time, to);
 		break;
 	case 's':
 		fprintf(to, "%zu", e->len);

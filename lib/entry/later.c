@@ -32,7 +32,7 @@ later_key(const struct later *l, char text[LIMIT_KEY_BYTES + 1])
 	size_t len;
 
 	assert(l->key.len <= LIMIT_LATER_KEY_BYTES);
-	line_format_time(l->due_ms, time);
+	timestamp_format(l->due_ms, time);
 	len = (size_t)snprintf(text, LIMIT_KEY_BYTES + 1,
 			       LATER_PREFIX "%" PRIu64 "/%s", l->index, time);
 	if (l->key.len != 0) {
@@ -54,7 +54,7 @@ later_parse(struct slice key, struct later *l)
 	slash = memchr(p, '/', (size_t)(end - p));
 	if (slash == NULL || *p == '0' || end - slash <= TIME_BYTES ||
 	    !bytes_parse_u64(p, (size_t)(slash - p), LIMIT_NUMBER, &l->index) ||
-	    !line_parse_time(slash + 1, TIME_BYTES, &l->due_ms))
+	    !timestamp_parse(slash + 1, TIME_BYTES, &l->due_ms))
 		return false;
 	p = slash + 1 + TIME_BYTES;
 	if (p < end && *p++ != '/')

@@ -36,6 +36,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "base/timestamp.h"
 #include "raftkit.h"
 
 /* The parts of a line. The pointers point into the line. */
@@ -146,12 +147,6 @@ bool line_session_is_valid(const char *id, size_t len);
 /* Whether a line can have this author: 1 to LIMIT_AUTHOR_BYTES of printable
  * ASCII, without `"` and `\`. */
 bool line_author_is_valid(struct slice by);
-
-/* Write and read a time in the form `2026-11-23T07:12:13.794Z`, in 25 bytes
- * with the NUL. Only this form is accepted, with years from 1970 to 9999. A
- * later time is written as the end of 9999. */
-void line_format_time(uint64_t time_ms, char text[25]);
-bool line_parse_time(const char *text, size_t len, uint64_t *time_ms);
 
 /* ---- parts of lines, which may be damaged or cut off: line_cut.c ---- */
 

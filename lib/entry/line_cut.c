@@ -73,7 +73,7 @@ line_find_time(const uint8_t *text, size_t len, uint64_t *time_ms)
 		return false;
 	time += sizeof key - 1;
 	len -= (size_t)(time - (const char *)text);
-	return line_parse_time(time, len < 24 ? len : 24, time_ms);
+	return timestamp_parse(time, len < 24 ? len : 24, time_ms);
 }
 
 bool

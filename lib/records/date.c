@@ -7,6 +7,8 @@
 #include <strings.h>
 #include <time.h>
 
+#include "base/timestamp.h"
+
 #define DIGITS    "0123456789"
 #define MINUTE_MS 60000
 
@@ -137,7 +139,7 @@ date_read_zoned(const char *text, uint64_t *time_ms)
 {
 	struct date date;
 
-	if (!read_date(text, true, &date) || date.time_ms > DATE_LAST_MS)
+	if (!read_date(text, true, &date) || date.time_ms > TIMESTAMP_LAST_MS)
 		return false;
 	*time_ms = date.time_ms;
 	return true;

@@ -13,9 +13,6 @@
 
 #include "raftkit.h"
 
-/* The end of the year 9999, which is the last that an entry can show. */
-#define DATE_LAST_MS UINT64_C(253402300799999)
-
 struct date {
 	uint64_t time_ms; /* Since 1970. */
 	bool has_zone;    /* Otherwise it was read as local time. */
@@ -27,7 +24,7 @@ bool date_read(const char *text, struct date *date);
 
 /* For members, whose local time means nothing to a client: the zone is needed.
  * Its + may have become a blank, as in a query. False also after
- * DATE_LAST_MS. */
+ * TIMESTAMP_LAST_MS. */
 bool date_read_zoned(const char *text, uint64_t *time_ms);
 
 /* Read a fraction of a second such as `.5`, if there is one. Returns its end.

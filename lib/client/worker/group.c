@@ -233,7 +233,7 @@ time_of(const json_t *object, const char *name)
 	const char *const text = json_optional_text(object, name);
 	uint64_t ms;
 
-	return line_parse_time(text, strlen(text), &ms) ? ms : 0;
+	return timestamp_parse(text, strlen(text), &ms) ? ms : 0;
 }
 
 static enum rk_job_end

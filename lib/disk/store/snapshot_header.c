@@ -79,7 +79,7 @@ snapshot_header_describe(const struct snapshot_header *h, struct rk_snapshot *s)
 	snprintf(s->id, sizeof s->id, "%" PRIu64 "-%" PRIu64, s->index,
 		 s->term);
 	snprintf(s->machine, sizeof s->machine, "%s", h->machine);
-	line_format_time(h->time_ms, s->time);
+	timestamp_format(h->time_ms, s->time);
 }
 
 uint32_t
@@ -139,7 +139,7 @@ snapshot_header_encode(const struct snapshot_header *h, struct bytes *out)
 	size_t start = out->len;
 	char time[25];
 
-	line_format_time(h->time_ms, time);
+	timestamp_format(h->time_ms, time);
 	bytes_printf(out,
 		     "{\"format\":%d,\"cluster\":\"%s\",\"index\":%" PRIu64
 		     ",\"term\":%" PRIu64 ",\"members\":{\"index\":%" PRIu64,
@@ -291,7 +291,7 @@ get_time(const json_t *root, uint64_t *time_ms, struct rk_error *err)
 
 	if (json_get_text(root, "time", &text, err))
 		return err->code;
-	return line_parse_time(text, strlen(text), time_ms)
+	return timestamp_parse(text, strlen(text), time_ms)
 		       ? RK_OK
 		       : malformed(err, "not a time");
 }

@@ -285,7 +285,7 @@ renew_tick(struct node *n)
 			n->renewal->renew_ms = n->now_ms + RETRY_MS;
 		return;
 	}
-	line_format_time(until_ms, time);
+	timestamp_format(until_ms, time);
 	if (left_ms < (until_ms - from_ms) / 2)
 		trace_line(n->trace, TRACE_WARNING,
 			   "the certificate expires at %s, and no member has "
@@ -390,7 +390,7 @@ refuse_own(const struct node *n, const struct tls_files *files,
 				  "DIR/member-ID; then `raft-cert member' "
 				  "makes another one");
 	err->code = RK_FAILED;
-	line_format_time(trust_from_ms(n->trust), from);
+	timestamp_format(trust_from_ms(n->trust), from);
 	return error_hint(err, "it is valid from %s", from);
 }
 

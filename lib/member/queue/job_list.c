@@ -128,7 +128,7 @@ put_time(struct bytes *out, const char *name, uint64_t time_ms)
 
 	if (time_ms == 0)
 		return;
-	line_format_time(time_ms, text);
+	timestamp_format(time_ms, text);
 	json_put_word(out, name, text);
 }
 

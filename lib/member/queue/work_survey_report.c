@@ -31,7 +31,7 @@ survey_put_time(struct bytes *out, const char *name, uint64_t time_ms)
 		json_put_null(out, name);
 		return;
 	}
-	line_format_time(time_ms, text);
+	timestamp_format(time_ms, text);
 	json_put_word(out, name, text);
 }
 

@@ -268,7 +268,7 @@ time_text(uint64_t unix_ms)
 {
 	char time[25];
 
-	line_format_time(unix_ms, time);
+	timestamp_format(unix_ms, time);
 	return json_text(time);
 }
 
@@ -614,7 +614,7 @@ event_object(const struct recent_event *e, uint64_t now_ms, uint64_t wall_ms)
 	uint64_t ago_ms = now_ms - e->at_ms;
 	char time[25];
 
-	line_format_time(wall_ms > ago_ms ? wall_ms - ago_ms : 0, time);
+	timestamp_format(wall_ms > ago_ms ? wall_ms - ago_ms : 0, time);
 	return json_pack("{s:I, s:s, s:s, s:I, s:I, s:o}", "ms_ago",
 			 (json_int_t)ago_ms, "time", time, "type",
 			 recent_kind_name(e->kind), "term", (json_int_t)e->term,
@@ -638,7 +638,7 @@ recent_object(const struct node *n)
 	for (i = 0; i < recent->event_count; i++)
 		json_array_append_new(events, event_object(&recent->events[i],
 							   now_ms, wall_ms));
-	line_format_time(wall_ms, time);
+	timestamp_format(wall_ms, time);
 	return json_pack("{s:I, s:s, s:o, s:o}", "id", (json_int_t)n->self.id,
 			 "time", time, "samples", samples, "events", events);
 }

@@ -63,7 +63,7 @@ refuse_future(uint64_t limit_ms, struct rk_error *err)
 {
 	char time[25];
 
-	line_format_time(limit_ms, time);
+	timestamp_format(limit_ms, time);
 	error_set(err, RK_REJECTED,
 		  "%s is in the future by the clocks of the members", time);
 	return error_hint(err, "nothing was forgotten. Check the clocks, or "

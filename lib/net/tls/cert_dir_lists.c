@@ -223,7 +223,7 @@ report_cert(const struct issued_cert *from,
 
 	memcpy(c.name, f->who.name, sizeof c.name);
 	snprintf(c.scope, sizeof c.scope, "%s", scope_name(f->who.scope));
-	line_format_time((uint64_t)f->until_s * 1000, c.until);
+	timestamp_format((uint64_t)f->until_s * 1000, c.until);
 	each(user, &(struct listed){c, f->who.keys}.cert);
 }
 

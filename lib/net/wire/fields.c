@@ -285,5 +285,5 @@ field_date_ms(const char *value, size_t len)
 	text[6] = (char)('0' + (month + 1) % 10);
 	memcpy(text + 8, value + 5, 2);
 	memcpy(text + 11, value + 17, 8);
-	return line_parse_time(text, sizeof text - 1, &time_ms) ? time_ms : 0;
+	return timestamp_parse(text, sizeof text - 1, &time_ms) ? time_ms : 0;
 }

@@ -49,13 +49,13 @@ check_time(struct slice in)
 	uint64_t again;
 	uint64_t ms;
 
-	if (line_parse_time((const char *)in.data, in.len, &ms)) {
-		line_format_time(ms, text);
+	if (timestamp_parse((const char *)in.data, in.len, &ms)) {
+		timestamp_format(ms, text);
 		assert(fuzz_equal((struct slice){(uint8_t *)text, 24}, in));
 	}
 	ms = fuzz_u64(&in) % UINT64_C(253402300800000);
-	line_format_time(ms, text);
-	assert(line_parse_time(text, strlen(text), &again));
+	timestamp_format(ms, text);
+	assert(timestamp_parse(text, strlen(text), &again));
 	assert(again == ms);
 }
 

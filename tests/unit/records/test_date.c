@@ -46,7 +46,7 @@ members_and_programs_read_the_same_zones(void **state)
 	both_read("2026-11-23 UTC", NOON_MS - 12 * HOUR_MS);
 	both_read("1970-01-01T00:00:00.000Z", 0);
 	both_read("2000-02-29T00:00Z", UINT64_C(951782400000));
-	both_read("9999-12-31T23:59:59.999Z", DATE_LAST_MS);
+	both_read("9999-12-31T23:59:59.999Z", TIMESTAMP_LAST_MS);
 }
 
 static void
@@ -124,8 +124,8 @@ the_time_of_any_entry_is_read_back(void **state)
 	(void)state;
 	prng_init(&prng, unit_seed());
 	for (i = 0; i < 20000; i++) {
-		ms = prng_range(&prng, 0, DATE_LAST_MS);
-		line_format_time(ms, text);
+		ms = prng_range(&prng, 0, TIMESTAMP_LAST_MS);
+		timestamp_format(ms, text);
 		both_read(text, ms);
 	}
 }

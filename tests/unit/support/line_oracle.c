@@ -79,7 +79,7 @@ compare(const json_t *root, const struct line *line, const struct bytes *data)
 	char key[LIMIT_KEY_BYTES + 1];
 	char time[25];
 
-	line_format_time(line->time_ms, time);
+	timestamp_format(line->time_ms, time);
 	if (json_object_size(root) != fields)
 		return "jansson finds other fields";
 	if (!number_is(root, "index", line->index) ||

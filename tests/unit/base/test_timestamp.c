@@ -1,4 +1,4 @@
-/* test_line_time.c - the time in a line. */
+/* test_timestamp.c - a time as text. */
 
 /* The C library is the reference, also for years after 2038. */
 #if defined _FILE_OFFSET_BITS && !defined _TIME_BITS
@@ -12,7 +12,7 @@
 #include <time.h>
 
 #include "base/prng.h"
-#include "entry/line.h"
+#include "base/timestamp.h"
 
 #define DAY_MS  UINT64_C(86400000)
 #define LAST_MS UINT64_C(253402300799999)
@@ -37,10 +37,10 @@ assert_right(uint64_t time_ms)
 	char expected[64];
 	uint64_t back = 0;
 
-	line_format_time(time_ms, text);
+	timestamp_format(time_ms, text);
 	reference(time_ms, expected);
 	assert_string_equal(text, expected);
-	assert_true(line_parse_time(text, 24, &back));
+	assert_true(timestamp_parse(text, 24, &back));
 	assert_true(back == time_ms);
 }
 
@@ -74,9 +74,9 @@ later_times_are_written_as_the_last(void **state)
 	char text[25];
 
 	(void)state;
-	line_format_time(LAST_MS + 1, text);
+	timestamp_format(LAST_MS + 1, text);
 	assert_string_equal(text, "9999-12-31T23:59:59.999Z");
-	line_format_time(UINT64_MAX, text);
+	timestamp_format(UINT64_MAX, text);
 	assert_string_equal(text, "9999-12-31T23:59:59.999Z");
 }
 
@@ -101,13 +101,13 @@ other_forms_are_refused(void **state)
 
 	(void)state;
 	for (i = 0; i < LEN(bad); i++) {
-		if (line_parse_time(bad[i], strlen(bad[i]), &time_ms))
+		if (timestamp_parse(bad[i], strlen(bad[i]), &time_ms))
 			fail_msg("took %s", bad[i]);
 	}
-	assert_false(line_parse_time("2026-11-23T07:12:13.794Z", 23, &time_ms));
+	assert_false(timestamp_parse("2026-11-23T07:12:13.794Z", 23, &time_ms));
 	assert_false(
-		line_parse_time("2026-11-23T07:12:13.794ZZ", 25, &time_ms));
-	assert_true(line_parse_time("2000-02-29T07:12:13.794Z", 24, &time_ms));
+		timestamp_parse("2026-11-23T07:12:13.794ZZ", 25, &time_ms));
+	assert_true(timestamp_parse("2000-02-29T07:12:13.794Z", 24, &time_ms));
 }
 
 int
@@ -120,5 +120,5 @@ main(void)
 		cmocka_unit_test(other_forms_are_refused),
 	};
 
-	return unit_run("line_time", tests, LEN(tests));
+	return unit_run("timestamp", tests, LEN(tests));
 }
