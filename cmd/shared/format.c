@@ -6,6 +6,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/timestamp.h"
 #include "raftkit_authors.h"
 #include "shared/cmd.h"
@@ -67,32 +68,14 @@ cmd_format_size(char text[64], uint64_t bytes, const char *gap)
 /* ---- --format ---- */
 
 static void
-print_hex(FILE *to, const unsigned char *p, size_t len)
+print_encoded(FILE *to, const struct rk_entry *e,
+	      void (*encode)(struct bytes *, const void *, size_t))
 {
-	static const char digit[] = "0123456789abcdef";
+	struct bytes text = {0};
 
-	for (; len > 0; p++, len--) {
-		putc_unlocked(digit[*p >> 4], to);
-		putc_unlocked(digit[*p & 15], to);
-	}
-}
-
-static void
-print_base64(FILE *to, const unsigned char *p, size_t len)
-{
-	static const char digit[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				    "abcdefghijklmnopqrstuvwxyz0123456789+/";
-	uint32_t three;
-
-	for (; len > 0; p += 3, len -= len < 3 ? len : 3) {
-		three = (uint32_t)p[0] << 16;
-		three |= len > 1 ? (uint32_t)p[1] << 8 : 0;
-		three |= len > 2 ? p[2] : 0;
-		fputc(digit[three >> 18], to);
-		fputc(digit[three >> 12 & 63], to);
-		fputc(len > 1 ? digit[three >> 6 & 63] : '=', to);
-		fputc(len > 2 ? digit[three & 63] : '=', to);
-	}
+	encode(&text, e->data, e->len);
+	fwrite(text.data, 1, text.len, to);
+	bytes_close(&text);
 }
 
 static void
@@ -132,10 +115,10 @@ print_field(FILE *to, char field, const struct rk_entry *e,
 		fwrite(e->data, 1, e->len, to);
 		break;
 	case 'x':
-		print_hex(to, e->data, e->len);
+		print_encoded(to, e, bytes_append_hex);
 		break;
 	case 'b':
-		print_base64(to, e->data, e->len);
+		print_encoded(to, e, bytes_append_base64);
 		break;
 	case 'r':
 		if (reply != NULL)
