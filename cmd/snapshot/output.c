@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 #include <zstd.h>
 
@@ -23,15 +22,9 @@
 static enum rk_code
 check_margin(int fd, size_t len, struct rk_error *err)
 {
-	struct statvfs s;
 	uint64_t margin;
 
-	/* An unlimited file system, such as some tmpfs, reports no blocks. */
-	if (fstatvfs(fd, &s) < 0 || s.f_blocks == 0)
-		return RK_OK;
-	margin = disk_margin_bytes(
-		(uint64_t)(s.f_blocks - s.f_bfree + s.f_bavail) * s.f_frsize);
-	if ((uint64_t)s.f_bavail * s.f_frsize >= margin + len)
+	if (disk_margin_allows(fd, len, &margin))
 		return RK_OK;
 	return cmd_error(err, RK_REJECTED,
 			 "nothing was saved. Delete old backups, or save to "

@@ -7,7 +7,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -29,15 +28,9 @@ struct target {
 static enum rk_code
 check_space(int fd, uint64_t bytes, struct rk_error *err)
 {
-	struct statvfs s;
 	uint64_t margin;
 
-	/* An unlimited file system, such as some tmpfs, reports no blocks. */
-	if (fstatvfs(fd, &s) < 0 || s.f_blocks == 0)
-		return RK_OK;
-	margin = disk_margin_bytes(
-		(uint64_t)(s.f_blocks - s.f_bfree + s.f_bavail) * s.f_frsize);
-	if ((uint64_t)s.f_bavail * s.f_frsize >= bytes + margin)
+	if (disk_margin_allows(fd, bytes, &margin))
 		return RK_OK;
 	return error_set(err, RK_REJECTED,
 			 "it needs %" PRIu64 " MiB of free space",
