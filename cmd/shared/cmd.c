@@ -571,3 +571,10 @@ cmd_sync_directory_of(const char *path)
 	close(fd);
 	return ok;
 }
+
+bool
+cmd_publish(int fd, const char *temporary, const char *path)
+{
+	return fsync(fd) == 0 && rename(temporary, path) == 0 &&
+	       cmd_sync_directory_of(path);
+}

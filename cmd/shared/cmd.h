@@ -314,4 +314,8 @@ void cmd_close_other_descriptors(void);
  * cut. */
 bool cmd_sync_directory_of(const char *path);
 
+/* Sync `fd`, rename its file from `temporary` to `path`, and sync the
+ * directory. False: see errno; the file may have either name. */
+bool cmd_publish(int fd, const char *temporary, const char *path);
+
 #endif /* SHARED_CMD_H */

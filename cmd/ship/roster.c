@@ -102,8 +102,8 @@ replace(const char *file, const char *text, size_t len, struct rk_error *err)
 		return state_fail(base, err);
 	state_keep_owner(fd, base);
 	if (dprintf(fd, HEADER, crc32c(0, text, len)) < 0 ||
-	    cmd_write_all(fd, text, len) < len || fsync(fd) < 0 ||
-	    rename(new.text, file) < 0 || !cmd_sync_directory_of(file)) {
+	    cmd_write_all(fd, text, len) < len ||
+	    !cmd_publish(fd, new.text, file)) {
 		rc = state_fail(file, err);
 		unlink(new.text);
 	}

@@ -160,8 +160,7 @@ publish(const struct target *t, const char *temporary, const char *file,
 	snprintf(name, sizeof name, "%s", file);
 	if (file[0] == '\0')
 		snprintf(name, sizeof name, "%s.snap", id);
-	if (fsync(t->output.fd) < 0 || rename(temporary, name) < 0 ||
-	    !cmd_sync_directory_of(name))
+	if (!cmd_publish(t->output.fd, temporary, name))
 		return output_fail("write", name, err);
 	cmd_done(t->cmd, "the snapshot is saved");
 	printf("%s\n", name);

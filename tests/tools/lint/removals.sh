@@ -8,7 +8,7 @@ system='unlink(at)?|remove|rmdir|f?truncate|rename(at2?)?|fallocate|pwritev?|cre
 store='unlink|remove|truncate|rename|publish|replace|punch_hole|open_empty|write(_at)?'
 # Helpers that take the name of the file from their caller.
 helpers='twin_(write|remove)|linefile_write|log_(remove|remove_old|discard|write_zeros)'
-helpers="$helpers|cert_dir_write"
+helpers="$helpers|cert_dir_write|cmd_publish"
 in_c="(^|[^[:alnum:]_.>])($system|file_($store)|$helpers)\\([^)]|O_TRUNC|fopen\\(.*, \"w"
 in_shell='^[^#]*((^|[^[:alnum:]_-])(rm|rmdir|mv|cp|dd|truncate) | -delete| >"?\$)'
 
