@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "records/age.h"
 #include "records/problem_field.h"
 #include "shared/table.h"
 #include "status/fields.h"
@@ -108,8 +109,7 @@ add_verbose(struct table *t, const struct rk_member_status *m, bool is_terminal)
 		snprintf(text, sizeof text, "%" PRIu64 "d",
 			 minutes / (24 * 60));
 	else
-		snprintf(text, sizeof text, "%" PRIu64 "h%02" PRIu64 "m",
-			 minutes / 60, minutes % 60);
+		age_format_hours(minutes, text);
 	table_text(t, NULL, "LASTS", 1, lasts_ms != TABLE_NONE ? text : NULL);
 }
 

@@ -20,13 +20,20 @@ age_ms(uint64_t then_ms, uint64_t now_ms)
 }
 
 const char *
+age_format_hours(uint64_t minutes, char text[AGE_TEXT_BYTES])
+{
+	snprintf(text, AGE_TEXT_BYTES, "%" PRIu64 "h%02" PRIu64 "m",
+		 minutes / 60, minutes % 60);
+	return text;
+}
+
+const char *
 age_format(uint64_t ms, char text[AGE_TEXT_BYTES])
 {
 	const uint64_t s = (ms + 500) / 1000;
 
 	if (s >= 3600)
-		snprintf(text, AGE_TEXT_BYTES, "%" PRIu64 "h%02" PRIu64 "m",
-			 s / 3600, s / 60 % 60);
+		age_format_hours(s / 60, text);
 	else if (s >= 60)
 		snprintf(text, AGE_TEXT_BYTES, "%" PRIu64 "m%02" PRIu64 "s",
 			 s / 60, s % 60);

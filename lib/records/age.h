@@ -23,4 +23,7 @@ uint64_t age_ms(uint64_t then_ms, uint64_t now_ms);
 #define AGE_TEXT_BYTES 32
 const char *age_format(uint64_t ms, char text[AGE_TEXT_BYTES]);
 
+/* The same, but always in hours and minutes, as in 0h04m. */
+const char *age_format_hours(uint64_t minutes, char text[AGE_TEXT_BYTES]);
+
 #endif /* RECORDS_AGE_H */

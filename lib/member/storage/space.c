@@ -20,6 +20,7 @@
 #include "member/reply/reply.h"
 #include "member/storage/disk.h"
 #include "member/storage/space.h"
+#include "records/age.h"
 
 /* At least the bytes of a record's head and padding. */
 #define RECORD_MOST_BYTES 64
@@ -481,7 +482,7 @@ bool
 fullness_warns(const struct node *n, char text[FULLNESS_TEXT_BYTES])
 {
 	const struct fullness *f = &n->fullness;
-	uint64_t minutes = f->lasts_ms / 60000;
+	char lasts[AGE_TEXT_BYTES];
 
 	if (!f->is_known || !f->is_low || space_is_out(n))
 		return false;
@@ -491,8 +492,7 @@ fullness_warns(const struct node *n, char text[FULLNESS_TEXT_BYTES])
 			 f->free_bytes >> 20);
 	else
 		snprintf(text, FULLNESS_TEXT_BYTES,
-			 "disk full in %" PRIu64 "h%02" PRIu64
-			 "m at the present rate",
-			 minutes / 60, minutes % 60);
+			 "disk full in %s at the present rate",
+			 age_format_hours(f->lasts_ms / 60000, lasts));
 	return true;
 }
