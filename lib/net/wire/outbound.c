@@ -1,4 +1,4 @@
-/* outbound.c - the HTTP client: its lanes, its transfers and its event loop.
+/* outbound.c - the HTTP client: its lanes and its event loop.
  *
  * Each lane has its own curl multi handle, and so its own pool of connections.
  * One poller watches the sockets of all lanes; the tag of an event holds the
@@ -7,11 +7,9 @@
 #include "net/wire/outbound.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
@@ -21,7 +19,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/poller.h"
-#include "net/wire/outbound_parts.h"
+#include "net/wire/outbound_link.h"
 
 #define NEVER UINT64_MAX
 
@@ -33,14 +31,9 @@
 #define CONNECTING_MOST 6
 #define CONNECTING_MS   30
 
-/* Trust only the cluster's authority, not those of the system. Since version
- * 8.17 libcurl uses those if the path is NULL. This path can have no files
- * below it, and both OpenSSL and GnuTLS accept it as an empty directory. */
-#define NO_AUTHORITIES "/dev/null"
-
 /* The oldest version that is tested. Before 7.80, nothing keeps libcurl from
- * sending a request twice; see on_send(). The build accepts older versions, as
- * clients do not load libcurl. */
+ * sending a request twice; see outbound_curl.c. The build accepts older
+ * versions, as clients do not load libcurl. */
 #define CURL_LEAST      0x075100
 #define CURL_LEAST_TEXT "7.81 with OpenSSL, or 7.83.1"
 
@@ -48,312 +41,7 @@
  * the first revocation would cut the members off from one another. */
 #define CURL_GNUTLS_LEAST 0x075301
 
-/* CURLOPT_CA_CACHE_TIMEOUT, which came with that cache in version 7.87. The
- * library may be newer than the headers were. */
-#define CA_CACHE_TIMEOUT ((CURLoption)321)
-
-/* For a multi handle. All versions have these options, so only a lack of memory
- * makes a call fail, and that aborts. */
-#define MUST(call)                                                             \
-	do {                                                                   \
-		bool succeeded = (call) == 0;                                  \
-		assert(succeeded);                                             \
-	} while (0)
-
-static void lane_use_curl(struct outbound_lane *lane);
-
-/* ---- transfers ---- */
-
-void
-transfer_move(struct transfer *t, struct transfer **list)
-{
-	if (t->as_next != NULL) {
-		*t->as_next = t->next;
-		if (t->next != NULL)
-			t->next->as_next = t->as_next;
-	}
-	t->as_next = list;
-	if (list == NULL)
-		return;
-	t->next = *list;
-	if (t->next != NULL)
-		t->next->as_next = &t->next;
-	*list = t;
-}
-
-void
-transfer_require(struct transfer *t, CURLcode result, const char *option)
-{
-	if (result != CURLE_OK && t->refused == NULL)
-		t->refused = option;
-}
-
-/* Like transfer_require(), for an option that turns a feature off: libcurl may
- * lack the feature. */
-static void
-turn_off(struct transfer *t, CURLcode result, const char *option)
-{
-	if (result != CURLE_NOT_BUILT_IN && result != CURLE_UNKNOWN_OPTION)
-		transfer_require(t, result, option);
-}
-
-void
-transfer_init(struct transfer *t, struct outbound_lane *lane,
-	      void (*end)(struct transfer *t, CURLcode result))
-{
-	CURL *e = curl_easy_init();
-
-	assert(e != NULL); /* Out of memory aborts. */
-	if (lane->multi == NULL)
-		lane_use_curl(lane);
-	*t = (struct transfer){.lane = lane, .easy = e, .end = end};
-	TRANSFER_SET(t, CURLOPT_PRIVATE, t);
-	TRANSFER_SET(t, CURLOPT_ERRORBUFFER, t->why);
-	TRANSFER_SET(t, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-	TRANSFER_SET(t, CURLOPT_PROXY, "");
-	TRANSFER_SET(t, CURLOPT_NOPROXY, "*");
-	TRANSFER_SET(t, CURLOPT_FOLLOWLOCATION, 0L);
-	/* Do not normalize a path with "..": its sender may have no access to
-	 * the resulting path. */
-	TRANSFER_SET(t, CURLOPT_PATH_AS_IS, 1L);
-	TRANSFER_SET(t, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED);
-	TRANSFER_SET(t, CURLOPT_NOSIGNAL, 1L);
-	TRANSFER_SET(t, CURLOPT_TCP_NODELAY, 1L);
-	TRANSFER_SET(t, CURLOPT_TCP_KEEPALIVE, 1L);
-	TRANSFER_SET(t, CURLOPT_CONNECTTIMEOUT_MS, OUTBOUND_CONNECT_MS);
-}
-
-static void
-set_tls(struct transfer *t, const struct outbound_tls *tls)
-{
-	const struct tls_files *f = &tls->files;
-	CURL *e = t->easy;
-
-	/* Otherwise libcurl would not read a changed file again. */
-	turn_off(t, curl_easy_setopt(e, CA_CACHE_TIMEOUT, 0L),
-		 "CURLOPT_CA_CACHE_TIMEOUT");
-	TRANSFER_SET(t, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-	TRANSFER_SET(t, CURLOPT_CAINFO, f->authority);
-	turn_off(t, curl_easy_setopt(e, CURLOPT_CAPATH, NO_AUTHORITIES),
-		 "CURLOPT_CAPATH");
-	TRANSFER_SET(t, CURLOPT_SSLCERT, f->cert);
-	TRANSFER_SET(t, CURLOPT_SSLKEY, f->key);
-	/* For transfer_check_revoked(). A resumed session has no certificate.
-	 */
-	t->has_revocations = tls->trust != NULL &&
-			     trust_lists(tls->trust)->of[LIST_REVOKED].len > 0;
-	if (t->has_revocations) {
-		TRANSFER_SET(t, CURLOPT_CERTINFO, 1L);
-		TRANSFER_SET(t, CURLOPT_SSL_SESSIONID_CACHE, 0L);
-	}
-}
-
-/* Append the server's certificates in PEM, as far as libcurl has them. */
-static void
-get_chain(const struct transfer *t, struct bytes *pem)
-{
-	static const char label[] = "Cert:";
-	struct curl_certinfo *chain = NULL;
-	const struct curl_slist *field;
-	int i;
-
-	curl_easy_getinfo(t->easy, CURLINFO_CERTINFO, &chain);
-	for (i = 0; chain != NULL && i < chain->num_of_certs; i++) {
-		for (field = chain->certinfo[i]; field != NULL;
-		     field = field->next) {
-			if (strncmp(field->data, label, strlen(label)) == 0)
-				bytes_append_text(pem,
-						  field->data + strlen(label));
-		}
-	}
-}
-
-bool
-transfer_is_fresh(const struct transfer *t)
-{
-	long new_count = 0;
-
-	curl_easy_getinfo(t->easy, CURLINFO_NUM_CONNECTS, &new_count);
-	return new_count > 0;
-}
-
-bool
-transfer_check_revoked(struct transfer *t)
-{
-	struct bytes chain = {.data = NULL};
-
-	if (t->is_clear || !t->has_revocations)
-		return true;
-	/* A connection is reused only with the same paths, and a new list comes
-	 * with new ones; see trust_hold(). */
-	if (!transfer_is_fresh(t))
-		return true;
-	get_chain(t, &chain);
-	t->is_revoked = trust_revokes(t->lane->out->tls.trust,
-				      (struct slice){chain.data, chain.len});
-	bytes_close(&chain);
-	return !t->is_revoked;
-}
-
-void
-transfer_set_url(struct transfer *t)
-{
-	const struct outbound_tls *tls = &t->lane->out->tls;
-	struct bytes url = {.data = NULL};
-
-	t->is_clear =
-		!tls->is_on || (tls->is_clear_allowed && !host_requires_tls(t));
-	/* Whatever scheme t->url has, libcurl gets no other protocol. */
-	bytes_append_text(&url, t->is_clear ? "http://" : "https://");
-	bytes_append_text(&url, outbound_host(&t->url));
-	bytes_append_char(&url, '\0');
-	TRANSFER_SET(t, CURLOPT_URL, (char *)url.data);
-	bytes_close(&url);
-	if (tls->is_on)
-		set_tls(t, tls);
-}
-
-static void
-reset_state(struct transfer *t)
-{
-	t->has_socket = t->is_connected = false;
-	t->is_unwatched = t->is_revoked = false;
-	t->why[0] = '\0';
-	t->started_ms = clock_now_ms();
-	t->check_ms = 0;
-	t->fd = -1;
-}
-
-void
-transfer_hold(struct transfer *t)
-{
-	reset_state(t);
-	transfer_move(t, &t->lane->out->transfers);
-}
-
-void
-transfer_start(struct transfer *t)
-{
-	transfer_hold(t);
-	t->is_added = t->refused == NULL;
-	if (t->is_added)
-		MUST(curl_multi_add_handle(t->lane->multi, t->easy));
-	else
-		t->lane->out->has_faulty = true;
-}
-
-void
-transfer_queue(struct transfer *t)
-{
-	struct transfer **end = &t->lane->queued;
-
-	while (*end != NULL)
-		end = &(*end)->next;
-	reset_state(t);
-	transfer_move(t, end);
-}
-
-void
-transfer_check_at(struct transfer *t, uint64_t at_ms)
-{
-	struct outbound *out = t->lane->out;
-
-	if (t->check_ms == 0 || at_ms < t->check_ms)
-		t->check_ms = at_ms;
-	if (out->check_ms == 0 || at_ms < out->check_ms)
-		out->check_ms = at_ms;
-}
-
-void
-transfer_stop(struct transfer *t)
-{
-	transfer_move(t, NULL);
-	if (t->easy == NULL)
-		return;
-	if (t->is_added)
-		curl_multi_remove_handle(t->lane->multi, t->easy);
-	t->is_added = false;
-	curl_slist_free_all(t->addresses);
-	t->addresses = NULL;
-}
-
-void
-transfer_close(struct transfer *t)
-{
-	transfer_stop(t);
-	if (t->easy != NULL)
-		curl_easy_cleanup(t->easy);
-	t->easy = NULL;
-	bytes_close(&t->url);
-}
-
-/* libcurl passes on the numbers of OpenSSL or of GnuTLS, whichever it uses. */
-static const char *
-certificate_fault(struct transfer *t)
-{
-	long code = 0;
-
-	curl_easy_getinfo(t->easy, CURLINFO_SSL_VERIFYRESULT, &code);
-	if (code == 10 || code == 1024 + 2)
-		return "its certificate has expired";
-	if (t->is_revoked)
-		return "its certificate was revoked";
-	if (code == 9 || code == 512 + 2)
-		return "its certificate is not valid yet";
-	/* libcurl checks the name itself, and then leaves the initial value: 0
-	 * with GnuTLS, 1 with OpenSSL. */
-	if (code == 0 || code == 1) {
-		t->cause = CAUSE_OTHER_NAMES;
-		return "its certificate has other names";
-	}
-	t->cause = CAUSE_FOREIGN;
-	return OUTBOUND_FOREIGN;
-}
-
-static enum cause
-cause_of(CURLcode result, int number)
-{
-	if (result == CURLE_COULDNT_CONNECT)
-		return cause_of_errno(number);
-	if (result == CURLE_OPERATION_TIMEDOUT)
-		return CAUSE_CONNECT_LATE;
-	return result == CURLE_SSL_CONNECT_ERROR ? CAUSE_NO_TLS : CAUSE_OTHER;
-}
-
-/* libcurl's own messages are about its internals, so they come last. */
-bool
-transfer_explain(struct transfer *t, CURLcode result)
-{
-	const char *text = NULL;
-	long number = 0;
-
-	curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &number);
-	if (t->is_revoked)
-		result = CURLE_PEER_FAILED_VERIFICATION;
-	t->cause = t->refused != NULL || t->is_unwatched
-			   ? CAUSE_OTHER
-			   : cause_of(result, (int)number);
-	if (t->refused != NULL)
-		snprintf(t->why, sizeof t->why, "libcurl refuses %s",
-			 t->refused);
-	else if (t->is_unwatched)
-		text = OUTBOUND_UNWATCHED;
-	else if (result == CURLE_PEER_FAILED_VERIFICATION)
-		text = certificate_fault(t);
-	else if (result == CURLE_COULDNT_CONNECT)
-		text = number != 0 ? strerror((int)number) : "cannot connect";
-	else if (result == CURLE_OPERATION_TIMEDOUT)
-		text = OUTBOUND_CONNECT_LATE;
-	else if (result == CURLE_SSL_CONNECT_ERROR)
-		text = OUTBOUND_NO_TLS;
-	else if (t->why[0] == '\0')
-		text = curl_easy_strerror(result);
-	if (text != NULL)
-		snprintf(t->why, sizeof t->why, "%s", text);
-	if (result == CURLE_COULDNT_CONNECT)
-		t->why[0] = (char)tolower((unsigned char)t->why[0]);
-	return result == CURLE_PEER_FAILED_VERIFICATION;
-}
+/* ---- lanes ---- */
 
 /* NULL for a handle that libcurl has made for itself. */
 static struct transfer *
@@ -364,8 +52,6 @@ transfer_of(CURL *easy)
 	curl_easy_getinfo(easy, CURLINFO_PRIVATE, &t);
 	return (void *)t;
 }
-
-/* ---- lanes ---- */
 
 /* libcurl calls this to have a socket watched. `known` is not NULL if the
  * socket is watched already. An error result would end all transfers of the
@@ -414,8 +100,8 @@ on_timer(CURLM *multi, long timeout_ms, void *user)
 	return 0;
 }
 
-static void
-lane_use_curl(struct outbound_lane *lane)
+void
+outbound_lane_use_curl(struct outbound_lane *lane)
 {
 	CURLM *m = curl_multi_init();
 
@@ -449,12 +135,10 @@ lane_new(struct outbound *out, unsigned number)
 static void
 lane_free(struct outbound_lane *lane)
 {
-	struct transfer *t;
-
-	while ((t = lane->idle) != NULL) {
-		transfer_move(t, NULL);
-		outbound_call_free((struct outbound_call *)t);
-	}
+	while (lane->links != NULL)
+		link_free(lane->links);
+	while (lane->idle != NULL)
+		outbound_curl_free(lane->idle->owner);
 	if (lane->multi != NULL)
 		curl_multi_cleanup(lane->multi);
 	mem_free(lane);
@@ -509,7 +193,6 @@ outbound_open_client(struct outbound **out, struct rk_error *err)
 	struct outbound *o = mem_alloc(1, sizeof *o);
 
 	o->is_client = true;
-	o->ops = &direct_ops;
 	o->lookups = -1;
 	o->poller = poller_open();
 	if (o->poller < 0) {
@@ -531,7 +214,6 @@ outbound_open(struct outbound **out, struct rk_error *err)
 		return err->code;
 	}
 	o->is_client = false;
-	o->ops = &peer_ops;
 	*out = o;
 	return RK_OK;
 }
@@ -567,15 +249,14 @@ outbound_close(struct outbound *out)
 		return;
 	while ((t = any_transfer(out)) != NULL || out->link_calls != NULL) {
 		if (out->link_calls != NULL)
-			outbound_cancel(
-				(struct outbound_call *)out->link_calls);
+			outbound_cancel(&out->link_calls->base);
 		else
 			t->end(t, CURLE_ABORTED_BY_CALLBACK);
 	}
-	hosts_free_all(out);
-	tls_close(&out->tls);
 	for (i = 0; i < out->lane_count; i++)
 		lane_free(out->lanes[i]);
+	host_free_all(out);
+	tls_close(&out->tls);
 	close(out->poller);
 	mem_free(out->lanes);
 	if (!out->is_client)
@@ -669,7 +350,7 @@ int
 outbound_timeout_ms(struct outbound *out)
 {
 	uint64_t now_ms = clock_now_ms();
-	const struct transfer *t;
+	const struct link_call *c;
 	uint64_t due_ms = out->check_ms != 0 ? out->check_ms : NEVER;
 	size_t i;
 
@@ -680,9 +361,8 @@ outbound_timeout_ms(struct outbound *out)
 		if (out->lanes[i]->due_ms < due_ms)
 			due_ms = out->lanes[i]->due_ms;
 	}
-	for (t = out->link_calls; t != NULL; t = t->next) {
-		const uint64_t ms =
-			outbound_link_due_ms((const struct outbound_call *)t);
+	for (c = out->link_calls; c != NULL; c = c->next) {
+		const uint64_t ms = c->base.transport->due_ms(c);
 
 		if (ms < due_ms)
 			due_ms = ms;
@@ -707,7 +387,7 @@ on_event(struct outbound *out, const struct poller_event *ev, bool may_work)
 	int what = 0;
 	int running;
 
-	if (outbound_link_event(lane, fd, ev->what) || lane->multi == NULL ||
+	if (link_handle_event(lane, fd, ev->what) || lane->multi == NULL ||
 	    (!may_work && lane->links == NULL))
 		return false;
 	if ((ev->what & (POLLER_IN | POLLER_HUNG)) != 0)
@@ -766,8 +446,7 @@ check_transfers(struct outbound *out, uint64_t now_ms)
 		if (t->check_ms > now_ms) {
 			transfer_check_at(t, t->check_ms);
 		} else if (t->check_ms != 0 &&
-			   !outbound_call_check((struct outbound_call *)t,
-						now_ms)) {
+			   !outbound_curl_check(t->owner, now_ms)) {
 			t->end(t, CURLE_OPERATION_TIMEDOUT);
 			t = out->transfers; /* `done` may have ended others. */
 			continue;
@@ -801,7 +480,8 @@ count_connecting(const struct outbound_lane *lane, uint64_t since_ms)
 	size_t count = 0;
 
 	for (t = lane->out->transfers; t != NULL; t = t->next)
-		count += t->lane == lane && t->is_added && !t->is_connected &&
+		count += t->to->lane == lane && t->is_added &&
+			 !t->is_connected &&
 			 t->started_ms + CONNECTING_MS > since_ms;
 	return count;
 }
@@ -817,7 +497,7 @@ start_queued(struct outbound_lane *lane, struct portion portion, bool is_behind)
 	int running;
 
 	while ((t = lane->queued) != NULL && connecting < CONNECTING_MOST) {
-		outbound_call_begin((struct outbound_call *)t);
+		outbound_curl_begin(t->owner);
 		lane->due_ms = NEVER;
 		curl_multi_socket_action(lane->multi, CURL_SOCKET_TIMEOUT, 0,
 					 &running);
@@ -840,7 +520,7 @@ resume_held(struct outbound *out)
 	out->has_lookup_ended = false;
 	for (t = out->transfers; t != NULL; t = next) {
 		next = t->next;
-		if (t->easy != NULL && !t->is_added && t->refused == NULL)
+		if (!t->is_added && t->refused == NULL)
 			transfer_queue(t);
 	}
 }
@@ -862,7 +542,7 @@ outbound_run(struct outbound *out)
 	count = poller_wait(out->poller, events, POLLER_EVENTS, 0);
 	for (j = 0; j < count; j++) {
 		if (events[j].tag == TAG_LOOKUPS)
-			hosts_note_lookups(out);
+			host_note_lookups(out);
 		else if (on_event(out, &events[j], may_work))
 			may_work = !portion_is_over(portion);
 	}

@@ -1,148 +1,38 @@
-/* outbound_call.c - one request and its reply.
- *
- * A call has a libcurl easy handle, which serves many requests in turn:
- * preparing a handle takes longer than sending a small request. A call to a
- * peer uses a link instead, and so does a direct call; see outbound_link.h. */
-
-#include <assert.h>
-#include <limits.h>
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
+/* outbound_call.c - one request and its reply, on any transport. */
 
 #include "base/clock.h"
-#include "base/mem.h"
 #include "net/wire/outbound_parts.h"
 
-/* A smaller body is sent together with the request's head, whatever the link.
- * libcurl does that for bodies below 64 KiB that are in one piece of memory. */
-#define SMALL_BODY_BYTES (16U << 10)
+/* ---- for the transports ---- */
 
-/* With libcurl's default of 64 KiB, a body of 1 MiB takes twice the time. */
-#define UPLOAD_BUFFER_BYTES (1L << 20)
-
-#define DOWNLOAD_BUFFER_BYTES (64L << 10)
-
-/* A firewall may forget all connections at once, and then drop their packets.
- * libcurl would try one kept connection after the other. So it keeps them only
- * for this time; versions that round down add a second. */
-#define IDLE_S 1L
-
-/* A call fails if its host acknowledges nothing for this long. That is more
- * than a queue of 2 s in each direction delays it. */
-#define LOST_MS 5000
-
-/* All calls check for that at multiples of this time, in one run. */
-#define WATCH_MS 1000
-
-/* ---- progress ---- */
-
-uint64_t
-outbound_call_moved_ms(struct outbound_call *c)
+void
+call_init(struct outbound_call *c, const struct transport *transport,
+	  struct outbound_lane *lane, const struct outbound_request *request)
 {
-	const struct transfer *t = &c->transfer;
-	/* Until it is connected, c->flow is that of an earlier connection. */
-	struct flow fresh = {.moved_ms = 0};
-	const uint64_t ms =
-		flow_moved_ms(t->is_connected ? &c->flow : &fresh, t->fd);
-
-	/* The end of a wait for the budget or for a lookup is no progress. */
-	if (ms == 0 && !t->is_connected)
-		return c->started_us / 1000;
-	return ms > t->started_ms ? ms : t->started_ms;
+	c->transport = transport;
+	c->to.lane = lane;
+	c->started_us = clock_now_us();
+	c->user = request->user;
+	c->done = request->done;
+	c->data = request->data;
+	c->header = request->header;
+	c->max_reply_bytes = request->max_reply_bytes;
+	c->stall_ms = request->stall_ms;
+	c->once = request->once;
 }
 
-static void
-apply_pauses(struct outbound_call *c)
+void
+call_close(struct outbound_call *c)
 {
-	curl_easy_pause(c->transfer.easy,
-			(c->is_paused ? CURLPAUSE_RECV : 0) |
-				(c->is_held ? CURLPAUSE_SEND : 0));
+	payload_unref(c->payload);
+	bytes_close(&c->to.url);
+	bytes_close(&c->head);
+	bytes_close(&c->reply);
+	bytes_close(&c->direct.fields);
 }
-
-static uint64_t
-watch_after(uint64_t ms)
-{
-	return ms - ms % WATCH_MS + WATCH_MS;
-}
-
-static bool
-has_lost_connection(struct outbound_call *c, uint64_t now_ms)
-{
-	const struct transfer *t = &c->transfer;
-
-	if (now_ms < c->watch_ms)
-		return false;
-	c->watch_ms = watch_after(now_ms);
-	if (!t->is_connected || t->fd < 0 || c->has_pings)
-		return false;
-	if (!c->is_asking)
-		flow_keep_asking(t->fd);
-	c->is_asking = true;
-	return flow_is_lost(t->fd, t->started_ms, LOST_MS);
-}
-
-bool
-outbound_call_check(struct outbound_call *c, uint64_t now_ms)
-{
-	struct transfer *t = &c->transfer;
-	uint64_t stalled_ms;
-
-	t->check_ms = 0;
-	if (c->host_state != HOST_KNOWN || has_lost_connection(c, now_ms))
-		return false;
-	transfer_check_at(t, c->watch_ms);
-	if (c->is_held && flow_room(&c->flow, t->fd, 1) == 0) {
-		transfer_check_at(t, c->flow.due_ms);
-	} else if (c->is_held) {
-		c->is_held = false;
-		apply_pauses(c);
-	}
-	if (c->stall_ms == 0)
-		return true;
-	stalled_ms = c->is_paused ? now_ms : outbound_call_moved_ms(c);
-	if (stalled_ms < t->started_ms)
-		stalled_ms = t->started_ms;
-	stalled_ms += c->stall_ms;
-	transfer_check_at(t, stalled_ms);
-	return stalled_ms > now_ms;
-}
-
-static void
-start_watched(struct outbound_call *c)
-{
-	struct transfer *t = &c->transfer;
-
-	c->is_held = c->is_paused = false;
-	transfer_start(t);
-	c->watch_ms = watch_after(t->started_ms + WATCH_MS);
-	transfer_check_at(t, c->watch_ms);
-	if (c->stall_ms != 0)
-		transfer_check_at(t, t->started_ms + c->stall_ms);
-}
-
-/* How much of the body libcurl may have now. It names the socket of a reused
- * connection only when it first waits for it. */
-static size_t
-upload_room(struct outbound_call *c, size_t wanted)
-{
-	struct transfer *t = &c->transfer;
-	const size_t room = t->fd < 0 && c->sent > 0 && !c->was_held
-				    ? 0
-				    : flow_room(&c->flow, t->fd, wanted);
-
-	if (room == 0) {
-		c->is_held = c->was_held = true;
-		transfer_check_at(t,
-				  t->fd < 0 ? t->started_ms : c->flow.due_ms);
-	}
-	return room;
-}
-
-/* ---- callbacks of libcurl ---- */
 
 struct slice
-outbound_call_body(const struct outbound_call *c, size_t at)
+call_body(const struct outbound_call *c, size_t at)
 {
 	struct slice rest = {.data = c->head.data, .len = c->head.len};
 
@@ -155,92 +45,8 @@ outbound_call_body(const struct outbound_call *c, size_t at)
 			      .len = rest.len - at};
 }
 
-static size_t
-on_read(char *to, size_t size, size_t count, void *user)
-{
-	struct outbound_call *c = user;
-	size_t space, done = 0;
-
-	if (outbound_call_body(c, c->sent).len == 0)
-		return 0;
-	space = upload_room(c, size * count);
-	if (space == 0)
-		return CURL_READFUNC_PAUSE;
-	while (done < space) {
-		struct slice piece = outbound_call_body(c, c->sent);
-		size_t len =
-			piece.len < space - done ? piece.len : space - done;
-
-		if (len == 0)
-			break;
-		memcpy(to + done, piece.data, len);
-		c->sent += len;
-		done += len;
-	}
-	flow_wrote(&c->flow, done);
-	return done;
-}
-
-/* libcurl calls this to start again when it repeats a request. */
-static int
-on_seek(void *user, curl_off_t offset, int origin)
-{
-	struct outbound_call *c = user;
-
-	if (origin != SEEK_SET || offset < 0)
-		return CURL_SEEKFUNC_CANTSEEK;
-	c->sent = (size_t)offset;
-	return CURL_SEEKFUNC_OK;
-}
-
-/* Whether the call failed because its request must not be sent twice. */
-static bool
-is_lost(const struct outbound_call *c)
-{
-	return c->once && c->was_repeated;
-}
-
-/* libcurl calls this when it has a connection, just before sending. If a reused
- * connection closes before a byte of the reply came, libcurl sends the request
- * again on a new one, even a POST. An append could then be applied twice; and
- * if the second attempt is refused, the first one may still have succeeded. So
- * this function can prevent the repetition. */
-static int
-on_send(void *user, char *to, char *from, int to_port, int from_port)
-{
-	struct outbound_call *c = user;
-
-	(void)from;
-	(void)to_port;
-	/* libcurl chooses a kept connection by the name alone. It closes one
-	 * that is refused here. */
-	c->is_misdirected = !c->was_sent && !transfer_is_fresh(&c->transfer) &&
-			    host_has_left_address(&c->transfer, to);
-	if (c->is_misdirected)
-		return CURL_PREREQFUNC_ABORT;
-	if (from_port != c->port)
-		c->flow = (struct flow){.moved_ms = 0};
-	c->port = from_port;
-	c->was_held = c->is_asking = false;
-	flow_drained(&c->flow);
-	if (!transfer_check_revoked(&c->transfer))
-		return CURL_PREREQFUNC_ABORT;
-	c->was_repeated = c->was_sent;
-	c->was_sent = c->transfer.is_connected = true;
-	return is_lost(c) ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
-}
-
-static long
-status_of(const struct outbound_call *c)
-{
-	long status = 0;
-
-	curl_easy_getinfo(c->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
-	return status;
-}
-
 bool
-outbound_call_take(struct outbound_call *c, int status, struct slice piece)
+call_take(struct outbound_call *c, int status, struct slice piece)
 {
 	if (c->data != NULL && status / 100 == 2) {
 		c->stopped = !c->data(c->user, c, piece);
@@ -254,389 +60,39 @@ outbound_call_take(struct outbound_call *c, int status, struct slice piece)
 	return true;
 }
 
-static size_t
-on_write(char *from, size_t size, size_t count, void *user)
-{
-	struct slice piece = {.data = (uint8_t *)from, .len = size * count};
-	struct outbound_call *c = user;
-	const int status = (int)status_of(c);
-
-	/* libcurl 8.9 to 8.14 spins after a pause by curl_easy_pause(),
-	 * and 8.18 keeps such a pause for the next request. */
-	if (c->is_paused)
-		return CURL_WRITEFUNC_PAUSE;
-	c->flow.moved_ms = clock_now_ms(); /* An old kernel does not say. */
-	return outbound_call_take(c, status, piece) ? piece.len : 0;
-}
-
-static size_t
-on_header(char *from, size_t size, size_t count, void *user)
-{
-	const struct slice line = {(uint8_t *)from, size * count};
-	struct outbound_call *c = user;
-
-	if (c->header != NULL)
-		c->header(c->user, line);
-	c->too_long = !direct_keep_line(&c->direct, line);
-	return c->too_long ? 0 : line.len;
-}
-
-/* ---- the end of a call ---- */
-
-/* Remove the data of the request, but keep the buffers. */
-static void
-reset(struct outbound_call *c)
-{
-	if (c->headers != NULL)
-		curl_slist_free_all(c->headers);
-	c->headers = NULL;
-	payload_unref(c->payload);
-	c->payload = NULL;
-	c->transfer.url.len = c->head.len = c->reply.len = c->sent = 0;
-	c->direct.fields.len = 0;
-	c->was_sent = false;
-	c->transfer.host = NULL;
-}
-
 void
-outbound_call_free(struct outbound_call *c)
+call_report(struct outbound_call *c, const struct outbound_reply *reply)
 {
-	reset(c);
-	transfer_close(&c->transfer);
-	bytes_close(&c->head);
-	bytes_close(&c->reply);
-	bytes_close(&c->direct.fields);
-	mem_free(c);
-}
-
-/* `done` is called after the call is off its list, because it may start and
- * cancel other calls. */
-void
-outbound_call_finish(struct outbound_call *c,
-		     const struct outbound_reply *reply)
-{
-	struct transfer *t = &c->transfer;
-
 	if (c->may_have_moved)
-		host_refresh(t);
-	transfer_stop(t);
+		host_refresh(&c->to);
 	c->done(c->user, c, reply);
-	/* A handle can repeat a request only five times in its whole life. So
-	 * one that may have done that is not reused. */
-	if (t->easy == NULL || c->was_repeated ||
-	    reply->outcome != OUTBOUND_OK) {
-		outbound_call_free(c);
-		return;
-	}
-	reset(c);
-	transfer_move(t, &t->lane->idle);
 }
 
-/* A request that may have been sent counts as sent. CURLINFO_REQUEST_SIZE does
- * not help: it does not count bytes that had to wait for the socket. */
-static enum outbound_outcome
-failure_of(struct outbound_call *c, CURLcode result)
-{
-	/* libcurl may have connected again, after the request was sent. */
-	if (transfer_explain(&c->transfer, result) && !c->was_sent)
-		return OUTBOUND_DISTRUSTED;
-	if (is_lost(c) || c->transfer.is_revoked)
-		return OUTBOUND_CUT;
-	if (result == CURLE_ABORTED_BY_CALLBACK || c->stopped)
-		return OUTBOUND_CANCELLED;
-	if (!c->was_sent)
-		return OUTBOUND_UNREACHABLE;
-	return result == CURLE_OPERATION_TIMEDOUT ? OUTBOUND_TIMEOUT
-						  : OUTBOUND_CUT;
-}
-
-static const char *
-reason_of(const struct outbound_call *c, enum outbound_outcome outcome,
-	  CURLcode result)
-{
-	if (outcome == OUTBOUND_DISTRUSTED || c->transfer.is_unwatched ||
-	    c->transfer.refused != NULL)
-		return c->transfer.why;
-	if (outcome == OUTBOUND_CANCELLED)
-		return "cancelled";
-	if (c->too_long)
-		return OUTBOUND_TOO_LONG;
-	if (result == CURLE_OPERATION_TIMEDOUT && c->was_sent)
-		return OUTBOUND_LATE;
-	if (is_lost(c) || result == CURLE_GOT_NOTHING ||
-	    result == CURLE_RECV_ERROR || result == CURLE_SEND_ERROR ||
-	    result == CURLE_PARTIAL_FILE)
-		return OUTBOUND_LOST;
-	return c->transfer.why;
-}
-
-/* The request has had no effect. */
-static void
-begin_again(struct outbound_call *c)
-{
-	transfer_stop(&c->transfer);
-	c->sent = c->reply.len = 0;
-	c->was_sent = c->was_repeated = c->is_misdirected = false;
-	outbound_call_begin(c);
-}
-
-/* libcurl has never got the transfer. */
-static void
-end_without_address(struct outbound_call *c)
-{
-	const bool is_late = c->host_state == HOST_RESOLVING;
-	const struct outbound_reply reply = {
-		.outcome = OUTBOUND_UNREACHABLE,
-		.why = is_late ? OUTBOUND_LOOKUP_LATE : OUTBOUND_NO_NAME,
-		.cause = is_late ? CAUSE_LOOKUP_LATE : CAUSE_NO_NAME,
-		.elapsed_us = clock_now_us() - c->started_us};
-
-	outbound_call_finish(c, &reply);
-}
-
-static void
-on_end(struct transfer *t, CURLcode result)
-{
-	struct outbound_call *c = (struct outbound_call *)t;
-	struct outbound_reply reply = {.outcome = OUTBOUND_OK};
-	curl_off_t elapsed_us = 0;
-
-	if (c->is_misdirected) {
-		begin_again(c);
-		return;
-	}
-	if (c->host_state != HOST_KNOWN && result == CURLE_OPERATION_TIMEDOUT) {
-		end_without_address(c);
-		return;
-	}
-	curl_easy_getinfo(t->easy, CURLINFO_TOTAL_TIME_T, &elapsed_us);
-	reply.elapsed_us = (uint64_t)elapsed_us;
-	if (result == CURLE_OK) {
-		reply.status = (int)status_of(c);
-		reply.body = (struct slice){c->reply.data, c->reply.len};
-	} else {
-		reply.outcome = failure_of(c, result);
-		reply.why = reason_of(c, reply.outcome, result);
-		if (reply.outcome == OUTBOUND_TIMEOUT)
-			reply.cause = CAUSE_LATE;
-		else if (!c->was_sent)
-			reply.cause = t->cause;
-	}
-	if (reply.outcome == OUTBOUND_UNREACHABLE) {
-		c->may_have_moved = true;
-		host_forget_tls(t);
-	}
-	if (host_asks_for_tls(t, reply.status, reply.body))
-		begin_again(c);
-	else
-		outbound_call_finish(c, &reply);
-}
-
-void
-outbound_cancel(struct outbound_call *call)
-{
-	const struct outbound_reply reply = {.outcome = OUTBOUND_CANCELLED,
-					     .why = "cancelled"};
-
-	if (call->transfer.easy == NULL && !call->has_ended)
-		outbound_link_cancel(call);
-	outbound_call_finish(call, &reply);
-}
-
-/* ---- the start of a call ---- */
-
-static struct outbound_call *
-call_new(struct outbound_lane *lane, bool is_on_link)
-{
-	struct outbound_call *c = mem_alloc(1, sizeof *c);
-	struct transfer *t = &c->transfer;
-
-	c->transfer.lane = lane;
-	if (is_on_link)
-		return c;
-	transfer_init(&c->transfer, lane, on_end);
-	TRANSFER_SET(t, CURLOPT_MAXAGE_CONN, IDLE_S);
-	TRANSFER_SET(t, CURLOPT_BUFFERSIZE, DOWNLOAD_BUFFER_BYTES);
-	TRANSFER_SET(t, CURLOPT_READFUNCTION, on_read);
-	TRANSFER_SET(t, CURLOPT_READDATA, c);
-	TRANSFER_SET(t, CURLOPT_SEEKFUNCTION, on_seek);
-	TRANSFER_SET(t, CURLOPT_SEEKDATA, c);
-	TRANSFER_SET(t, CURLOPT_PREREQFUNCTION, on_send);
-	TRANSFER_SET(t, CURLOPT_PREREQDATA, c);
-	TRANSFER_SET(t, CURLOPT_WRITEFUNCTION, on_write);
-	TRANSFER_SET(t, CURLOPT_WRITEDATA, c);
-	TRANSFER_SET(t, CURLOPT_HEADERFUNCTION, on_header);
-	TRANSFER_SET(t, CURLOPT_HEADERDATA, c);
-	return c;
-}
-
-static void
-add_header(struct outbound_call *c, const char *header)
-{
-	c->headers = curl_slist_append(c->headers, header);
-	assert(c->headers != NULL); /* Out of memory aborts. */
-}
-
-static void
-prepare_headers(struct outbound_call *c, const char *const *headers)
-{
-	bool has_type = false;
-
-	/* With Expect, a request with a body would need another round trip. */
-	add_header(c, "Expect:");
-	for (; headers != NULL && *headers != NULL; headers++) {
-		has_type |= strncasecmp(*headers, "Content-Type:", 13) == 0;
-		add_header(c, *headers);
-	}
-	if (!has_type)
-		/* Otherwise libcurl sends the type of a form. */
-		add_header(c, "Content-Type:");
-	TRANSFER_SET(&c->transfer, CURLOPT_HTTPHEADER, c->headers);
-}
-
-static void
-prepare_body(struct outbound_call *c, const struct outbound_request *request)
-{
-	struct slice rest = {.len = 0};
-	struct transfer *t = &c->transfer;
-	size_t len;
-
-	bytes_append(&c->head, request->head.data, request->head.len);
-	if (request->payload != NULL)
-		rest = payload_slice(request->payload);
-	len = c->head.len + rest.len;
-	if (len <= SMALL_BODY_BYTES) {
-		bytes_append(&c->head, rest.data, rest.len);
-		TRANSFER_SET(t, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len);
-		TRANSFER_SET(t, CURLOPT_POSTFIELDS,
-			     len > 0 ? (char *)c->head.data : "");
-		return;
-	}
-	if (request->payload != NULL)
-		c->payload = payload_ref(request->payload);
-	TRANSFER_SET(t, CURLOPT_POSTFIELDS, NULL);
-	TRANSFER_SET(t, CURLOPT_POST, 1L);
-	TRANSFER_SET(t, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len);
-	TRANSFER_SET(t, CURLOPT_UPLOAD_BUFFERSIZE, UPLOAD_BUFFER_BYTES);
-}
-
-static void
-prepare_method(struct outbound_call *c, const struct outbound_request *request)
-{
-	const char *custom = NULL;
-	struct transfer *t = &c->transfer;
-
-	if (strcmp(request->method, "HEAD") == 0) {
-		TRANSFER_SET(t, CURLOPT_NOBODY, 1L);
-	} else if (strcmp(request->method, "GET") == 0) {
-		TRANSFER_SET(t, CURLOPT_HTTPGET, 1L);
-	} else {
-		TRANSFER_SET(t, CURLOPT_POST, 1L);
-		prepare_body(c, request);
-		if (strcmp(request->method, "POST") != 0)
-			custom = request->method;
-	}
-	TRANSFER_SET(t, CURLOPT_CUSTOMREQUEST, custom);
-}
-
-/* When a call ends that has no address. */
-static uint64_t
-lookup_end_ms(const struct outbound_call *c)
-{
-	const uint64_t started_ms = c->started_us / 1000;
-	uint64_t end_ms = started_ms + OUTBOUND_CONNECT_MS;
-
-	if (c->host_state == HOST_NOT_FOUND)
-		return started_ms;
-	if (c->stall_ms != 0 && started_ms + c->stall_ms < end_ms)
-		end_ms = started_ms + c->stall_ms;
-	return c->end_ms != 0 && c->end_ms < end_ms ? c->end_ms : end_ms;
-}
-
-void
-outbound_call_begin(struct outbound_call *c)
-{
-	const uint64_t now_ms = clock_now_ms();
-	struct transfer *t = &c->transfer;
-	long left_ms = c->end_ms != 0 ? 1 : 0;
-
-	if (host_look_up(c) != HOST_KNOWN) {
-		transfer_hold(t);
-		transfer_check_at(t, lookup_end_ms(c));
-		return;
-	}
-	transfer_set_url(t);
-	if (c->end_ms > now_ms)
-		left_ms = (long)(c->end_ms - now_ms);
-	TRANSFER_SET(t, CURLOPT_TIMEOUT_MS, left_ms);
-	host_use_addresses(t);
-	start_watched(c);
-}
-
-static void
-start_transfer(struct outbound_call *c, const struct outbound_request *request)
-{
-	struct transfer *t = &c->transfer;
-
-	bytes_append_text(&t->url, request->url);
-	bytes_append(&t->url, request->path, strlen(request->path) + 1);
-	c->end_ms = request->deadline_ms != 0 && request->deadline_ms < LONG_MAX
-			    ? clock_now_ms() + request->deadline_ms
-			    : 0;
-	c->stall_ms = request->stall_ms;
-	prepare_headers(c, request->headers);
-	prepare_method(c, request);
-	if (t->lane->out->budget != NULL)
-		transfer_queue(t);
-	else
-		outbound_call_begin(c);
-}
+/* ---- for the caller ---- */
 
 struct outbound_call *
 outbound_start(struct outbound *out, const struct outbound_request *request)
 {
 	struct outbound_lane *lane = outbound_lane(out, request->lane);
-	struct outbound_call *c = (struct outbound_call *)lane->idle;
-	const bool is_on_link = request->is_peer || out->is_client;
 
 	lane->connections = request->lane_connections;
-	if (c == NULL || is_on_link)
-		c = call_new(lane, is_on_link);
-	c->started_us = clock_now_us();
-	c->user = request->user;
-	c->done = request->done;
-	c->data = request->data;
-	c->header = request->header;
-	c->max_reply_bytes = request->max_reply_bytes;
-	c->once = request->once;
-	c->has_pings = request->has_pings;
 	if (out->is_client)
-		direct_start(c, request);
-	else if (request->is_peer)
-		peer_start(c, request);
-	else
-		start_transfer(c, request);
-	return c;
+		return direct_transport.start(lane, request);
+	if (request->is_peer)
+		return peer_transport.start(lane, request);
+	return outbound_curl_transport.start(lane, request);
 }
 
 void
-outbound_pause(struct outbound_call *call, bool is_paused)
+outbound_cancel(struct outbound_call *call)
 {
-	call->is_paused = is_paused;
-	if (!is_paused)
-		apply_pauses(call);
+	call->transport->cancel(call);
 }
 
-bool
-outbound_awaits_kernel(const struct outbound_call *call)
+uint64_t
+outbound_moved_ms(struct outbound_call *call)
 {
-	return flow_packets(call->transfer.fd).unacknowledged != 0;
-}
-
-unsigned
-outbound_resent(const struct outbound_call *call)
-{
-	return flow_packets(call->transfer.fd).resent;
+	return call->transport->moved_ms(call);
 }
 
 bool

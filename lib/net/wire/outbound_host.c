@@ -110,7 +110,7 @@ find_or_add(struct outbound *out, const char *url)
 }
 
 void
-hosts_free_all(struct outbound *out)
+host_free_all(struct outbound *out)
 {
 	struct outbound_host *h;
 
@@ -141,7 +141,7 @@ watch_lookups(struct outbound *out)
 }
 
 void
-hosts_note_lookups(struct outbound *out)
+host_note_lookups(struct outbound *out)
 {
 	eventfd_t ignored;
 
@@ -189,11 +189,11 @@ outbound_resolve(struct outbound *out, const char *url, bool is_again)
 enum host_state
 host_look_up(struct outbound_call *c)
 {
-	struct outbound *out = c->transfer.lane->out;
+	struct outbound *out = c->to.lane->out;
 	struct outbound_host *h =
-		find_or_add(out, (const char *)c->transfer.url.data);
+		find_or_add(out, (const char *)c->to.url.data);
 
-	c->transfer.host = h;
+	c->to.host = h;
 	if (h->has_name && !update(out, h))
 		return c->host_state = HOST_NOT_FOUND;
 	if (!h->has_name || h->name.known.count > 0)
@@ -214,10 +214,10 @@ outbound_awaits_lookup(const struct outbound_call *call)
 }
 
 void
-host_refresh(const struct transfer *t)
+host_refresh(const struct destination *to)
 {
-	if (has_joined(t->host))
-		names_resolve(&t->host->name, AGAIN_MS);
+	if (has_joined(to->host))
+		names_resolve(&to->host->name, AGAIN_MS);
 }
 
 bool
@@ -241,7 +241,7 @@ outbound_has_moved(struct outbound *out, const char *url, int wait_ms)
 		    now_ms >= until_ms || now_ms >= h->name.asked_ms + AGAIN_MS)
 			return h->name.version != version;
 		if (poll(&p, 1, (int)(until_ms - now_ms)) > 0)
-			hosts_note_lookups(out);
+			host_note_lookups(out);
 	}
 }
 
@@ -259,10 +259,10 @@ outbound_address_count(struct outbound *out, const char *url)
 }
 
 size_t
-host_address(const struct transfer *t, size_t turn, union address *a)
+host_address(const struct destination *to, size_t turn, union address *a)
 {
-	const struct name_addresses *known = &t->host->name.known;
-	const char *port = strrchr((const char *)t->host->url.data, ':') + 1;
+	const struct name_addresses *known = &to->host->name.known;
+	const char *port = strrchr((const char *)to->host->url.data, ':') + 1;
 
 	if (known->count == 0)
 		return 0;
@@ -277,7 +277,7 @@ host_address(const struct transfer *t, size_t turn, union address *a)
 void
 host_use_addresses(struct transfer *t)
 {
-	const struct name_addresses *known = &t->host->name.known;
+	const struct name_addresses *known = &t->to->host->name.known;
 	struct bytes entry = {.data = NULL};
 	char text[INET6_ADDRSTRLEN];
 	const union address *a;
@@ -287,7 +287,8 @@ host_use_addresses(struct transfer *t)
 		const bool is_v4 = a->any.sa_family == AF_INET;
 
 		if (a == known->of)
-			bytes_append_text(&entry, outbound_host(&t->host->url));
+			bytes_append_text(&entry,
+					  outbound_host(&t->to->host->url));
 		inet_ntop(a->any.sa_family,
 			  is_v4 ? (const void *)&a->v4.sin_addr
 				: (const void *)&a->v6.sin6_addr,
@@ -311,57 +312,57 @@ host_use_addresses(struct transfer *t)
 
 /* The first addresses of a name have replaced none. */
 static bool
-has_changed(const struct transfer *t)
+has_changed(const struct destination *to)
 {
-	return t->host->name.version > 1;
+	return to->host->name.version > 1;
 }
 
 bool
-host_has_left_socket(const struct transfer *t, int fd)
+host_has_left_socket(const struct destination *to, int fd)
 {
 	union address a = {.any.sa_family = AF_UNSPEC};
 	socklen_t len = sizeof a;
 
-	return has_changed(t) && getpeername(fd, &a.any, &len) == 0 &&
-	       !names_contain(&t->host->name.known, &a);
+	return has_changed(to) && getpeername(fd, &a.any, &len) == 0 &&
+	       !names_contain(&to->host->name.known, &a);
 }
 
 bool
-host_has_left_address(const struct transfer *t, const char *text)
+host_has_left_address(const struct destination *to, const char *text)
 {
 	union address a = {.any.sa_family = AF_INET};
 
-	if (!has_changed(t))
+	if (!has_changed(to))
 		return false;
 	if (inet_pton(AF_INET6, text, &a.v6.sin6_addr) == 1)
 		a.any.sa_family = AF_INET6;
 	else if (inet_pton(AF_INET, text, &a.v4.sin_addr) != 1)
 		return false;
-	return !names_contain(&t->host->name.known, &a);
+	return !names_contain(&to->host->name.known, &a);
 }
 
 /* ---- TLS ---- */
 
 bool
-host_requires_tls(const struct transfer *t)
+host_requires_tls(const struct destination *to)
 {
-	return t->host->requires_tls;
+	return to->host->requires_tls;
 }
 
 bool
 host_asks_for_tls(const struct transfer *t, int status, struct slice body)
 {
-	if (!t->lane->out->tls.is_clear_allowed || !t->is_clear ||
+	if (!t->to->lane->out->tls.is_clear_allowed || !t->is_clear ||
 	    status != problem_status(PROBLEM_TLS_REQUIRED) ||
 	    !problem_is(body, PROBLEM_TLS_REQUIRED))
 		return false;
-	t->host->requires_tls = true;
+	t->to->host->requires_tls = true;
 	return true;
 }
 
 void
-host_forget_tls(const struct transfer *t)
+host_forget_tls(const struct destination *to)
 {
-	if (t->host != NULL)
-		t->host->requires_tls = false;
+	if (to->host != NULL)
+		to->host->requires_tls = false;
 }

@@ -16,30 +16,27 @@
 /* Longer than a host usually delays an acknowledgement. */
 #define SILENT_MS 50
 
-static const struct link_ops *
-ops_of(const struct transfer *t)
-{
-	return t->lane->out->ops;
-}
-
 /* ---- links ---- */
 
 void *
-link_add(struct outbound_lane *lane, size_t size, int fd)
+link_add(const struct link_call *c, size_t size, int fd)
 {
+	const struct destination *to = &c->base.to;
 	struct outbound_link *l = mem_alloc(1, size);
 
-	l->transfer.lane = lane;
+	l->transport = c->base.transport;
+	l->to = (struct destination){.lane = to->lane, .host = to->host};
+	bytes_append(&l->to.url, to->url.data, to->url.len);
 	l->fd = fd;
-	l->generation = lane->out->tls.generation;
-	l->next = lane->links;
-	return lane->links = l;
+	l->generation = to->lane->out->tls.generation;
+	l->next = to->lane->links;
+	return to->lane->links = l;
 }
 
 void
 link_free(struct outbound_link *l)
 {
-	struct outbound_lane *lane = l->transfer.lane;
+	struct outbound_lane *lane = l->to.lane;
 	struct outbound_link **at = &lane->links;
 
 	while (l->call != NULL)
@@ -49,37 +46,36 @@ link_free(struct outbound_link *l)
 	*at = l->next;
 	if (l->fd >= 0)
 		poller_remove(lane->out->poller, l->fd);
-	if (lane->out->ops->close != NULL)
-		lane->out->ops->close(l);
-	transfer_close(&l->transfer);
+	l->transport->close(l);
+	bytes_close(&l->to.url);
 	bytes_close(&l->in);
 	mem_free(l);
 }
 
 bool
-link_is_for(const struct outbound_link *l, const struct outbound_call *c)
+link_is_for(const struct outbound_link *l, const struct link_call *c)
 {
-	return strcmp((const char *)l->transfer.url.data,
-		      (const char *)c->transfer.url.data) == 0;
+	return strcmp((const char *)l->to.url.data,
+		      (const char *)c->base.to.url.data) == 0;
 }
 
 bool
 link_is_current(const struct outbound_link *l)
 {
-	return l->generation == l->transfer.lane->out->tls.generation;
+	return l->generation == l->to.lane->out->tls.generation;
 }
 
 bool
-link_is_silent(const struct outbound_link *l, const struct outbound_call *c)
+link_is_silent(const struct outbound_link *l, const struct link_call *c)
 {
-	return l->transfer.is_connected &&
-	       flow_is_lost(l->fd, c->started_us / 1000, SILENT_MS);
+	return l->is_connected &&
+	       flow_is_lost(l->fd, c->base.started_us / 1000, SILENT_MS);
 }
 
 static bool
 watch(struct outbound_link *l, bool is_new)
 {
-	const struct outbound_lane *lane = l->transfer.lane;
+	const struct outbound_lane *lane = l->to.lane;
 
 	return (is_new ? poller_add : poller_change)(
 		lane->out->poller, l->fd,
@@ -93,43 +89,11 @@ link_watch(struct outbound_link *l)
 	return watch(l, true);
 }
 
-bool
-link_is_narrow(const struct outbound_link *l, uint64_t now_ms)
-{
-	return now_ms < l->flow.narrow_until_ms ||
-	       (l->is_held && !flow_is_timed(&l->flow));
-}
-
-enum flow_company
-link_company(const struct outbound_link *l)
-{
-	const struct outbound *out = l->transfer.lane->out;
-	const uint64_t now_ms = clock_now_ms();
-	const struct outbound_link *other;
-	size_t i;
-
-	if (out->is_client)
-		return FLOW_UNKNOWN;
-	for (i = 0; i < out->lane_count; i++) {
-		for (other = out->lanes[i]->links; other != NULL;
-		     other = other->next) {
-			if (link_is_narrow(other, now_ms) &&
-			    strcmp((const char *)other->transfer.url.data,
-				   (const char *)l->transfer.url.data) != 0)
-				return FLOW_SHARED;
-		}
-	}
-	return FLOW_ALONE;
-}
-
 size_t
 link_room(struct outbound_link *l, size_t wanted)
 {
-	size_t room;
+	const size_t room = flow_room(&l->flow, l->fd, wanted);
 
-	l->flow.company =
-		l->flow.narrow_until_ms != 0 ? link_company(l) : FLOW_UNKNOWN;
-	room = flow_room(&l->flow, l->fd, wanted);
 	l->is_held = room == 0;
 	return room;
 }
@@ -155,7 +119,7 @@ link_set_sending(struct outbound_link *l, bool has_more)
 void
 link_try_again(struct outbound_link *l)
 {
-	struct outbound_call *c = l->call, *next;
+	struct link_call *c = l->call, *next;
 
 	l->call = NULL;
 	link_free(l);
@@ -170,10 +134,10 @@ link_try_again(struct outbound_link *l)
 void
 link_fail(struct outbound_link *l, const char *why)
 {
-	struct outbound_call *c = l->call;
+	struct link_call *c = l->call;
 
 	if (c != NULL && (!l->is_reused || l->in.len > 0 ||
-			  c->direct.has_begun || c->once)) {
+			  c->base.direct.has_begun || c->base.once)) {
 		link_call_end(c, OUTBOUND_CUT, why);
 		link_free(l);
 	} else {
@@ -182,7 +146,7 @@ link_fail(struct outbound_link *l, const char *why)
 }
 
 bool
-outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events)
+link_handle_event(struct outbound_lane *lane, int fd, uint32_t events)
 {
 	struct outbound_link *l = lane->links;
 
@@ -193,69 +157,69 @@ outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events)
 	l->flow.moved_ms = clock_now_ms();
 	/* If the server accepts no more, it may have answered already. */
 	if (l->is_blocked && (events & POLLER_IN) == 0)
-		lane->out->ops->send(l);
+		l->transport->send(l);
 	else
-		lane->out->ops->receive(l);
+		l->transport->receive(l);
 	return true;
 }
 
 /* ---- calls ---- */
 
 void
-link_call_start(struct outbound_call *c, const struct outbound_request *request)
+link_call_start(struct link_call *c, const struct outbound_request *request)
 {
-	struct transfer *t = &c->transfer;
+	struct outbound *out = c->base.to.lane->out;
 	struct slice rest = {.len = 0};
 	const char *const *header;
 
 	if (request->deadline_ms != 0)
 		c->until_ms = clock_now_ms() + request->deadline_ms;
-	c->deadline_ms = c->until_ms;
-	c->stall_ms = request->stall_ms;
-	if (c->stall_ms != 0)
-		c->stalled_ms = c->started_us / 1000 + c->stall_ms;
+	if (c->base.stall_ms != 0)
+		c->stalled_ms = c->base.started_us / 1000 + c->base.stall_ms;
 	c->order = request->order;
 	if (request->payload != NULL)
 		rest = payload_slice(request->payload);
 	for (header = request->headers; header != NULL && *header != NULL;
 	     header++) {
-		bytes_append_text(&c->head, *header);
-		bytes_append_text(&c->head, "\r\n");
+		bytes_append_text(&c->base.head, *header);
+		bytes_append_text(&c->base.head, "\r\n");
 	}
 	/* Strict gateways refuse a GET with a length. */
 	if (request->head.len + rest.len > 0 ||
 	    strcmp(request->method, "GET") != 0)
-		bytes_printf(&c->head, "Content-Length: %zu\r\n",
+		bytes_printf(&c->base.head, "Content-Length: %zu\r\n",
 			     request->head.len + rest.len);
-	bytes_append_text(&c->head, "\r\n");
-	bytes_append(&c->head, request->head.data, request->head.len);
+	bytes_append_text(&c->base.head, "\r\n");
+	bytes_append(&c->base.head, request->head.data, request->head.len);
 	if (rest.len <= SMALL_BYTES)
-		bytes_append(&c->head, rest.data, rest.len);
+		bytes_append(&c->base.head, rest.data, rest.len);
 	else
-		c->payload = payload_ref(request->payload);
-	transfer_move(t, &t->lane->out->link_calls);
+		c->base.payload = payload_ref(request->payload);
+	c->next = out->link_calls;
+	out->link_calls = c;
 }
 
 /* The list of calls has the newest first. */
-struct outbound_call *
-link_call_before(const struct outbound_call *c)
+struct link_call *
+link_call_before(const struct link_call *c)
 {
-	struct transfer *t = c->transfer.next;
+	const struct destination *to = &c->base.to;
+	struct link_call *other = c->next;
 
 	if (c->order == OUTBOUND_ANY_ORDER)
 		return NULL;
-	while (t != NULL && (t->lane != c->transfer.lane ||
-			     strcmp((const char *)t->url.data,
-				    (const char *)c->transfer.url.data) != 0))
-		t = t->next;
-	return (struct outbound_call *)t;
+	while (other != NULL && (other->base.to.lane != to->lane ||
+				 strcmp((const char *)other->base.to.url.data,
+					(const char *)to->url.data) != 0))
+		other = other->next;
+	return other;
 }
 
 /* The pointer to `c` among the calls of the link; NULL is after the last. */
-static struct outbound_call **
-place_of(struct outbound_link *l, const struct outbound_call *c)
+static struct link_call **
+place_of(struct outbound_link *l, const struct link_call *c)
 {
-	struct outbound_call **at = &l->call;
+	struct link_call **at = &l->call;
 
 	while (*at != c)
 		at = &(*at)->behind;
@@ -263,32 +227,32 @@ place_of(struct outbound_link *l, const struct outbound_call *c)
 }
 
 void
-link_call_assign(struct outbound_call *c)
+link_call_assign(struct link_call *c)
 {
-	struct outbound_link *l = ops_of(&c->transfer)->find(c);
+	struct outbound_link *l = c->base.transport->find(c);
 
 	if (l == NULL)
 		return;
 	if (l->call == NULL) {
 		flow_drained(&l->flow);
-		l->flow.moved_ms = c->started_us / 1000;
+		l->flow.moved_ms = c->base.started_us / 1000;
 		l->in.len = 0;
 	}
 	*place_of(l, NULL) = c;
 	c->link = l;
-	c->sent = 0;
-	ops_of(&c->transfer)->send(l);
+	c->base.sent = 0;
+	c->base.transport->send(l);
 }
 
 void
-link_call_end(struct outbound_call *c, enum outbound_outcome outcome,
+link_call_end(struct link_call *c, enum outbound_outcome outcome,
 	      const char *why)
 {
 	c->result.outcome = outcome;
-	if (why != NULL && why != c->transfer.why)
-		snprintf(c->transfer.why, sizeof c->transfer.why, "%s", why);
-	c->result.why = why != NULL ? c->transfer.why : NULL;
-	c->result.elapsed_us = clock_now_us() - c->started_us;
+	if (why != NULL && why != c->why)
+		snprintf(c->why, sizeof c->why, "%s", why);
+	c->result.why = why != NULL ? c->why : NULL;
+	c->result.elapsed_us = clock_now_us() - c->base.started_us;
 	if (c->link != NULL)
 		*place_of(c->link, c) = c->behind;
 	c->link = NULL;
@@ -297,68 +261,77 @@ link_call_end(struct outbound_call *c, enum outbound_outcome outcome,
 }
 
 void
-link_call_unconnected(struct outbound_call *c, const char *why)
+link_call_unconnected(struct link_call *c, const char *why)
 {
-	link_call_end(c, c->was_sent ? OUTBOUND_CUT : OUTBOUND_UNREACHABLE,
+	link_call_end(c, c->base.was_sent ? OUTBOUND_CUT : OUTBOUND_UNREACHABLE,
 		      why);
 }
 
 bool
-link_call_has_address(struct outbound_call *c)
+link_call_has_address(struct link_call *c)
 {
-	if (host_look_up(c) == HOST_NOT_FOUND) {
+	if (host_look_up(&c->base) == HOST_NOT_FOUND) {
 		c->result.cause = CAUSE_NO_NAME;
 		link_call_unconnected(c, OUTBOUND_NO_NAME);
 	}
-	return c->host_state == HOST_KNOWN;
+	return c->base.host_state == HOST_KNOWN;
 }
 
 /* End a call before its reply has come. */
 static void
-abandon(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
+abandon(struct link_call *c, enum outbound_outcome outcome, const char *why)
 {
 	struct outbound_link *l = c->link;
 
 	link_call_end(c, outcome, why);
 	if (l != NULL)
-		ops_of(&c->transfer)->abandon(l, c);
+		c->base.transport->abandon(l, c);
 }
 
 static void
-abandon_late(struct outbound_call *c)
+abandon_late(struct link_call *c)
 {
-	c->result.cause = outbound_late_cause(c);
-	abandon(c, c->was_sent ? OUTBOUND_TIMEOUT : OUTBOUND_UNREACHABLE,
+	c->result.cause = outbound_late_cause(&c->base);
+	abandon(c, c->base.was_sent ? OUTBOUND_TIMEOUT : OUTBOUND_UNREACHABLE,
 		outbound_late_text(c->result.cause));
 }
 
-void
-outbound_link_cancel(struct outbound_call *c)
+static void
+finish(struct link_call *c, const struct outbound_reply *reply)
 {
-	abandon(c, OUTBOUND_CANCELLED, "cancelled");
+	struct link_call **at = &c->base.to.lane->out->link_calls;
+
+	while (*at != c)
+		at = &(*at)->next;
+	*at = c->next;
+	call_report(&c->base, reply);
+	call_close(&c->base);
+	mem_free(c);
 }
 
-/* One of several addresses is silent. It may only be slow, so it gets another
- * turn. */
-static void
-attempt_expired(struct outbound_call *c)
+void
+link_call_cancel(struct outbound_call *call)
 {
-	c->connecting.failures = 0;
-	link_try_again(c->link);
+	const struct outbound_reply reply = {.outcome = OUTBOUND_CANCELLED,
+					     .why = "cancelled"};
+	struct link_call *c = (struct link_call *)call;
+
+	if (!c->has_ended)
+		abandon(c, reply.outcome, reply.why);
+	finish(c, &reply);
 }
 
 uint64_t
-outbound_moved_ms(struct outbound_call *call)
+link_call_moved_ms(struct outbound_call *call)
 {
+	const struct link_call *c = (struct link_call *)call;
 	uint64_t moved_ms = call->started_us / 1000, ms;
 	const struct outbound_link *asked = NULL;
 
-	if (call->transfer.easy != NULL)
-		return outbound_call_moved_ms(call);
-	for (; call != NULL; call = link_call_before(call)) {
-		struct outbound_link *l = call->link;
+	for (; c != NULL; c = link_call_before(c)) {
+		struct outbound_link *l = c->link;
 
-		if (l == NULL || l == asked || !l->transfer.is_connected)
+		if (l == NULL || l == asked || !l->is_connected)
 			continue;
 		asked = l;
 		ms = flow_moved_ms(&l->flow, l->fd);
@@ -369,21 +342,20 @@ outbound_moved_ms(struct outbound_call *call)
 }
 
 static bool
-has_stalled(struct outbound_call *c, uint64_t now_ms)
+has_stalled(struct link_call *c, uint64_t now_ms)
 {
 	if (c->stalled_ms == 0 || c->stalled_ms > now_ms)
 		return false;
-	c->stalled_ms = outbound_moved_ms(c) + c->stall_ms;
+	c->stalled_ms = link_call_moved_ms(&c->base) + c->base.stall_ms;
 	return c->stalled_ms <= now_ms;
 }
 
 uint64_t
-outbound_link_due_ms(const struct outbound_call *c)
+link_call_due_ms(const struct link_call *c)
 {
 	uint64_t due_ms = c->until_ms != 0 ? c->until_ms : UINT64_MAX;
 
-	if (c->has_ended || (c->transfer.lane->out->is_client &&
-			     c->link == NULL && !outbound_awaits_lookup(c)))
+	if (c->has_ended)
 		return 0;
 	if (c->link != NULL && c->link->call != c)
 		return UINT64_MAX;
@@ -395,42 +367,37 @@ outbound_link_due_ms(const struct outbound_call *c)
 	return due_ms;
 }
 
-static void
-advance(struct outbound_call *c, uint64_t now_ms)
+void
+link_call_advance(struct link_call *c, uint64_t now_ms)
 {
 	const bool has_expired = c->until_ms != 0 && c->until_ms <= now_ms;
-	const bool is_late = has_expired || has_stalled(c, now_ms);
 
-	if (has_expired && now_ms < c->connecting.until_ms)
-		attempt_expired(c);
-	else if (is_late)
+	if (has_expired || has_stalled(c, now_ms))
 		abandon_late(c);
 	else if (c->link == NULL)
 		link_call_assign(c);
 	else if (c->link->is_held && c->link->flow.due_ms <= now_ms)
-		ops_of(&c->transfer)->send(c->link);
+		c->base.transport->send(c->link);
 }
 
 void
 outbound_links_run(struct outbound *out)
 {
 	const uint64_t now_ms = clock_now_ms();
-	struct transfer *t = out->link_calls;
+	struct link_call *c = out->link_calls, *before;
 
-	while (t != NULL) {
-		struct outbound_call *c = (struct outbound_call *)t, *before;
-
+	while (c != NULL) {
 		/* The oldest call of a link decides for those behind it. */
 		if (!c->has_ended && (c->link == NULL || c->link->call == c))
-			advance(c, now_ms);
+			c->base.transport->advance(c, now_ms);
 		if (!c->has_ended) {
-			t = t->next;
+			c = c->next;
 			continue;
 		}
 		while ((before = link_call_before(c)) != NULL &&
 		       before->has_ended)
 			c = before;
-		outbound_call_finish(c, &c->result);
-		t = out->link_calls; /* `done` may have ended others. */
+		finish(c, &c->result);
+		c = out->link_calls; /* `done` may have ended others. */
 	}
 }

@@ -1,4 +1,13 @@
-/* outbound_parts.h - declarations that the files outbound*.c share. */
+/* outbound_parts.h - declarations that the files outbound*.c share.
+ *
+ * outbound_start() chooses one of three transports for a call:
+ *
+ *   outbound_direct.c  a client's calls, on sockets of its own
+ *   outbound_peer.c    a member's messages to peers, on libcurl's connections
+ *   outbound_curl.c    a member's other calls, which libcurl makes as a whole
+ *
+ * Each has a struct transport, and a structure for its calls that begins with
+ * struct outbound_call. The first two share outbound_link.h. */
 
 #ifndef NET_WIRE_OUTBOUND_PARTS_H
 #define NET_WIRE_OUTBOUND_PARTS_H
@@ -17,6 +26,14 @@
  * fails without connecting. */
 #define TRANSFER_SET(t, option, value)                                         \
 	transfer_require(t, curl_easy_setopt((t)->easy, option, value), #option)
+
+/* For a multi handle. All versions have these options, so only a lack of memory
+ * makes a call fail, and that aborts. */
+#define MUST(call)                                                             \
+	do {                                                                   \
+		bool succeeded = (call) == 0;                                  \
+		assert(succeeded);                                             \
+	} while (0)
 
 /* A host that drops all packets must not use up a long deadline. If the host
  * has several addresses, the first one gets half of this time, which is less
@@ -52,9 +69,8 @@ struct outbound {
 	struct outbound_lane **lanes;
 	size_t lane_count;
 	size_t lane_cap;
-	struct transfer *transfers;  /* Started, on all lanes. */
-	struct transfer *link_calls; /* Calls that use links. */
-	const struct link_ops *ops;  /* Of all its links. */
+	struct transfer *transfers;   /* Started, on all lanes. */
+	struct link_call *link_calls; /* The newest first. */
 	struct outbound_host *hosts;
 	int lookups; /* An eventfd for names_join(); -1: not needed yet. */
 	bool has_lookup_ended; /* Calls that wait for one have work. */
@@ -81,21 +97,32 @@ struct outbound_lane {
 	struct outbound_link *links;
 };
 
-/* A libcurl easy handle on a lane. It is the first member of a call and of a
- * link. */
-struct transfer {
+/* Where a call or a link goes. */
+struct destination {
 	struct outbound_lane *lane;
+	struct bytes url;           /* With a NUL. */
+	struct outbound_host *host; /* NULL before host_look_up(). */
+};
+
+struct outbound_lane *outbound_lane(struct outbound *out, unsigned number);
+
+/* Create lane->multi. */
+void outbound_lane_use_curl(struct outbound_lane *lane);
+
+/* ---- outbound_transfer.c: an easy handle of libcurl ---- */
+
+struct transfer {
+	void *owner; /* The call or the link that it is a part of. */
+	const struct destination *to; /* The owner's. */
 	struct transfer *next;
 	struct transfer **as_next; /* The pointer to it in its list, or NULL. */
 	CURL *easy;
-	struct bytes url;             /* With a NUL. */
-	struct outbound_host *host;   /* NULL before host_look_up(). */
 	struct curl_slist *addresses; /* For CURLOPT_RESOLVE. */
 	/* libcurl is done, or the transfer is aborted. After a failure this
 	 * must stop the transfer. */
 	void (*end)(struct transfer *t, CURLcode result);
 	uint64_t started_ms;
-	uint64_t check_ms; /* When outbound_call_check() is due; 0: never. */
+	uint64_t check_ms; /* When outbound_curl_check() is due; 0: never. */
 	int fd;            /* The socket that libcurl waits for; -1: none. */
 	bool is_clear;     /* Without TLS. */
 	bool has_socket;   /* libcurl has begun to connect. */
@@ -110,15 +137,14 @@ struct transfer {
 	enum cause cause; /* Set by transfer_explain(). */
 };
 
-struct outbound_lane *outbound_lane(struct outbound *out, unsigned number);
-
 /* Move `t` to the front of `list`; NULL: off its list. */
 void transfer_move(struct transfer *t, struct transfer **list);
 
 /* Create the handle. It speaks only HTTP, directly to the host, without
  * proxies, redirects or credentials from files, even if the environment asks
  * for them. */
-void transfer_init(struct transfer *t, struct outbound_lane *lane,
+void transfer_init(struct transfer *t, void *owner,
+		   const struct destination *to,
 		   void (*end)(struct transfer *t, CURLcode result));
 /* See TRANSFER_SET(). */
 void transfer_require(struct transfer *t, CURLcode result, const char *option);
@@ -128,15 +154,15 @@ bool transfer_is_fresh(const struct transfer *t);
  * server's certificate was revoked. libcurl does not get the list: it would
  * parse it for each connection, and knows no revocations of names. */
 bool transfer_check_revoked(struct transfer *t);
-/* Pass t->url to libcurl, with TLS if its host needs it. */
+/* Pass the URL to libcurl, with TLS if its host needs it. */
 void transfer_set_url(struct transfer *t);
 void transfer_start(struct transfer *t);
 /* Like transfer_start(), but without libcurl: the transfer waits for a lookup.
  */
 void transfer_hold(struct transfer *t);
-/* Have a later run give the call to outbound_call_begin(). */
+/* Have a later run give the call to outbound_curl_begin(). */
 void transfer_queue(struct transfer *t);
-/* Have outbound_call_check() called at `at_ms`, or earlier. */
+/* Have outbound_curl_check() called at `at_ms`, or earlier. */
 void transfer_check_at(struct transfer *t, uint64_t at_ms);
 void transfer_stop(struct transfer *t);  /* It can be started again. */
 void transfer_close(struct transfer *t); /* Also stops it. */
@@ -158,7 +184,7 @@ enum direct_stage {
 	DIRECT_CHUNK_END,
 	DIRECT_TRAILER,
 	DIRECT_WHOLE,
-	DIRECT_BAD, /* Malformed, or outbound_call_take() has refused it. */
+	DIRECT_BAD, /* Malformed, or call_take() has refused it. */
 };
 
 struct direct_reply {
@@ -187,121 +213,129 @@ enum host_state {
 	HOST_NOT_FOUND,
 };
 
+struct transport {
+	/* These do the work of the functions of outbound.h with their names. */
+	struct outbound_call *(*start)(struct outbound_lane *lane,
+				       const struct outbound_request *request);
+	void (*cancel)(struct outbound_call *call);
+	uint64_t (*moved_ms)(struct outbound_call *call);
+
+	/* The rest is for outbound_link.h, and is NULL without links. */
+
+	/* When `advance` has work for the call; UINT64_MAX: never. */
+	uint64_t (*due_ms)(const struct link_call *c);
+	/* End the call if it is late; otherwise connect or send, if it can. */
+	void (*advance)(struct link_call *c, uint64_t now_ms);
+	/* Find or open a link for `c`. NULL: the call has ended, or waits for a
+	 * later run. */
+	struct outbound_link *(*find)(struct link_call *c);
+	/* Send as much of the request as is possible now. This and the next two
+	 * may close the link. */
+	void (*send)(struct outbound_link *l);
+	void (*receive)(struct outbound_link *l);
+	/* `c` has ended before its reply came on `l`. */
+	void (*abandon)(struct outbound_link *l, struct link_call *c);
+	/* Release what only this kind of link has. */
+	void (*close)(struct outbound_link *l);
+};
+
+extern const struct transport direct_transport, peer_transport,
+	outbound_curl_transport;
+
 struct outbound_call {
-	struct transfer transfer; /* A call on a link has no handle. */
-	struct curl_slist *headers;
-	struct bytes head; /* The start of the body, or all of a small one. */
-	struct payload *payload; /* The rest of the body. */
-	size_t sent;             /* Bytes of head and payload that were sent. */
-	struct bytes reply;
-	size_t max_reply_bytes;
-	uint64_t end_ms;   /* Of a call through libcurl; 0: never. */
-	uint64_t stall_ms; /* As in the request. */
-	struct flow flow;  /* Of libcurl's connection from `port`. */
-	int port;
-	uint64_t watch_ms; /* When to check whether that is lost. */
-	bool has_pings;    /* As in outbound_request. */
-	bool is_asking;    /* See flow_keep_asking(). */
-	bool is_held;      /* The upload waits for the window of `flow`. */
-	bool was_held;
-	bool is_paused;      /* See outbound_pause(). */
-	bool once;           /* The request must not be sent twice. */
-	bool was_sent;       /* The request was sent, or may have been. */
-	bool was_repeated;   /* libcurl has sent it again, or tried to. */
-	bool stopped;        /* `data` returned false. */
-	bool too_long;       /* The reply exceeded max_reply_bytes. */
-	bool may_have_moved; /* The host may have a new address. */
-	bool is_misdirected; /* libcurl has chosen a connection to an old one.
-			      */
+	const struct transport *transport;
+	struct destination to;
 	enum host_state host_state;
 	uint64_t lookup_number; /* Of the lookup that it waits for. */
 	uint64_t started_us;
+	struct bytes head; /* The start of the body, or all of a small one. */
+	struct payload *payload; /* The rest of the body. */
+	size_t sent;             /* Bytes of head and payload that were sent. */
+	struct direct_reply direct; /* Through libcurl: only its `fields`. */
+	struct bytes reply;
+	bool was_sent;       /* The request was sent, or may have been. */
+	bool stopped;        /* `data` returned false. */
+	bool too_long;       /* The reply exceeded max_reply_bytes. */
+	bool may_have_moved; /* The host may have a new address. */
+	/* The rest is as in the request. */
+	bool once;
+	uint64_t stall_ms;
+	size_t max_reply_bytes;
 	void *user;
 	void (*done)(void *user, struct outbound_call *call,
 		     const struct outbound_reply *reply);
 	bool (*data)(void *user, struct outbound_call *call,
 		     struct slice piece);
 	void (*header)(void *user, struct slice line);
-	/* The socket that it goes to, if that may offer to relay; or "". */
-	char socket[LIMIT_URL_BYTES];
-	struct direct_reply direct; /* Through libcurl: only its `fields`. */
-	/* The rest is only for calls on links: to peers, and direct ones. */
-	unsigned first_address; /* As in the request. */
-	struct {
-		uint64_t until_ms; /* For all attempts together. */
-		size_t addresses;  /* How many the host's name has. */
-		size_t attempts;
-		size_t failures; /* In a row; silence is none. */
-		int error;       /* The errno of the first of `failures`. */
-	} connecting;
-	uint64_t deadline_ms;       /* until_ms is earlier while it connects. */
-	struct outbound_link *link; /* NULL: it waits for one, or has ended. */
-	struct outbound_call *behind; /* The next call on that link. */
-	enum outbound_order order;
-	uint64_t stalled_ms; /* When to check for that; 0: never. */
-	uint64_t until_ms;   /* 0: no deadline. */
-	bool has_ended;
-	struct outbound_reply result; /* Valid after the end. */
 };
 
-/* Start the transfer, with what is left of its time. */
-void outbound_call_begin(struct outbound_call *c);
-/* Resume an upload that is held. False: the transfer has stalled, has lost its
- * connection, or has got no address. */
-bool outbound_call_check(struct outbound_call *c, uint64_t now_ms);
-/* outbound_moved_ms(), for a call through libcurl. */
-uint64_t outbound_call_moved_ms(struct outbound_call *c);
-void outbound_call_free(struct outbound_call *c);
+/* `c` is zeroed, or keeps the empty buffers of an earlier call. */
+void call_init(struct outbound_call *c, const struct transport *transport,
+	       struct outbound_lane *lane,
+	       const struct outbound_request *request);
+void call_close(struct outbound_call *c);
 
 /* The next piece of the request's body after its first `at` bytes; empty at the
  * end. */
-struct slice outbound_call_body(const struct outbound_call *c, size_t at);
+struct slice call_body(const struct outbound_call *c, size_t at);
 
 /* Pass a piece of the reply's body to `data`, or keep it. False: the call must
  * end, because it is `stopped` or `too_long`. */
-bool outbound_call_take(struct outbound_call *c, int status,
-			struct slice piece);
+bool call_take(struct outbound_call *c, int status, struct slice piece);
 
-/* Call `done`, and release the call. */
-void outbound_call_finish(struct outbound_call *c,
-			  const struct outbound_reply *reply);
+/* Call `done`. That may start and cancel other calls, so `c` must be off its
+ * list. */
+void call_report(struct outbound_call *c, const struct outbound_reply *reply);
+
+/* ---- outbound_curl.c: for the event loop ---- */
+
+/* The owner of each transfer that is queued or idle, or has a check_ms. */
+struct curl_call;
+
+/* Start the transfer, with what is left of its time. */
+void outbound_curl_begin(struct curl_call *c);
+/* Resume an upload that is held. False: the transfer has stalled, has lost its
+ * connection, or has got no address. */
+bool outbound_curl_check(struct curl_call *c, uint64_t now_ms);
+void outbound_curl_free(struct curl_call *c);
 
 /* ---- outbound_host.c: a host's addresses, and whether it requires TLS ---- */
 
 /* A URL without its scheme. */
 const char *outbound_host(const struct bytes *url);
 
-/* Set c->transfer.host, with its newest addresses, and c->host_state. If the
+/* Set c->to.host, with its newest addresses, and c->host_state. If the
  * name has no address, the first call of this begins a lookup. Call it again
  * when out->has_lookup_ended. */
 enum host_state host_look_up(struct outbound_call *c);
 
 /* out->lookups is readable. */
-void hosts_note_lookups(struct outbound *out);
+void host_note_lookups(struct outbound *out);
 
-/* Give the addresses of t->host to libcurl. */
+/* Give the addresses of the host to libcurl. */
 void host_use_addresses(struct transfer *t);
 
 /* For a direct call: write the address for this turn to `a`. Returns how many
  * the host's name has. */
-size_t host_address(const struct transfer *t, size_t turn, union address *a);
+size_t host_address(const struct destination *to, size_t turn,
+		    union address *a);
 
 /* Whether the host's name no longer has the address to which `fd` is connected,
  * or the address `text`. */
-bool host_has_left_socket(const struct transfer *t, int fd);
-bool host_has_left_address(const struct transfer *t, const char *text);
+bool host_has_left_socket(const struct destination *to, int fd);
+bool host_has_left_address(const struct destination *to, const char *text);
 
 /* The host may have a new address: resolve its name in the background, unless
  * that is in progress or was done a moment ago. */
-void host_refresh(const struct transfer *t);
+void host_refresh(const struct destination *to);
 
-bool host_requires_tls(const struct transfer *t);
+bool host_requires_tls(const struct destination *to);
 /* Whether this reply asks for TLS. Then the caller sends the request again. */
 bool host_asks_for_tls(const struct transfer *t, int status, struct slice body);
 /* A connection has failed: next time the host may speak clear text again. */
-void host_forget_tls(const struct transfer *t);
+void host_forget_tls(const struct destination *to);
 
-void hosts_free_all(struct outbound *out);
+void host_free_all(struct outbound *out);
 
 /* ---- outbound_peer.c: a member's links ---- */
 
@@ -319,31 +353,5 @@ struct reply_form {
 	bool closes; /* The server closes the connection after the reply. */
 };
 enum reply_head outbound_read_head(struct slice text, struct reply_form *form);
-
-/* Send a message to a peer, or as much of it as the socket accepts. */
-void peer_start(struct outbound_call *c,
-		const struct outbound_request *request);
-
-/* ---- outbound_direct.c: a client's links ---- */
-
-/* Start a call of a client. It connects in the next run. */
-void direct_start(struct outbound_call *c,
-		  const struct outbound_request *request);
-
-/* ---- outbound_link.c: calls on links ---- */
-
-extern const struct link_ops peer_ops, direct_ops;
-
-void outbound_link_cancel(struct outbound_call *c);
-
-/* When outbound_links_run() has work for the call; UINT64_MAX: never. */
-uint64_t outbound_link_due_ms(const struct outbound_call *c);
-
-/* Handle an event of `fd`; false if no link has this descriptor. */
-bool outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events);
-
-/* Finish the calls that have ended or expired, and try again to find a
- * link for those that have none. */
-void outbound_links_run(struct outbound *out);
 
 #endif /* NET_WIRE_OUTBOUND_PARTS_H */

@@ -48,6 +48,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "base/mem.h"
 #include "net/wire/fields.h"
 #include "net/wire/outbound_link.h"
 
@@ -86,7 +87,8 @@
 #define DISTANT_MS 20
 
 struct peer_link {
-	struct outbound_link link; /* Its transfer owns the connection. */
+	struct outbound_link link;
+	struct transfer transfer; /* It owns the connection. */
 	uint64_t begun_ms;
 	uint64_t late_until_ms; /* 0: neither late nor retired. */
 	size_t max_reply_bytes;
@@ -102,6 +104,63 @@ peer(struct outbound_link *l)
 	return (struct peer_link *)l;
 }
 
+/* ---- narrow links ---- */
+
+/* While a link waits for its first window, it counts as narrow: by the time
+ * that is known, handshakes and uncompressed entries would fill the queue. */
+static bool
+is_narrow(const struct outbound_link *l, uint64_t now_ms)
+{
+	return now_ms < l->flow.narrow_until_ms ||
+	       (l->is_held && !flow_is_timed(&l->flow));
+}
+
+/* Whether a link to another host is narrow. */
+static enum flow_company
+company_of(const struct outbound_link *l)
+{
+	const struct outbound *out = l->to.lane->out;
+	const uint64_t now_ms = clock_now_ms();
+	const struct outbound_link *other;
+	size_t i;
+
+	for (i = 0; i < out->lane_count; i++) {
+		for (other = out->lanes[i]->links; other != NULL;
+		     other = other->next) {
+			if (is_narrow(other, now_ms) &&
+			    strcmp((const char *)other->to.url.data,
+				   (const char *)l->to.url.data) != 0)
+				return FLOW_SHARED;
+		}
+	}
+	return FLOW_ALONE;
+}
+
+bool
+outbound_is_narrow(const struct outbound *out, const char *url)
+{
+	const uint64_t now_ms = clock_now_ms();
+	const struct outbound_link *l;
+	size_t i;
+
+	for (i = 0; i < out->lane_count; i++) {
+		for (l = out->lanes[i]->links; l != NULL; l = l->next) {
+			if (is_narrow(l, now_ms) &&
+			    strcmp((const char *)l->to.url.data, url) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+static size_t
+room_for(struct outbound_link *l, size_t wanted)
+{
+	l->flow.company =
+		l->flow.narrow_until_ms != 0 ? company_of(l) : FLOW_UNKNOWN;
+	return link_room(l, wanted);
+}
+
 /* ---- sending and receiving ---- */
 
 /* While the socket is corked, only full packets leave. TLS writes each record
@@ -114,24 +173,24 @@ set_cork(const struct outbound_link *l, int is_on)
 
 /* False: a part of the request is left. */
 static bool
-send_request(struct outbound_link *l, struct outbound_call *c)
+send_request(struct outbound_link *l, struct link_call *c)
 {
 	struct slice piece;
 	size_t n;
 
-	while ((piece = outbound_call_body(c, c->sent)).len > 0) {
+	while ((piece = call_body(&c->base, c->base.sent)).len > 0) {
 		piece.len = peer(l)->refused_bytes != 0
 				    ? peer(l)->refused_bytes
-				    : link_room(l, piece.len);
-		c->was_sent = true;
+				    : room_for(l, piece.len);
+		c->base.was_sent = true;
 		peer(l)->refused_bytes = piece.len;
 		if (piece.len == 0 ||
-		    curl_easy_send(l->transfer.easy, piece.data, piece.len,
-				   &n) != CURLE_OK)
+		    curl_easy_send(peer(l)->transfer.easy, piece.data,
+				   piece.len, &n) != CURLE_OK)
 			return false;
 		peer(l)->refused_bytes = 0;
 		flow_wrote(&l->flow, n);
-		c->sent += n;
+		c->base.sent += n;
 	}
 	return true;
 }
@@ -139,28 +198,29 @@ send_request(struct outbound_link *l, struct outbound_call *c)
 static void
 send_some(struct outbound_link *l)
 {
-	struct outbound_call *c = l->call;
+	struct link_call *c = l->call;
 
 	if (l->fd < 0)
 		return;
-	peer(l)->max_reply_bytes = c->max_reply_bytes;
-	if (l->call->payload != NULL)
+	peer(l)->max_reply_bytes = c->base.max_reply_bytes;
+	if (l->call->base.payload != NULL)
 		set_cork(l, true);
 	while (c != NULL && send_request(l, c))
 		c = c->behind;
-	if (l->call->payload != NULL)
+	if (l->call->base.payload != NULL)
 		set_cork(l, false);
 	link_set_sending(l, c != NULL);
 }
 
 static void
-tell_head(struct outbound_call *c, struct slice head)
+tell_head(struct link_call *c, struct slice head)
 {
 	const uint8_t *p = head.data, *end = p + head.len, *next;
 
-	for (; c->header != NULL && p < end; p = next) {
+	for (; c->base.header != NULL && p < end; p = next) {
 		next = (const uint8_t *)memchr(p, '\n', (size_t)(end - p)) + 1;
-		c->header(c->user, (struct slice){p, (size_t)(next - p)});
+		c->base.header(c->base.user,
+			       (struct slice){p, (size_t)(next - p)});
 	}
 }
 
@@ -171,21 +231,21 @@ deliver(struct outbound_link *l, const struct reply_form *form)
 {
 	const struct slice body = {l->in.data + form->head_bytes,
 				   form->body_bytes};
-	struct outbound_call *c = l->call;
+	struct link_call *c = l->call;
 
-	if (host_asks_for_tls(&l->transfer, form->status, body)) {
-		c->was_sent = false;
+	if (host_asks_for_tls(&peer(l)->transfer, form->status, body)) {
+		c->base.was_sent = false;
 		link_try_again(l);
 		return false;
 	}
 	tell_head(c, (struct slice){l->in.data, form->head_bytes});
-	bytes_append(&c->reply, body.data, body.len);
+	bytes_append(&c->base.reply, body.data, body.len);
 	c->result.status = form->status;
 	c->result.date_ms = form->date_ms;
 	/* If the answer is an error, another member may have this address
 	 * now. */
-	c->may_have_moved = form->status != 200;
-	c->result.body = (struct slice){c->reply.data, c->reply.len};
+	c->base.may_have_moved = form->status != 200;
+	c->result.body = (struct slice){c->base.reply.data, c->base.reply.len};
 	link_call_end(c, OUTBOUND_OK, NULL);
 	return true;
 }
@@ -197,7 +257,7 @@ finish(struct outbound_link *l, const struct reply_form *form)
 	/* The reply may come before the whole request was sent. */
 	const bool is_early =
 		l->call != NULL &&
-		outbound_call_body(l->call, l->call->sent).len > 0;
+		call_body(&l->call->base, l->call->base.sent).len > 0;
 
 	if (l->call != NULL && !deliver(l, form))
 		return false;
@@ -243,11 +303,11 @@ receive_some(struct outbound_link *l)
 	size_t n;
 
 	do {
-		rc = curl_easy_recv(l->transfer.easy,
+		rc = curl_easy_recv(peer(l)->transfer.easy,
 				    bytes_reserve(&l->in, PIECE_BYTES),
 				    PIECE_BYTES, &n);
 		l->in.len += rc == CURLE_OK ? n : 0;
-	} while (rc == CURLE_OK && n > 0 && !l->transfer.is_clear);
+	} while (rc == CURLE_OK && n > 0 && !peer(l)->transfer.is_clear);
 	if (l->in.len == before && rc == CURLE_AGAIN)
 		return;
 	if (l->call == NULL && peer(l)->late_until_ms == 0)
@@ -264,8 +324,8 @@ receive_some(struct outbound_link *l)
 static void
 on_connected(struct transfer *t, CURLcode result)
 {
-	struct outbound_link *l = (struct outbound_link *)t;
-	struct outbound_call *c = l->call;
+	struct outbound_link *l = t->owner;
+	struct link_call *c = l->call;
 	curl_socket_t fd = CURL_SOCKET_BAD;
 	const char *why = OUTBOUND_UNWATCHED;
 	bool is_distrusted = false;
@@ -273,7 +333,7 @@ on_connected(struct transfer *t, CURLcode result)
 	if (result == CURLE_OK && transfer_check_revoked(t)) {
 		curl_easy_getinfo(t->easy, CURLINFO_ACTIVESOCKET, &fd);
 		l->fd = fd == CURL_SOCKET_BAD ? -1 : fd;
-		t->is_connected = true;
+		l->is_connected = t->is_connected = true;
 		if (l->fd >= 0 && link_watch(l)) {
 			/* Until its first use, libcurl may close it. */
 			if (c != NULL)
@@ -283,15 +343,15 @@ on_connected(struct transfer *t, CURLcode result)
 			return;
 		}
 	} else {
-		host_forget_tls(t);
+		host_forget_tls(&l->to);
 		is_distrusted = transfer_explain(t, result);
 		why = t->why;
 	}
 	while ((c = l->call) != NULL) {
-		c->may_have_moved = result != CURLE_OK;
+		c->base.may_have_moved = result != CURLE_OK;
 		c->result.cause = t->cause;
 		link_call_unconnected(c, why);
-		if (is_distrusted && !c->was_sent)
+		if (is_distrusted && !c->base.was_sent)
 			c->result.outcome = OUTBOUND_DISTRUSTED;
 	}
 	link_free(l);
@@ -299,16 +359,13 @@ on_connected(struct transfer *t, CURLcode result)
 
 /* Open a link to the host of the call. */
 static struct outbound_link *
-link_new(const struct outbound_call *c, long connect_ms)
+link_new(const struct link_call *c, long connect_ms)
 {
-	struct outbound_link *l =
-		link_add(c->transfer.lane, sizeof(struct peer_link), -1);
-	struct transfer *t = &l->transfer;
+	struct outbound_link *l = link_add(c, sizeof(struct peer_link), -1);
+	struct transfer *t = &peer(l)->transfer;
 
 	peer(l)->begun_ms = clock_now_ms();
-	transfer_init(t, c->transfer.lane, on_connected);
-	bytes_append(&t->url, c->transfer.url.data, c->transfer.url.len);
-	t->host = c->transfer.host;
+	transfer_init(t, l, &l->to, on_connected);
 	transfer_set_url(t);
 	host_use_addresses(t);
 	TRANSFER_SET(t, CURLOPT_CONNECT_ONLY, 1L);
@@ -323,62 +380,44 @@ static bool
 is_worth_waiting(struct outbound_link *l)
 {
 	return l->fd < 0 && !peer(l)->tries_all && link_is_current(l) &&
-	       (l->transfer.is_in_handshake || !l->transfer.has_socket);
+	       (peer(l)->transfer.is_in_handshake ||
+		!peer(l)->transfer.has_socket);
 }
 
 /* The link of the call that `c` follows, if `c` is to be pipelined there. */
 static struct outbound_link *
-pipeline_for(const struct outbound_call *c, uint64_t now_ms)
+pipeline_for(const struct link_call *c, uint64_t now_ms)
 {
-	const struct outbound_call *before = link_call_before(c);
+	const struct link_call *before = link_call_before(c);
 	struct outbound_link *l = before != NULL ? before->link : NULL;
 
 	if (l == NULL || !link_is_current(l))
 		return NULL;
 	if (c->order == OUTBOUND_SAVE_CONNECTIONS)
-		return l->fd >= 0 && link_company(l) == FLOW_SHARED &&
+		return l->fd >= 0 && company_of(l) == FLOW_SHARED &&
 				       outbound_is_narrow(
-					       l->transfer.lane->out,
-					       (const char *)
-						       l->transfer.url.data)
+					       l->to.lane->out,
+					       (const char *)l->to.url.data)
 			       ? l
 			       : NULL;
 	if (c->order == OUTBOUND_MUST_FOLLOW || l->fd < 0 || l->is_held ||
-	    (before->sent >= BULK_BYTES && l->flow.took_ms >= DISTANT_MS))
+	    (before->base.sent >= BULK_BYTES && l->flow.took_ms >= DISTANT_MS))
 		return l;
 	if (now_ms >= l->flow.narrow_until_ms)
 		return NULL;
-	return l->is_blocked || l->call->sent > SHORT_BYTES ||
-			       before->sent > SHORT_BYTES
+	return l->is_blocked || l->call->base.sent > SHORT_BYTES ||
+			       before->base.sent > SHORT_BYTES
 		       ? l
 		       : NULL;
-}
-
-bool
-outbound_is_narrow(const struct outbound *out, const char *url)
-{
-	const uint64_t now_ms = clock_now_ms();
-	const struct outbound_link *l;
-	size_t i;
-
-	for (i = 0; i < out->lane_count; i++) {
-		for (l = out->lanes[i]->links; l != NULL; l = l->next) {
-			if (link_is_narrow(l, now_ms) &&
-			    strcmp((const char *)l->transfer.url.data, url) ==
-				    0)
-				return true;
-		}
-	}
-	return false;
 }
 
 /* Whether `c` should rather use `l` than `other`, which may be NULL. */
 static bool
 is_better(const struct outbound_link *l, const struct outbound_link *other,
-	  const struct outbound_call *c)
+	  const struct link_call *c)
 {
 	return other == NULL ||
-	       (c->payload != NULL && l->flow.window > other->flow.window);
+	       (c->base.payload != NULL && l->flow.window > other->flow.window);
 }
 
 static bool
@@ -391,10 +430,10 @@ is_idle(struct outbound_link *l)
  * them later. So beside a busy link they open one at a time, for all hosts.
  * NULL: the call waits. */
 static struct outbound_link *
-open_another(const struct outbound_call *c, uint64_t now_ms)
+open_another(const struct link_call *c, uint64_t now_ms)
 {
 	bool is_extra = false, has_extra = false;
-	struct outbound_link *l = c->transfer.lane->links;
+	struct outbound_link *l = c->base.to.lane->links;
 
 	for (; l != NULL && c->order == OUTBOUND_SAVE_CONNECTIONS;
 	     l = l->next) {
@@ -410,7 +449,7 @@ open_another(const struct outbound_call *c, uint64_t now_ms)
 }
 
 static struct outbound_link *
-find(struct outbound_call *c)
+find(struct link_call *c)
 {
 	struct outbound_link *pending = NULL, *idle = NULL;
 	uint64_t now_ms = clock_now_ms();
@@ -421,12 +460,12 @@ find(struct outbound_call *c)
 	l = pipeline_for(c, now_ms);
 	if (l != NULL)
 		return l;
-	for (l = c->transfer.lane->links; l != NULL; l = next) {
+	for (l = c->base.to.lane->links; l != NULL; l = next) {
 		next = l->next;
 		if (!link_is_for(l, c))
 			continue;
 		if (is_idle(l) && (!link_is_current(l) ||
-				   host_has_left_socket(&l->transfer, l->fd)))
+				   host_has_left_socket(&l->to, l->fd)))
 			peer(l)->late_until_ms = now_ms + RETIRE_MS;
 		else if (peer(l)->late_until_ms != 0 &&
 			 peer(l)->late_until_ms <= now_ms)
@@ -446,9 +485,9 @@ find(struct outbound_call *c)
 /* Open a link without a call, which tries all addresses of the host, unless
  * there is one already. */
 static void
-try_all_addresses(const struct outbound_call *c)
+try_all_addresses(const struct link_call *c)
 {
-	struct outbound_link *l = c->transfer.lane->links;
+	struct outbound_link *l = c->base.to.lane->links;
 
 	while (l != NULL &&
 	       (!peer(l)->tries_all || l->fd >= 0 || !link_is_for(l, c)))
@@ -460,9 +499,9 @@ try_all_addresses(const struct outbound_call *c)
 /* Let the link wait for the reply that comes too late for `c`. False: the host
  * has only a part of the request, other calls follow, or enough links wait. */
 static bool
-wait_for_late_reply(struct outbound_link *l, const struct outbound_call *c)
+wait_for_late_reply(struct outbound_link *l, const struct link_call *c)
 {
-	struct outbound_link *other = l->transfer.lane->links;
+	struct outbound_link *other = l->to.lane->links;
 	size_t count = 0;
 
 	for (; other != NULL; other = other->next)
@@ -477,11 +516,11 @@ wait_for_late_reply(struct outbound_link *l, const struct outbound_call *c)
 
 /* Otherwise each of them would cost a timeout of its own. */
 static void
-retire_idle(const struct outbound_call *c)
+retire_idle(const struct link_call *c)
 {
 	struct outbound_link *l;
 
-	for (l = c->transfer.lane->links; l != NULL; l = l->next) {
+	for (l = c->base.to.lane->links; l != NULL; l = l->next) {
 		if (is_idle(l) && link_is_for(l, c))
 			peer(l)->late_until_ms = clock_now_ms() + RETIRE_MS;
 	}
@@ -489,11 +528,11 @@ retire_idle(const struct outbound_call *c)
 
 /* The late reply must not be mistaken for that of the next call. */
 static void
-abandon(struct outbound_link *l, struct outbound_call *c)
+abandon(struct outbound_link *l, struct link_call *c)
 {
 	const enum outbound_outcome outcome = c->result.outcome;
 
-	c->may_have_moved = outcome == OUTBOUND_UNREACHABLE;
+	c->base.may_have_moved = outcome == OUTBOUND_UNREACHABLE;
 	if (link_is_silent(l, c))
 		retire_idle(c);
 	if (is_worth_waiting(l) ||
@@ -504,28 +543,45 @@ abandon(struct outbound_link *l, struct outbound_call *c)
 		try_all_addresses(c);
 }
 
-const struct link_ops peer_ops = {.find = find,
-				  .send = send_some,
-				  .receive = receive_some,
-				  .abandon = abandon};
-
-void
-peer_start(struct outbound_call *c, const struct outbound_request *request)
+static void
+close_link(struct outbound_link *l)
 {
-	struct bytes *head = &c->head;
+	transfer_close(&peer(l)->transfer);
+}
+
+static struct outbound_call *
+start(struct outbound_lane *lane, const struct outbound_request *request)
+{
+	struct link_call *c = mem_alloc(1, sizeof *c);
+	struct bytes *head = &c->base.head;
 
 	assert(request->data == NULL);
-	bytes_append(&c->transfer.url, request->url, strlen(request->url) + 1);
+	call_init(&c->base, &peer_transport, lane, request);
+	bytes_append(&c->base.to.url, request->url, strlen(request->url) + 1);
 	bytes_reserve(head, REQUEST_HEAD_BYTES + request->head.len);
 	bytes_append_text(head, request->method);
 	bytes_append_char(head, ' ');
 	bytes_append_text(head, request->path);
 	bytes_append_text(head, " HTTP/1.1\r\nHost: ");
-	bytes_append_text(head, outbound_host(&c->transfer.url));
+	bytes_append_text(head, outbound_host(&c->base.to.url));
 	bytes_append_text(head, "\r\n");
 	link_call_start(c, request);
 	link_call_assign(c);
+	return &c->base;
 }
+
+const struct transport peer_transport = {
+	.start = start,
+	.cancel = link_call_cancel,
+	.moved_ms = link_call_moved_ms,
+	.due_ms = link_call_due_ms,
+	.advance = link_call_advance,
+	.find = find,
+	.send = send_some,
+	.receive = receive_some,
+	.abandon = abandon,
+	.close = close_link,
+};
 
 /* ---- the head of a reply ---- */
 

@@ -153,8 +153,7 @@ read_some(struct outbound_call *c, uint8_t *data, size_t len)
 	if (r->left > 0) {
 		len = len < r->left ? len : (size_t)r->left;
 		r->left -= len;
-		if (!outbound_call_take(c, r->status,
-					(struct slice){data, len}))
+		if (!call_take(c, r->status, (struct slice){data, len}))
 			r->stage = DIRECT_BAD;
 		else if (r->left == 0)
 			r->stage = r->stage == DIRECT_CHUNK ? DIRECT_CHUNK_END

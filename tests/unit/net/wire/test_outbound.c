@@ -13,7 +13,7 @@
 
 #include "base/clock.h"
 #include "fake_server.h"
-#include "net/wire/outbound_parts.h"
+#include "net/wire/outbound_link.h"
 
 /* What became of a call. */
 struct result {
