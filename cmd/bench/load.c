@@ -234,7 +234,7 @@ all_read(const struct load *readers)
 
 	for (i = 0; i < readers->settings.clients; i++) {
 		if (readers->links[i].state != LINK_BUSY ||
-		    readers->links[i].head_len == 0)
+		    !http_reply_has_head(&readers->links[i].reply))
 			return false;
 	}
 	return true;
@@ -331,11 +331,11 @@ count(struct load *l, struct link *k, uint64_t now_ns)
 }
 
 void
-follow_read(struct load *l, struct link *k, const char *data, size_t len)
+follow_read(struct load *l, struct link *k, struct slice piece, uint64_t now_ns)
 {
 	const size_t start_len = strlen(line_start);
-	const uint64_t now_ns = bench_now_ns();
-	const char *end = data + len, *newline;
+	const char *data = (const char *)piece.data;
+	const char *end = data + piece.len, *newline;
 
 	while (data < end) {
 		/* Only the index matters: skip the rest of the line. */
@@ -359,8 +359,6 @@ follow_read(struct load *l, struct link *k, const char *data, size_t len)
 		}
 		data++;
 	}
-	if (k->body_bytes == 0)
-		link_fail(l, k, "ended"); /* Continue at the next member. */
 }
 
 /* ---- the load ---- */
@@ -418,6 +416,7 @@ load_close(struct load *l)
 		return;
 	for (i = 0; i < l->settings.clients; i++) {
 		session_free(l->links[i].session);
+		http_reply_close(&l->links[i].reply);
 		if (l->links[i].fd >= 0)
 			close(l->links[i].fd);
 	}

@@ -7,9 +7,14 @@
 
 #include <sys/socket.h>
 
+#include "base/http_reply.h"
 #include "bench/bench.h"
 
 #define LINK_BUFFER 16384
+
+/* How much of a reply's body is kept: enough for an index, or for the type of a
+ * problem. */
+#define LINK_BODY_BYTES 256
 
 /* The head of all requests to a member. They differ by a number in the path. */
 struct head {
@@ -60,15 +65,6 @@ ssize_t session_receive(struct session *s, char *data, size_t size);
 /* Whether more was received already; epoll(7) does not report that. */
 bool session_has_more(const struct session *s);
 
-/* A reader of chunks. A zeroed structure is at the beginning of a body. */
-struct chunks {
-	size_t left;   /* Bytes of this chunk still to be received. */
-	size_t size;   /* Of the next chunk, as far as it was read. */
-	size_t digits; /* How many digits of `size` were read. */
-	bool is_last;
-	bool ended;
-};
-
 enum link_state {
 	LINK_DOWN, /* Not connected; connects at resume_ns. */
 	LINK_CONNECTING,
@@ -94,19 +90,17 @@ struct link {
 	uint64_t began_ns; /* When the request was sent. */
 	size_t sent;       /* Bytes of the request that were sent. */
 	uint64_t number;   /* In its path. */
-	size_t got;        /* Bytes of the reply in `in`. */
-	size_t head_len; /* Length of the reply's head; 0: not complete yet. */
-	uint64_t reply_bytes; /* Of the reply's body. */
-	/* Bytes of the reply's body still to be received. */
-	uint64_t body_bytes;
-	/* The length is not known; then body_bytes is 1 until the end. */
-	bool is_chunked;
-	struct chunks chunks;
+	struct http_reply reply;
+	uint64_t reply_bytes; /* Received so far, with the head. */
 	/* If it follows the log: what was read of the present line. */
 	size_t line_len;
 	rk_index index; /* In the present line, as far as it was read. */
 	rk_index seen;  /* The last index that was counted. */
-	char in[LINK_BUFFER + 1]; /* The last byte stays 0. */
+	size_t body_len;
+	char body[LINK_BODY_BYTES +
+		  1];  /* The start of the reply's, with a NUL. */
+	size_t in_len; /* Of an incomplete line, with which `in` begins. */
+	char in[LINK_BUFFER];
 };
 
 struct load {
@@ -124,9 +118,7 @@ struct load {
 	struct link **idle;
 	size_t idle_count;
 	struct load_result result;
-	struct load *beside;       /* Runs whenever this one does; or NULL. */
-	char skipped[LINK_BUFFER]; /* For the part of a reply that is not kept.
-				    */
+	struct load *beside; /* Runs whenever this one does; or NULL. */
 };
 
 /* The number in the path of the next request: of a key, or an index. */
@@ -142,8 +134,9 @@ bool load_wait(struct load *l, uint64_t until_ns);
 /* Note that the entry was acknowledged. */
 void follow_ack(struct acks *acks, rk_index index, uint64_t now_ns);
 
-/* Count the entries whose lines end in the data. */
-void follow_read(struct load *l, struct link *k, const char *data, size_t len);
+/* Count the entries whose lines end in `piece`. */
+void follow_read(struct load *l, struct link *k, struct slice piece,
+		 uint64_t now_ns);
 
 /* Begin to connect to the link's target. */
 void link_connect(struct load *l, struct link *k);

@@ -7,7 +7,6 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
@@ -15,136 +14,68 @@
 
 #include "bench/load.h"
 
-/* ---- chunked bodies ---- */
-
-static unsigned
-hex_digit(char c)
-{
-	return c <= '9' ? (unsigned)(c - '0') : ((unsigned)c | 32U) - 'a' + 10;
-}
-
-/* The line that began with the size of a chunk, or only ended the chunk before,
- * is complete. */
-static void
-end_line(struct chunks *c)
-{
-	if (c->digits > 0) {
-		c->left = c->size;
-		c->is_last = c->size == 0;
-	} else {
-		c->ended = c->is_last;
-	}
-	c->size = c->digits = 0;
-}
-
-/* Decode chunks in place; returns the length of their data. */
-static size_t
-chunks_decode(struct chunks *c, char *data, size_t len)
-{
-	size_t i = 0, kept = 0, n;
-
-	while (i < len) {
-		if (c->left > 0) {
-			n = c->left < len - i ? c->left : len - i;
-			memmove(data + kept, data + i, n);
-			kept += n;
-			i += n;
-			c->left -= n;
-			continue;
-		}
-		if (data[i] == '\n') {
-			end_line(c);
-		} else if (data[i] != '\r') {
-			c->size = c->size * 16 + hex_digit(data[i]);
-			c->digits++;
-		}
-		i++;
-	}
-	return kept;
-}
-
 /* ---- replies ---- */
 
-/* This parser understands only the HTTP that members send: each reply has a
- * Content-Length or chunks. */
-
-/* The value of a header in a complete head, up to a CR; NULL: not there. */
-static const char *
-link_header(const struct link *k, const char *name)
-{
-	const char *line = k->in;
-	const char *end = k->in + k->head_len - 2;
-	size_t len = strlen(name);
-
-	while ((line = memchr(line, '\n', (size_t)(end - line))) != NULL) {
-		line++;
-		if ((size_t)(end - line) > len && line[len] == ':' &&
-		    strncasecmp(line, name, len) == 0)
-			return line + len + 1;
-	}
-	return NULL;
-}
-
-/* Receive more of the reply, as recv(2). `*data` is where it is; what does not
- * fit is only counted. */
-static ssize_t
-link_receive(struct load *l, struct link *k, char **data)
-{
-	size_t room = LINK_BUFFER - k->got;
-	char *to;
-
-	*data = k->in + k->got;
-	if (k->head_len > 0 && k->is_chunked) {
-		*data = k->in + k->head_len;
-		room = LINK_BUFFER - k->head_len;
-	}
-	/* Only TCP can drop data without copying them. */
-	if (room == 0 && k->session == NULL &&
-	    l->targets[k->target].address.ss_family != AF_UNIX)
-		return recv(k->fd, NULL,
-			    (size_t)(k->body_bytes < INT_MAX ? k->body_bytes
-							     : INT_MAX),
-			    MSG_TRUNC);
-	to = room > 0 ? *data : l->skipped;
-	room = room > 0 ? room : sizeof l->skipped;
-	return k->session != NULL ? session_receive(k->session, to, room)
-				  : recv(k->fd, to, room, 0);
-}
-
-/* Count `len` more bytes of the body, and decode chunks in place. Returns
- * the length of the data. */
-static size_t
-link_read_body(struct link *k, char *data, size_t len)
-{
-	if (k->is_chunked) {
-		k->reply_bytes += len;
-		len = chunks_decode(&k->chunks, data, len);
-		k->body_bytes = !k->chunks.ended;
-	} else {
-		k->body_bytes -= len < k->body_bytes ? len : k->body_bytes;
-	}
-	return len;
-}
-
-/* Whether the reply's head is complete; if so, sets head_len and body_bytes. */
+/* Whether what comes next is only counted. Only TCP can drop data without
+ * copying them. */
 static bool
-link_read_head(struct link *k)
+can_drop(const struct load *l, const struct link *k)
 {
-	const char *end = memmem(k->in, k->got, "\r\n\r\n", 4);
-	const char *length;
+	return k->reply.stage == HTTP_BODY && k->body_len == LINK_BODY_BYTES &&
+	       k->session == NULL &&
+	       l->targets[k->target].address.ss_family != AF_UNIX;
+}
 
-	if (end == NULL)
-		return false;
-	k->head_len = (size_t)(end - k->in) + 4;
-	length = link_header(k, "Content-Length");
-	k->is_chunked =
-		length == NULL && link_header(k, "Transfer-Encoding") != NULL;
-	k->chunks = (struct chunks){.left = 0};
-	k->reply_bytes = length != NULL ? strtoull(length, NULL, 10) : 0;
-	k->body_bytes = k->is_chunked ? 1 : k->reply_bytes;
-	k->got = k->head_len +
-		 link_read_body(k, k->in + k->head_len, k->got - k->head_len);
-	return true;
+/* Receive more of the reply, as recv(2). */
+static ssize_t
+link_receive(const struct load *l, struct link *k)
+{
+	const size_t room = LINK_BUFFER - k->in_len;
+	const uint64_t left = k->reply.left;
+
+	if (can_drop(l, k))
+		return recv(k->fd, NULL,
+			    (size_t)(left < INT_MAX ? left : INT_MAX),
+			    MSG_TRUNC);
+	return k->session != NULL
+		       ? session_receive(k->session, k->in + k->in_len, room)
+		       : recv(k->fd, k->in + k->in_len, room, 0);
+}
+
+static bool
+is_following(const struct load *l, const struct link *k)
+{
+	return k->reply.is_chunked && l->settings.what == LOAD_FOLLOW &&
+	       k->state == LINK_BUSY;
+}
+
+static void
+keep_body(struct link *k, struct slice piece)
+{
+	const size_t room = LINK_BODY_BYTES - k->body_len;
+	const size_t len = piece.len < room ? piece.len : room;
+
+	memcpy(k->body + k->body_len, piece.data, len);
+	k->body_len += len;
+	k->body[k->body_len] = '\0';
+}
+
+/* Continue the reply with the `len` bytes that were added to k->in. */
+static void
+link_parse(struct load *l, struct link *k, size_t len)
+{
+	const uint64_t now_ns =
+		l->settings.what == LOAD_FOLLOW ? bench_now_ns() : 0;
+	struct slice rest = {(const uint8_t *)k->in, k->in_len + len}, piece;
+
+	while (http_reply_read(&k->reply, &rest, &piece)) {
+		if (is_following(l, k))
+			follow_read(l, k, piece, now_ns);
+		else
+			keep_body(k, piece);
+	}
+	k->in_len = rest.len;
+	memmove(k->in, rest.data, rest.len);
 }
 
 /* Count an error reply by its problem, such as `no-leader`, or as `status
@@ -153,9 +84,7 @@ static void
 link_count_refusal(struct load *l, const struct link *k)
 {
 	static const char type[] = "/v1/problems/";
-	const char *body = k->in + k->head_len;
-	const char *slug = memmem(body, (size_t)(k->in + k->got - body), type,
-				  strlen(type));
+	const char *slug = strstr(k->body, type);
 	char class[48];
 
 	if (slug != NULL) {
@@ -164,7 +93,7 @@ link_count_refusal(struct load *l, const struct link *k)
 			 (int)strspn(slug, "abcdefghijklmnopqrstuvwxyz-"),
 			 slug);
 	} else {
-		snprintf(class, sizeof class, "status %.3s", k->in + 9);
+		snprintf(class, sizeof class, "status %d", k->reply.status);
 	}
 	load_count_error(l, class, 1);
 }
@@ -301,8 +230,9 @@ static void
 send_request(struct load *l, struct link *k)
 {
 	k->sent = 0;
-	k->got = 0;
-	k->head_len = 0;
+	http_reply_reset(&k->reply);
+	k->reply_bytes = k->in_len = k->body_len = 0;
+	k->body[0] = '\0';
 	k->line_len = 0;
 	k->index = 0;
 	send_more(l, k);
@@ -371,7 +301,7 @@ link_start(struct load *l, struct link *k, uint64_t due_ns)
 static bool
 follow_leader(struct load *l, struct link *k)
 {
-	const char *value = link_header(k, "Raft-Leader");
+	const char *value = http_reply_header(&k->reply, "Raft-Leader");
 	rk_id leader = value != NULL ? strtoull(value, NULL, 10) : 0;
 	size_t i;
 
@@ -390,7 +320,7 @@ follow_leader(struct load *l, struct link *k)
 static void
 finish(struct load *l, struct link *k)
 {
-	bool done = k->in[9] == '2';
+	bool done = k->reply.status / 100 == 2;
 	uint64_t now_ns = bench_now_ns();
 
 	if (k->state == LINK_PROBING) {
@@ -403,12 +333,12 @@ finish(struct load *l, struct link *k)
 	k->state = LINK_IDLE;
 	if (done && l->settings.acks != NULL)
 		/* The body is the index and a newline. */
-		follow_ack(l->settings.acks,
-			   strtoull(k->in + k->head_len, NULL, 10), now_ns);
+		follow_ack(l->settings.acks, strtoull(k->body, NULL, 10),
+			   now_ns);
 	if (done) {
 		histogram_add(&l->result.latency, now_ns - k->due_ns);
 		l->result.requests++;
-		l->result.bytes += k->head_len + k->reply_bytes;
+		l->result.bytes += k->reply_bytes;
 	} else {
 		link_count_refusal(l, k);
 		k->checks_leader = true;
@@ -425,9 +355,7 @@ finish(struct load *l, struct link *k)
 static void
 receive(struct load *l, struct link *k)
 {
-	char *data;
-	ssize_t n = link_receive(l, k, &data);
-	size_t len;
+	const ssize_t n = link_receive(l, k);
 
 	if (n < 0 && errno == EAGAIN)
 		return;
@@ -440,25 +368,17 @@ receive(struct load *l, struct link *k)
 		link_fail(l, k, "cut off");
 		return;
 	}
-	if (k->head_len > 0) {
-		len = link_read_body(k, data, (size_t)n);
-		if (!k->is_chunked && k->got < LINK_BUFFER)
-			k->got += (size_t)n;
-	} else {
-		k->got += (size_t)n;
-		if (!link_read_head(k)) {
-			if (k->got == LINK_BUFFER)
-				link_fail(l, k, "no HTTP");
-			return;
-		}
-		data = k->in + k->head_len;
-		len = k->got - k->head_len;
-	}
-	if (k->is_chunked && l->settings.what == LOAD_FOLLOW &&
-	    k->state == LINK_BUSY)
-		follow_read(l, k, data, len);
-	else if (k->body_bytes == 0)
+	k->reply_bytes += (size_t)n;
+	if (can_drop(l, k))
+		http_reply_skip(&k->reply, (size_t)n);
+	else
+		link_parse(l, k, (size_t)n);
+	if (k->reply.stage == HTTP_WHOLE && is_following(l, k))
+		link_fail(l, k, "ended"); /* Continue at the next member. */
+	else if (k->reply.stage == HTTP_WHOLE)
 		finish(l, k);
+	else if (k->reply.stage == HTTP_BAD || k->in_len == LINK_BUFFER)
+		link_fail(l, k, "no HTTP");
 }
 
 void

@@ -3,8 +3,8 @@
 #include "member/api/relay.h"
 
 #include <string.h>
-#include <strings.h>
 
+#include "base/http_reply.h"
 #include "base/mem.h"
 #include "member/api/proxy.h"
 #include "member/cluster/members.h"
@@ -30,7 +30,7 @@ struct relay {
 	struct inbound_request *request; /* NULL: the reply has begun. */
 	struct inbound_stream *stream;
 	struct outbound_call *call; /* NULL: it has ended. */
-	uint64_t status;
+	int status;
 	uint64_t length;      /* Of the reply's body; 0: not known. */
 	struct bytes headers; /* Of the reply, as lines. */
 	struct bytes waiting; /* What the client has not taken yet. */
@@ -96,42 +96,20 @@ on_closed(void *user)
 
 /* ---- the reply, from the other member ---- */
 
-static bool
-begins(struct slice line, const char *text)
-{
-	return line.len >= strlen(text) &&
-	       strncasecmp((const char *)line.data, text, strlen(text)) == 0;
-}
-
-/* The number after `text`, with which the line begins; 0: none. */
-static uint64_t
-number_after(struct slice line, const char *text)
-{
-	const char *p = (const char *)line.data;
-	size_t from = strlen(text), to = from;
-	uint64_t number;
-
-	while (to < line.len && p[to] >= '0' && p[to] <= '9')
-		to++;
-	return bytes_parse_u64(p + from, to - from, LIMIT_NUMBER, &number)
-		       ? number
-		       : 0;
-}
-
 /* Whether the server writes this header itself. */
 static bool
 is_own_header(struct slice line)
 {
-	static const char *const names[] = {"Connection:",
-					    "Transfer-Encoding:",
-					    "Date:",
-					    "Cache-Control:",
-					    "X-Content-Type-Options:",
-					    "X-Accel-Buffering:"};
+	static const char *const names[] = {
+		"Connection",        "Content-Length",
+		"Transfer-Encoding", "Date",
+		"Cache-Control",     "X-Content-Type-Options",
+		"X-Accel-Buffering"};
+	struct slice value;
 	size_t i;
 
 	for (i = 0; i < LEN(names); i++) {
-		if (begins(line, names[i]))
+		if (http_line_value(line, names[i], &value))
 			return true;
 	}
 	return false;
@@ -157,8 +135,8 @@ begin_stream(struct relay *y)
 {
 	inbound_add_lines(y->request, &y->headers);
 	inbound_set_length(y->request, y->length);
-	y->stream = inbound_stream(y->request, (int)y->status, NULL, y,
-				   next_piece, on_closed);
+	y->stream = inbound_stream(y->request, y->status, NULL, y, next_piece,
+				   on_closed);
 	inbound_stream_on_small(y->stream, has_little);
 	y->request = NULL;
 }
@@ -166,27 +144,24 @@ begin_stream(struct relay *y)
 static void
 on_header(void *user, struct slice line)
 {
-	static const char version[] = "HTTP/1.1 ";
-	static const char length[] = "Content-Length: ";
-	static const char node[] = "Raft-Node: ";
+	const int status = http_line_status(line);
 	struct relay *y = user;
 
 	if (y->request == NULL)
 		return;
-	if (begins(line, version)) {
-		y->status = number_after(line, version);
+	if (status != 0) {
+		y->status = status;
 		y->length = y->headers.len = 0;
 		y->sender = 0;
-	} else if (begins(line, length)) {
-		y->length = number_after(line, length);
-	} else if (begins(line, "\r\n")) {
+	} else if (line.len == 2 && line.data[0] == '\r') {
 		if (y->status / 100 == 2 && y->status != 204 &&
 		    is_acceptable(y))
 			begin_stream(y);
-	} else if (!is_own_header(line)) {
-		if (begins(line, node))
-			y->sender = number_after(line, node);
-		bytes_append(&y->headers, line.data, line.len);
+	} else {
+		http_line_number(line, "Content-Length", &y->length);
+		http_line_number(line, "Raft-Node", &y->sender);
+		if (!is_own_header(line))
+			bytes_append(&y->headers, line.data, line.len);
 	}
 }
 

@@ -14,15 +14,14 @@
  *
  * Each answer also has the leader's time; see clocks_cluster_ms(). */
 
-#include <string.h>
-#include <strings.h>
+#include "member/cluster/read_index.h"
 
 #include "base/clock.h"
+#include "base/http_reply.h"
 #include "base/mem.h"
 #include "member/cluster/incarnations.h"
 #include "member/cluster/members.h"
 #include "member/cluster/reach.h"
-#include "member/cluster/read_index.h"
 
 /* Pause before a round that failed is tried again. */
 #define RETRY_MS 20
@@ -155,25 +154,13 @@ read_index_released(struct node *n, const struct effect_read *released)
 }
 
 static void
-read_number(struct slice line, const char *name, uint64_t *number)
-{
-	const char *text = (const char *)line.data;
-	const size_t len = strlen(name);
-
-	if (line.len > len + 2 && strncasecmp(text, name, len) == 0 &&
-	    !bytes_parse_u64(text + len, line.len - len - 2, LIMIT_NUMBER,
-			     number))
-		*number = UINT64_MAX;
-}
-
-static void
 on_header(void *user, struct slice line)
 {
 	struct confirms *c = ((struct node *)user)->confirms;
 
-	read_number(line, "Raft-Commit: ", &c->commit);
-	read_number(line, "Raft-Stale-Ms: ", &c->age_ms);
-	read_number(line, "Raft-Now-Ms: ", &c->time_ms);
+	http_line_number(line, "Raft-Commit", &c->commit);
+	http_line_number(line, "Raft-Stale-Ms", &c->age_ms);
+	http_line_number(line, "Raft-Now-Ms", &c->time_ms);
 }
 
 static void

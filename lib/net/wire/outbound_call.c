@@ -28,7 +28,7 @@ call_close(struct outbound_call *c)
 	bytes_close(&c->to.url);
 	bytes_close(&c->head);
 	bytes_close(&c->reply);
-	bytes_close(&c->direct.fields);
+	http_reply_close(&c->parsed);
 }
 
 struct slice
@@ -104,5 +104,5 @@ outbound_was_sent(const struct outbound_call *call)
 const char *
 outbound_reply_header(const struct outbound_call *call, const char *name)
 {
-	return direct_header(&call->direct, name);
+	return http_reply_header(&call->parsed, name);
 }

@@ -267,7 +267,7 @@ on_header(char *from, size_t size, size_t count, void *user)
 
 	if (c->base.header != NULL)
 		c->base.header(c->base.user, line);
-	c->base.too_long = !direct_keep_line(&c->base.direct, line);
+	c->base.too_long = !http_reply_keep_line(&c->base.parsed, line);
 	return c->base.too_long ? 0 : line.len;
 }
 
@@ -293,7 +293,7 @@ keep_for_reuse(struct curl_call *c)
 	payload_unref(b->payload);
 	b->payload = NULL;
 	b->to.url.len = b->head.len = b->reply.len = b->sent = 0;
-	b->direct.fields.len = 0;
+	http_reply_reset(&b->parsed);
 	b->was_sent = false;
 	b->to.host = NULL;
 	transfer_move(&c->transfer, &b->to.lane->idle);

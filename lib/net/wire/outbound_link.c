@@ -137,7 +137,7 @@ link_fail(struct outbound_link *l, const char *why)
 	struct link_call *c = l->call;
 
 	if (c != NULL && (!l->is_reused || l->in.len > 0 ||
-			  c->base.direct.has_begun || c->base.once)) {
+			  c->has_reply_begun || c->base.once)) {
 		link_call_end(c, OUTBOUND_CUT, why);
 		link_free(l);
 	} else {

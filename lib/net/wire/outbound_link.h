@@ -32,8 +32,9 @@ struct link_call {
 	struct outbound_link *link; /* NULL: it waits for one, or has ended. */
 	struct link_call *behind;   /* The next call on that link. */
 	enum outbound_order order;
-	uint64_t stalled_ms; /* When to check for a stall; 0: never. */
-	uint64_t until_ms;   /* 0: no deadline. */
+	uint64_t stalled_ms;  /* When to check for a stall; 0: never. */
+	uint64_t until_ms;    /* 0: no deadline. */
+	bool has_reply_begun; /* Bytes of it have left the link's `in`. */
 	bool has_ended;
 	struct outbound_reply result; /* Valid after the end. */
 	char why[CURL_ERROR_SIZE];    /* The text of result.why. */

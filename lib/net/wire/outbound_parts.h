@@ -16,6 +16,7 @@
 
 #include "base/bytes.h"
 #include "base/flow.h"
+#include "base/http_reply.h"
 #include "base/limits.h"
 #include "net/tls/trust.h"
 #include "net/wire/lazy_curl.h"
@@ -171,40 +172,6 @@ void transfer_close(struct transfer *t); /* Also stops it. */
  * server's certificate was rejected. */
 bool transfer_explain(struct transfer *t, CURLcode result);
 
-/* ---- outbound_reply.c: the reply to a direct call ---- */
-
-/* What comes next in a reply. */
-enum direct_stage {
-	DIRECT_STATUS,
-	DIRECT_FIELDS,
-	DIRECT_BODY,
-	DIRECT_UNTIL_CLOSED, /* A body that ends with the connection. */
-	DIRECT_CHUNK_SIZE,
-	DIRECT_CHUNK,
-	DIRECT_CHUNK_END,
-	DIRECT_TRAILER,
-	DIRECT_WHOLE,
-	DIRECT_BAD, /* Malformed, or call_take() has refused it. */
-};
-
-struct direct_reply {
-	enum direct_stage stage;
-	int status;
-	struct bytes fields; /* The lines of the head, each with a NUL. */
-	uint64_t left;       /* Bytes of the body, or of the chunk. */
-	bool has_begun;
-	bool closes; /* The server closes the connection after the reply. */
-};
-
-/* Continue c->direct with the bytes of `in`, and remove those that it used. */
-void direct_read(struct outbound_call *c, struct bytes *in);
-
-/* For a call through libcurl: keep a line of the head for direct_header().
- * False: the head is too long. */
-bool direct_keep_line(struct direct_reply *r, struct slice line);
-
-const char *direct_header(const struct direct_reply *r, const char *name);
-
 /* ---- outbound_call.c: one request and its reply ---- */
 
 enum host_state {
@@ -251,7 +218,9 @@ struct outbound_call {
 	struct bytes head; /* The start of the body, or all of a small one. */
 	struct payload *payload; /* The rest of the body. */
 	size_t sent;             /* Bytes of head and payload that were sent. */
-	struct direct_reply direct; /* Through libcurl: only its `fields`. */
+	/* libcurl's calls have only its `fields`. Those to peers leave it
+	 * empty: a late reply outlives its call. */
+	struct http_reply parsed;
 	struct bytes reply;
 	bool was_sent;       /* The request was sent, or may have been. */
 	bool stopped;        /* `data` returned false. */
@@ -339,19 +308,15 @@ void host_free_all(struct outbound *out);
 
 /* ---- outbound_peer.c: a member's links ---- */
 
-/* The result of reading the head of a reply. */
-enum reply_head {
-	REPLY_HEAD_SHORT, /* The head is not complete yet. */
-	REPLY_HEAD_WHOLE,
-	REPLY_HEAD_BAD, /* No member sends such a reply. */
+enum peer_head {
+	PEER_HEAD_SHORT, /* The head is not complete yet. */
+	PEER_HEAD_WHOLE,
+	PEER_HEAD_BAD, /* No member sends such a reply. */
 };
-struct reply_form {
-	int status;
-	size_t head_bytes;
-	size_t body_bytes;
-	uint64_t date_ms; /* 0: none. */
-	bool closes; /* The server closes the connection after the reply. */
-};
-enum reply_head outbound_read_head(struct slice text, struct reply_form *form);
+
+/* Read the head with which `text` begins. If it is whole, `r` describes it, and
+ * `*head_bytes` is its length. */
+enum peer_head peer_read_head(struct slice text, struct http_reply *r,
+			      size_t *head_bytes);
 
 #endif /* NET_WIRE_OUTBOUND_PARTS_H */

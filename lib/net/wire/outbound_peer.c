@@ -43,9 +43,7 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <stddef.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
@@ -54,6 +52,9 @@
 
 /* The most to read at once. Replies of members are shorter. */
 #define PIECE_BYTES 4096
+
+/* Members do not send longer heads in their replies. */
+#define REPLY_HEAD_BYTES 8192
 
 /* Enough for the head of most requests. */
 #define REQUEST_HEAD_BYTES 256
@@ -89,6 +90,7 @@
 struct peer_link {
 	struct outbound_link link;
 	struct transfer transfer; /* It owns the connection. */
+	struct http_reply reply;  /* The head with which link.in begins. */
 	uint64_t begun_ms;
 	uint64_t late_until_ms; /* 0: neither late nor retired. */
 	size_t max_reply_bytes;
@@ -227,24 +229,26 @@ tell_head(struct link_call *c, struct slice head)
 /* End the call with its reply. False: the host asks for TLS, and the call has
  * another link. */
 static bool
-deliver(struct outbound_link *l, const struct reply_form *form)
+deliver(struct outbound_link *l, size_t head_bytes)
 {
-	const struct slice body = {l->in.data + form->head_bytes,
-				   form->body_bytes};
+	const struct http_reply *r = &peer(l)->reply;
+	const struct slice body = {l->in.data + head_bytes, (size_t)r->length};
+	const char *date = http_reply_header(r, "Date");
 	struct link_call *c = l->call;
 
-	if (host_asks_for_tls(&peer(l)->transfer, form->status, body)) {
+	if (host_asks_for_tls(&peer(l)->transfer, r->status, body)) {
 		c->base.was_sent = false;
 		link_try_again(l);
 		return false;
 	}
-	tell_head(c, (struct slice){l->in.data, form->head_bytes});
+	tell_head(c, (struct slice){l->in.data, head_bytes});
 	bytes_append(&c->base.reply, body.data, body.len);
-	c->result.status = form->status;
-	c->result.date_ms = form->date_ms;
+	c->result.status = r->status;
+	c->result.date_ms =
+		date != NULL ? field_date_ms(date, strlen(date)) : 0;
 	/* If the answer is an error, another member may have this address
 	 * now. */
-	c->base.may_have_moved = form->status != 200;
+	c->base.may_have_moved = r->status != 200;
 	c->result.body = (struct slice){c->base.reply.data, c->base.reply.len};
 	link_call_end(c, OUTBOUND_OK, NULL);
 	return true;
@@ -252,46 +256,70 @@ deliver(struct outbound_link *l, const struct reply_form *form)
 
 /* True: the link has a part of the next reply. */
 static bool
-finish(struct outbound_link *l, const struct reply_form *form)
+finish(struct outbound_link *l, size_t head_bytes)
 {
+	const struct http_reply *r = &peer(l)->reply;
 	/* The reply may come before the whole request was sent. */
 	const bool is_early =
 		l->call != NULL &&
 		call_body(&l->call->base, l->call->base.sent).len > 0;
 
-	if (l->call != NULL && !deliver(l, form))
+	if (l->call != NULL && !deliver(l, head_bytes))
 		return false;
 	peer(l)->late_until_ms = 0;
 	l->is_reused = true;
-	bytes_consume(&l->in, form->head_bytes + form->body_bytes);
-	if (!form->closes && !is_early && (l->call != NULL || l->in.len == 0))
+	bytes_consume(&l->in, head_bytes + (size_t)r->length);
+	if (!r->closes && !is_early && (l->call != NULL || l->in.len == 0))
 		return l->in.len > 0;
 	link_try_again(l);
 	return false;
+}
+
+/* Members answer one another with HTTP/1.1, a Content-Length and a body. Any
+ * other form is refused and the connection closed, because after a reply that
+ * was misunderstood the next one cannot be found. */
+enum peer_head
+peer_read_head(struct slice text, struct http_reply *r, size_t *head_bytes)
+{
+	const uint8_t *end = memmem(text.data, text.len, "\r\n\r\n", 4);
+	struct slice piece;
+
+	if (end == NULL)
+		return text.len < REPLY_HEAD_BYTES ? PEER_HEAD_SHORT
+						   : PEER_HEAD_BAD;
+	text.len = *head_bytes = (size_t)(end - text.data) + 4;
+	http_reply_reset(r);
+	if (http_reply_read(r, &text, &piece) || text.len > 0 ||
+	    r->stage == HTTP_BAD)
+		return PEER_HEAD_BAD;
+	if (r->status < 200 || r->status > 599 || r->is_unusual ||
+	    r->is_chunked || r->length > SIZE_MAX / 2)
+		return PEER_HEAD_BAD;
+	return PEER_HEAD_WHOLE;
 }
 
 /* Like finish(), if the reply is whole. */
 static bool
 parse_reply(struct outbound_link *l)
 {
-	struct reply_form form;
+	struct http_reply *r = &peer(l)->reply;
+	size_t head_bytes;
 
-	switch (outbound_read_head((struct slice){l->in.data, l->in.len},
-				   &form)) {
-	case REPLY_HEAD_SHORT:
+	switch (peer_read_head((struct slice){l->in.data, l->in.len}, r,
+			       &head_bytes)) {
+	case PEER_HEAD_SHORT:
 		return false;
-	case REPLY_HEAD_BAD:
+	case PEER_HEAD_BAD:
 		link_fail(l, "the reply is not from a member");
 		return false;
-	case REPLY_HEAD_WHOLE:
+	case PEER_HEAD_WHOLE:
 		break;
 	}
-	if (form.body_bytes > peer(l)->max_reply_bytes) {
+	if (r->length > peer(l)->max_reply_bytes) {
 		link_fail(l, OUTBOUND_TOO_LONG);
 		return false;
 	}
-	return l->in.len >= form.head_bytes + form.body_bytes &&
-	       finish(l, &form);
+	return l->in.len >= head_bytes + r->length && finish(l, head_bytes);
 }
 
 /* Read everything: data that TLS has already buffered cause no event. */
@@ -547,6 +575,7 @@ static void
 close_link(struct outbound_link *l)
 {
 	transfer_close(&peer(l)->transfer);
+	http_reply_close(&peer(l)->reply);
 }
 
 static struct outbound_call *
@@ -582,96 +611,3 @@ const struct transport peer_transport = {
 	.abandon = abandon,
 	.close = close_link,
 };
-
-/* ---- the head of a reply ---- */
-
-/* Members answer one another with HTTP/1.1, a Content-Length and a body. Any
- * other form is refused and the connection closed, because after a reply that
- * was misunderstood the next one cannot be found. */
-
-/* Members do not send longer heads. */
-#define HEAD_BYTES 8192
-
-static const char end_of_head[] = "\r\n\r\n";
-
-/* Whether the line is the header `name`; if so, `*value` gets its value. */
-static inline bool
-is_header(struct slice line, const char *name, struct slice *value)
-{
-	size_t len = strlen(name);
-
-	if (line.len <= len || line.data[len] != ':' ||
-	    strncasecmp((const char *)line.data, name, len) != 0)
-		return false;
-	for (len++; len < line.len; len++) {
-		if (line.data[len] != ' ' && line.data[len] != '\t')
-			break;
-	}
-	*value = (struct slice){line.data + len, line.len - len};
-	return true;
-}
-
-static bool
-read_line(struct slice line, bool *has_length, struct reply_form *form)
-{
-	struct slice value;
-	uint64_t number;
-
-	if (is_header(line, "Content-Length", &value)) {
-		if (*has_length ||
-		    !bytes_parse_u64((const char *)value.data, value.len,
-				     SIZE_MAX / 2, &number))
-			return false;
-		*has_length = true;
-		form->body_bytes = (size_t)number;
-	}
-	if (is_header(line, "Connection", &value) && value.len == 5 &&
-	    strncasecmp((const char *)value.data, "close", 5) == 0)
-		form->closes = true;
-	if (is_header(line, "Date", &value))
-		form->date_ms =
-			field_date_ms((const char *)value.data, value.len);
-	return !is_header(line, "Transfer-Encoding", &value);
-}
-
-/* The first CR LF from `p` on; there is one at `last`. memmem() is much slower
- * for two bytes. */
-static const uint8_t *
-line_end(const uint8_t *p, const uint8_t *last)
-{
-	while ((p = memchr(p, '\r', (size_t)(last - p))) != NULL &&
-	       p[1] != '\n')
-		p++;
-	return p != NULL ? p : last;
-}
-
-enum reply_head
-outbound_read_head(struct slice text, struct reply_form *form)
-{
-	static const char version[] = "HTTP/1.1 ";
-	const uint8_t *p = text.data;
-	const uint8_t *end = memmem(p, text.len, end_of_head, 4);
-	const uint8_t *next;
-	bool has_length = false;
-	uint64_t status;
-
-	if (end == NULL)
-		return text.len < HEAD_BYTES ? REPLY_HEAD_SHORT
-					     : REPLY_HEAD_BAD;
-	*form = (struct reply_form){.head_bytes = (size_t)(end - p) +
-						  sizeof end_of_head - 1};
-	if (end - p < (ptrdiff_t)sizeof version + 2 ||
-	    memcmp(p, version, sizeof version - 1) != 0 ||
-	    !bytes_parse_u64((const char *)p + sizeof version - 1, 3, 599,
-			     &status) ||
-	    status < 200)
-		return REPLY_HEAD_BAD;
-	form->status = (int)status;
-	for (; p < end; p = next + 2) {
-		next = line_end(p, end);
-		if (!read_line((struct slice){p, (size_t)(next - p)},
-			       &has_length, form))
-			return REPLY_HEAD_BAD;
-	}
-	return has_length ? REPLY_HEAD_WHOLE : REPLY_HEAD_BAD;
-}

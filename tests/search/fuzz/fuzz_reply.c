@@ -7,27 +7,32 @@
 #include "fuzz.h"
 #include "net/wire/outbound_parts.h"
 
+struct received {
+	struct http_reply reply;
+	struct bytes body;
+};
+
 /* Read the reply as a client does, in pieces of `step` bytes. */
 static void
-read_directly(struct outbound_call *c, struct slice all, size_t step)
+read_directly(struct received *r, struct slice all, size_t step)
 {
-	struct bytes in = {.data = NULL};
+	struct slice in = {all.data, 0}, piece;
 	size_t at, len;
 
-	*c = (struct outbound_call){.max_reply_bytes = SIZE_MAX};
+	*r = (struct received){.body.len = 0};
 	for (at = 0; at < all.len; at += len) {
 		len = step < all.len - at ? step : all.len - at;
-		bytes_append(&in, all.data + at, len);
-		direct_read(c, &in);
+		in.len += len;
+		while (http_reply_read(&r->reply, &in, &piece))
+			bytes_append(&r->body, piece.data, piece.len);
 	}
-	bytes_close(&in);
 }
 
 static void
-release(struct outbound_call *c)
+release(struct received *r)
 {
-	bytes_close(&c->direct.fields);
-	bytes_close(&c->reply);
+	http_reply_close(&r->reply);
+	bytes_close(&r->body);
 }
 
 /* The result does not depend on how the bytes are split, and a body has the
@@ -35,41 +40,50 @@ release(struct outbound_call *c)
 static void
 check_direct(struct slice all)
 {
-	struct outbound_call whole, split;
+	struct received whole, split;
 	const char *length;
 
 	read_directly(&whole, all, all.len);
 	read_directly(&split, all, all.len % 7 + 1);
-	assert(split.direct.stage == whole.direct.stage);
-	assert(split.direct.status == whole.direct.status);
-	assert(split.direct.closes == whole.direct.closes);
-	assert(fuzz_equal(fuzz_slice(&split.reply), fuzz_slice(&whole.reply)));
-	length = direct_header(&whole.direct, "Content-Length");
-	if (whole.direct.stage == DIRECT_WHOLE && whole.direct.status == 200 &&
-	    direct_header(&whole.direct, "Transfer-Encoding") == NULL)
-		assert(strtoull(length, NULL, 10) == whole.reply.len);
+	assert(split.reply.stage == whole.reply.stage);
+	assert(split.reply.status == whole.reply.status);
+	assert(split.reply.closes == whole.reply.closes);
+	assert(fuzz_equal(fuzz_slice(&split.body), fuzz_slice(&whole.body)));
+	length = http_reply_header(&whole.reply, "Content-Length");
+	if (whole.reply.stage == HTTP_WHOLE && whole.reply.status == 200 &&
+	    http_reply_header(&whole.reply, "Transfer-Encoding") == NULL)
+		assert(strtoull(length, NULL, 10) == whole.body.len);
 	release(&whole);
 	release(&split);
+}
+
+/* `r` is the whole head of a peer's reply, with which `all` begins. */
+static void
+check_peer(struct slice all, struct http_reply *r, size_t head_bytes)
+{
+	struct slice head = {all.data, head_bytes};
+	const uint64_t length = r->length;
+
+	assert(head.len <= all.len);
+	assert(r->status >= 200 && r->status < 600);
+	assert(memcmp(head.data + head.len - 4, "\r\n\r\n", 4) == 0);
+	/* What follows it changes nothing. */
+	assert(peer_read_head(head, r, &head_bytes) == PEER_HEAD_WHOLE);
+	assert(r->length == length);
+	head.len--;
+	assert(peer_read_head(head, r, &head_bytes) == PEER_HEAD_SHORT);
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct slice in = {data, size};
-	struct reply_form form, again;
-	enum reply_head found = outbound_read_head(in, &form);
+	const struct slice in = {data, size};
+	struct http_reply r = {.stage = HTTP_STATUS};
+	size_t head_bytes;
 
 	check_direct(in);
-	if (found != REPLY_HEAD_WHOLE)
-		return 0;
-	assert(form.head_bytes <= size);
-	assert(form.status >= 200 && form.status < 600);
-	assert(memcmp(data + form.head_bytes - 4, "\r\n\r\n", 4) == 0);
-	/* What follows it changes nothing. */
-	in.len = form.head_bytes;
-	assert(outbound_read_head(in, &again) == REPLY_HEAD_WHOLE);
-	assert(again.body_bytes == form.body_bytes);
-	in.len--;
-	assert(outbound_read_head(in, &again) == REPLY_HEAD_SHORT);
+	if (peer_read_head(in, &r, &head_bytes) == PEER_HEAD_WHOLE)
+		check_peer(in, &r, head_bytes);
+	http_reply_close(&r);
 	return 0;
 }

@@ -748,69 +748,6 @@ reply_may_have_any_form_of_http(void **state)
 	end(&t);
 }
 
-static struct direct_reply
-read_directly(const char *text)
-{
-	struct outbound_call c = {.max_reply_bytes = 100};
-	struct bytes in = {.data = NULL};
-
-	bytes_append_text(&in, text);
-	direct_read(&c, &in);
-	bytes_close(&c.direct.fields);
-	bytes_close(&c.reply);
-	bytes_close(&in);
-	return c.direct;
-}
-
-static void
-direct_reply_has_only_one_end(void **state)
-{
-#define TWO HEAD "Content-Length: 2\r\n"
-	static const struct {
-		const char *text;
-		enum direct_stage stage;
-	} replies[] = {
-		{TWO "Content-Length: 2\r\n\r\nab", DIRECT_WHOLE},
-		{TWO "Content-Length: 4\r\n\r\nab", DIRECT_BAD},
-		{TWO "Transfer-Encoding: gzip\r\n\r\nab", DIRECT_BAD},
-		{HEAD "Transfer-Encoding: gzip, chunked\r\n", DIRECT_BAD},
-		{TWO "Transfer-Encoding: chunked\r\n\r\n2\r\n", DIRECT_CHUNK},
-		{HEAD " \r\nContent-Length: 4\r\n\r\nab", DIRECT_BODY},
-		{CHUNKED "2\r\nab \r\n0\r\n\r\n", DIRECT_BAD},
-	};
-	size_t i;
-
-	(void)state;
-	for (i = 0; i < LEN(replies); i++)
-		assert_int_equal(read_directly(replies[i].text).stage,
-				 replies[i].stage);
-	assert_false(read_directly(TWO "\r\nab").closes);
-	assert_true(read_directly(TWO "Connection: x\r\n"
-				      "Connection: close\r\n\r\nab")
-			    .closes);
-}
-
-static void
-direct_reply_may_come_byte_by_byte(void **state)
-{
-	struct outbound_call c = {.max_reply_bytes = 100};
-	struct bytes in = {.data = NULL};
-	const char *p;
-
-	(void)state;
-	for (p = forms[0].text; *p != '\0'; p++) {
-		assert_int_not_equal(c.direct.stage, DIRECT_WHOLE);
-		bytes_append_char(&in, *p);
-		direct_read(&c, &in);
-	}
-	assert_int_equal(c.direct.stage, DIRECT_WHOLE);
-	bytes_append_char(&c.reply, '\0');
-	assert_string_equal((char *)c.reply.data, forms[0].body);
-	bytes_close(&c.direct.fields);
-	bytes_close(&c.reply);
-	bytes_close(&in);
-}
-
 /* The server has closed the kept connection while the client was idle. */
 static void
 closed_connection_leaves_no_doubt(void **state)
@@ -895,8 +832,6 @@ main(void)
 		TO_MEMBER(late_replies_cost_no_connections),
 		cmocka_unit_test(reply_may_have_any_form_of_http),
 		DIRECT(reply_may_have_any_form_of_http),
-		cmocka_unit_test(direct_reply_has_only_one_end),
-		cmocka_unit_test(direct_reply_may_come_byte_by_byte),
 		DIRECT(reply_cut_off_anywhere_is_none),
 		DIRECT(closed_connection_leaves_no_doubt),
 		cmocka_unit_test(environment_does_not_choose_a_proxy),

@@ -5,35 +5,51 @@
 #include "net/wire/outbound_parts.h"
 #include "unit.h"
 
-static enum reply_head
-read_text(const char *text, struct reply_form *form)
+struct form {
+	struct http_reply reply;
+	size_t head_bytes;
+};
+
+static enum peer_head
+read_head(struct slice text, struct form *form)
 {
-	return outbound_read_head(
-		(struct slice){(const uint8_t *)text, strlen(text)}, form);
+	enum peer_head found;
+
+	*form = (struct form){.head_bytes = 0};
+	found = peer_read_head(text, &form->reply, &form->head_bytes);
+	http_reply_close(&form->reply);
+	return found;
+}
+
+static enum peer_head
+read_text(const char *text, struct form *form)
+{
+	return read_head((struct slice){(const uint8_t *)text, strlen(text)},
+			 form);
 }
 
 static void
 head_tells_status_length_and_whether_the_connection_closes(void **state)
 {
-	struct reply_form form;
+	struct form form;
 
 	(void)state;
 	assert_int_equal(read_text("HTTP/1.1 200 OK\r\n"
 				   "Date: Mon, 23 Nov 2026 07:12:13 GMT\r\n"
 				   "Content-Length: 12\r\n\r\n{\"",
 				   &form),
-			 REPLY_HEAD_WHOLE);
-	assert_int_equal(form.status, 200);
-	assert_int_equal(form.body_bytes, 12);
+			 PEER_HEAD_WHOLE);
+	assert_int_equal(form.reply.status, 200);
+	assert_int_equal(form.reply.length, 12);
 	assert_int_equal(form.head_bytes, 76);
-	assert_false(form.closes);
+	assert_false(form.reply.closes);
 	assert_int_equal(read_text("HTTP/1.1 503 \r\nconnection:close\r\n"
 				   "content-length:\t0\r\n\r\n",
 				   &form),
-			 REPLY_HEAD_WHOLE);
-	assert_int_equal(form.status, 503);
-	assert_int_equal(form.body_bytes, 0);
-	assert_true(form.closes);
+			 PEER_HEAD_WHOLE);
+	assert_int_equal(form.reply.status, 503);
+	assert_int_equal(form.reply.length, 0);
+	assert_true(form.reply.closes);
 }
 
 static void
@@ -41,17 +57,16 @@ head_is_short_until_its_empty_line(void **state)
 {
 	static const char text[] =
 		"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
-	struct reply_form form;
+	struct form form;
 	size_t len;
 
 	(void)state;
 	for (len = 0; len < sizeof text - 1; len++)
 		assert_int_equal(
-			outbound_read_head(
-				(struct slice){(const uint8_t *)text, len},
-				&form),
-			REPLY_HEAD_SHORT);
-	assert_int_equal(read_text(text, &form), REPLY_HEAD_WHOLE);
+			read_head((struct slice){(const uint8_t *)text, len},
+				  &form),
+			PEER_HEAD_SHORT);
+	assert_int_equal(read_text(text, &form), PEER_HEAD_WHOLE);
 }
 
 static void
@@ -76,18 +91,17 @@ what_members_do_not_say_is_bad(void **state)
 		"Transfer-Encoding: chunked\r\n\r\n",
 	};
 	struct bytes endless = {.data = NULL};
-	struct reply_form form;
+	struct form form;
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < LEN(bad); i++)
-		assert_int_equal(read_text(bad[i], &form), REPLY_HEAD_BAD);
+		assert_int_equal(read_text(bad[i], &form), PEER_HEAD_BAD);
 	for (i = 0; i < 10000; i++)
 		bytes_append_char(&endless, 'x');
 	assert_int_equal(
-		outbound_read_head((struct slice){endless.data, endless.len},
-				   &form),
-		REPLY_HEAD_BAD);
+		read_head((struct slice){endless.data, endless.len}, &form),
+		PEER_HEAD_BAD);
 	bytes_close(&endless);
 }
 
