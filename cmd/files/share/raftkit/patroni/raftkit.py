@@ -13,6 +13,11 @@ Five rules keep a second primary from starting:
 - The primary's requests end early enough for it to step down before its lease
   expires.
 - Every failure to read or renew is a DCSError: Patroni demotes on no other.
+
+The last rule is why this file does not use the Python module raftkit. Its
+library aborts when memory runs out, which would leave a primary running
+without Patroni. It also starts threads during calls; see workers(). Shared
+tables in the tests keep the two readers of settings and tokens in agreement.
 """
 
 from __future__ import annotations
