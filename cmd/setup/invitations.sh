@@ -2,7 +2,8 @@
 # invitations.sh - printing, reading and redeeming invitations
 
 # Print the invitation in TEXT, as one word. That of raft-member has blanks in place of
-# the commas, and a mail program may have wrapped and quoted either.
+# the commas, and a mail program may have wrapped and quoted either. raft-cert finds it,
+# too, but only to redeem it; raft-setup needs its address and checksum before that.
 find_invitation() { # TEXT
 	echo "$1" | sed 's/\([0-9]\)  *\([0-9][0-9]* *sha256\)/\1,\2/; s/ //g' |
 		sed -n 's|.*\(http://[^,/]*,[0-9]*\),\?\(sha256//.\{44\}\),\?\([0-9a-f]\{64\}\).*|\1,\2,\3|p' |

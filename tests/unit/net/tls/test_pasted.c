@@ -18,14 +18,7 @@ enum encoding { PLAIN, MARKED, LITTLE, BIG, LITTLE_UNMARKED, ENCODINGS };
 
 /* What precedes the secret, and what follows it. */
 static const char *const frames[][2] = {
-	{"", ""},
-	{"", "\n"},
-	{"\r\n\r\n\t ", " \r\n\r\n"},
-	{"# Not rk_" HALF "00000000000000000000000000000000\r", " # 1\r"},
-	{"\"", "\"\n"},
-	{"'", "'"},
-	{"work_secret=", "\n"},
-	{"Here it is, see http://wiki:\n\n> ", ".\n\nbe careful\n"},
+#include "frames.inc"
 };
 
 /* The read end of a pipe with the text; `*writer` stays open. */
