@@ -14,10 +14,8 @@ setup() {
 	[ "$(wc -c <man/status-page.png)" -le 80000 ]
 }
 
-@test "manual: the guide links every page outside the library's reference" {
-	for page in man/*.[157].md; do
-		grep -qF "](${page#man/})" man/README.md
-	done
+@test "manual: the guide leads to the overview, which has the only index" {
+	sed '/^## /q' man/README.md | grep -F '](raftkit.7.md)'
 }
 
 @test "manual: the overview leads to every page outside the library's reference" {
