@@ -22,6 +22,18 @@
  *   replaced  The index of the fragment that began the successor, as a part of
  *             its name. Otherwise two fragments of one line would share it.
  *
+ * Three rare histories stay wrong. In each, one run has a shorter input than
+ * another:
+ *
+ *   - A run is interrupted, its entries are forgotten or erased, and the next
+ *     input ends within a line. Those entries may be appended twice, or the
+ *     rest of the input may be refused.
+ *   - A run with --if sends a fragment in one request with the lines before it,
+ *     and gets no answer. A later run may refuse the whole line, or the lines
+ *     after it.
+ *   - A request is held up, and arrives after a later run with a shorter input.
+ *     Lines may be appended twice, or the rest of the input may be refused.
+ *
  * tests/search/model/resume.c tries every short history of runs. */
 
 #ifndef APPEND_RESUME_H

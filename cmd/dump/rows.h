@@ -1,7 +1,11 @@
 /* rows.h - print entries in the columns INDEX TERM TYPE TIME SIZE DATA.
  *
  * A terminal gets a table whose columns fit the entries. Any other output has
- * the fixed columns that scripts rely on; only keys make these wider. */
+ * the fixed columns that scripts rely on; only keys make these wider.
+ *
+ * A narrow terminal loses TERM, SIZE, AUTHOR, TYPE and TIME, in this order,
+ * until DATA has half of the width. TYPE stays unless it is `data` in every
+ * row, and TIME stays if that leaves 40 characters for the data. */
 
 #ifndef DUMP_ROWS_H
 #define DUMP_ROWS_H

@@ -6,7 +6,7 @@
  * there. A second run may start at any request. After each history, one run
  * gets the whole text without faults: it must succeed, and the log must then
  * have each line once, in order. The exceptions are the limits in
- * raft-append(1).
+ * raft-append(1), which append/resume.h lists in full.
  *
  * The search is breadth first, so a failure has the shortest history. Prints
  * TAP, a test for each setting. */
