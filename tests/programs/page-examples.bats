@@ -3,6 +3,12 @@
 # The section EXAMPLES of each program's page, as it is printed; session.py has the rules.
 
 load helpers
+load printed
+
+teardown() {
+	kill_listed "$BATS_TEST_TMPDIR/pids"
+	cluster_stop
+}
 
 # Run the sessions of a page in an empty directory, beside a new cluster of one member.
 page_works() { # PROGRAM
@@ -40,6 +46,25 @@ page_works() { # PROGRAM
 
 @test "examples: raft-each(1)" {
 	page_works raft-each
+}
+
+@test "examples: raft-each(1) begins with builds, of which one is cancelled" {
+	local first
+	cluster_start 1
+	cd "$BATS_TEST_TMPDIR"
+	# shellcheck disable=SC2016 # For that script.
+	printf '%s\n' '#!/bin/sh' 'touch "$1"' '[ "$1" != v1.1 ] || exec sleep 600' >build
+	chmod +x build
+	sh -c "exec $(block_with raft-each.1 ./build)" 3>&- &
+	echo $! >>pids
+	command_with raft-each.1 'raft-append -k builds' | sh >indexes
+	read -r first <indexes
+	wait_for test -e v1.1
+	block_with raft-each.1 '--cancel 17' |
+		sed "1d; s/ 17\$/ $first/; s/ 18 19 / $(sed 1d indexes | xargs) /" | sh -e >printed
+	grep -E "^ *$first +running .* v1.1\$" printed
+	grep -x built printed
+	raft-each -g ci --list -J "$first" | holds '.state == "cancelled"'
 }
 
 @test "examples: raft-lock(1)" {

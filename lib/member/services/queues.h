@@ -4,7 +4,11 @@
  * are given to queue_step() again, until they change nothing. A group makes a
  * step only if a request arrives, one of its keys changes, a job is appended
  * while a take waits, or a time is due. So idle groups cost an append one test
- * each. */
+ * each.
+ *
+ * The takes of idle workers wait here, and each new job goes to one of them. So
+ * a job costs the same with 2 idle workers as with 200. A worker that freezes
+ * while it waits may still get a job, which then waits for that lease. */
 
 #ifndef MEMBER_SERVICES_QUEUES_H
 #define MEMBER_SERVICES_QUEUES_H
