@@ -114,7 +114,7 @@ authority() {
 	printf '#!/bin/sh\nexit 3\n' | install /dev/stdin raft-setup
 	echo key >authority.tar
 	stop_cluster
-	command_with raft-setup.1 'umask 077; raft-setup authority save' |
+	command_with raft-setup.1 'raft-setup authority save >' |
 		PATH=$PWD:$PATH is_harmless authority.tar
 	command_with raftkit-operations.7 'authority save' | sed 's|/srv/||g' |
 		PATH=$PWD:$PATH is_harmless authority.tar

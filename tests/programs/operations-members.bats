@@ -45,7 +45,7 @@ load ../system/operations/on_hosts
 		follow 'Set up by hand'
 		load_begin
 		lose host3
-		follow 'Replace a host'
+		follow 'Replace a host by hand'
 		on host4 'export RAFT_TLS=/var/lib/raftkit/tls RAFT_ENDPOINTS=host4:7400'
 		on host4 'until raft-member list | grep -F " host4:7400"; do sleep 1; done'
 		on host4 '! raft-member list | grep host3'

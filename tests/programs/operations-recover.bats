@@ -17,7 +17,7 @@ load ../system/operations/on_hosts
 			raft-dump --raw >/srv/before'
 		follow 'Back up'
 		on host1 'cp /var/lib/raftkit/backup/*.snap /mnt/backup.snap'
-		follow 'Restore a backup'
+		follow 'Restore a backup by hand'
 		touch mnt/enough
 		on client '! wait $load' # The cluster is another one.
 		on client 'raft-dump --raw >/srv/after && raft-append more'
@@ -31,13 +31,13 @@ load ../system/operations/on_hosts
 	on_hosts host1 host2 host3 <<-'end'
 		follow 'Set up by hand'
 		on host1 'raft-append kept && raft-snapshot save -o /mnt/backup.snap'
-		follow 'Restore a backup'
+		follow 'Restore a backup by hand'
 		lose_disk host3
 		follow 'When a disk is lost'
 		on host3 'until raft-dump --raw /var/lib/raftkit/3 | grep kept; do sleep 0.1; done'
 		# Its new settings suit the next restore, too.
 		for name in host1 host2 host3; do on "$name" 'rm -r /var/lib/raftkit/$ID.old'; done
-		follow 'Restore a backup'
+		follow 'Restore a backup by hand'
 	end
 }
 

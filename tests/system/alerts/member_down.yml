@@ -26,7 +26,7 @@ tests:
               description: >-
                 Clients notice nothing while a majority is up, but the next loss may
                 stop the cluster. Run raft-status. If the member is down there, too,
-                start it, or replace its host as raft-setup(1) says. If it is
+                start it, or replace its host as raftkit-operations(7) says. If it is
                 up, Prometheus cannot reach it, or has no target for it.
       - {<<: *fires, eval_time: 15m}
 

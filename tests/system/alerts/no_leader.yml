@@ -31,7 +31,7 @@ tests:
                 was acknowledged is safe. Run raft-status -e with these addresses: it
                 names the members that are down. Start them; the cluster works again once a majority is up.
                 If a majority is lost for good, see "Restore a backup" in
-                raft-setup(1). If
+                raftkit-operations(7). If
                 there is a leader, Prometheus cannot reach the members: its certificate
                 may have expired.
 

@@ -82,7 +82,14 @@ lose() { # NAME
 	on "$1" 'rm -rf /var/lib/raftkit/* /var/lib/enabled /etc/raftkit/*'
 }
 
-PAGES=("$SOURCES"/man/raftkit-{operations,witness}.7.md "$SOURCES/tests/system/operations/by-hand.md")
+# Sections with the same heading count as one, in this order. So the first block of DESCRIPTION
+# is that of raft-setup(1), and Uninstall begins with the playbook's steps.
+PAGES=(
+	"$SOURCES/man/raft-setup.1.md"
+	"$SOURCES/cmd/files/share/doc/raftkit/examples/ansible/README.md"
+	"$SOURCES"/man/raftkit-{operations,witness}.7.md
+	"$SOURCES/tests/system/operations/by-hand.md"
+)
 
 # The commands of one section of these pages, or of its Nth block, each with its prompt,
 # ended by NUL. It names the files in SHARE, as the installed page does.
@@ -123,14 +130,13 @@ pass_invitations() {
 		/# raft-setup [^>]*$/s|\n$| >/srv/said \&\& cp /srv/said /mnt|'
 }
 
-# The first block of a section of raft-setup(1).
+# The first block of a section, whose commands are those of raft-setup(1).
 commands_of_setup() { # SECTION
-	local PAGES=("$SOURCES/man/raft-setup.1.md")
 	commands_of "$1" 1 | pass_invitations
 }
 
 follow_setup() { # SECTION
-	commands_of "$1" 1 | pass_invitations >commands
+	commands_of_setup "$1" >commands
 	[ -s commands ] || return
 	run_commands host1
 }
