@@ -26,6 +26,25 @@ load ../system/operations/on_hosts
 	end
 }
 
+@test "setup: all hosts are lost, and a nightly backup is restored on new ones" {
+	on_hosts host1 host2 host3 host4 host5 host6 <<-'end'
+		set_up host4 host5 host6
+		on host1 'raft-setup invite app >/mnt/invitation'
+		on client 'raft-setup client - </mnt/invitation && raft-append saved'
+		follow 'Back up'
+		on host1 'cd /mnt && cp /var/lib/raftkit/backup/*.snap backup.snap'
+		follow "Save and move the CA's key" host1 1
+		[ "$(stat -c %a mnt/authority.tar)" = 600 ]
+		on client 'raft-append lost'
+		for name in host1 host2 host3; do lose $name; done
+		on host4 'cd /mnt'
+		follow_setup 'Restore a backup'
+		on host6 'raft-status --wait=healthy'
+		on client 'echo host5:7400 >/etc/raftkit/members && raft-append new'
+		on client 'raft-dump --raw | xargs | grep -x "saved new"'
+	end
+}
+
 @test "setup: the manual's examples for curl work on a member's host" {
 	needs_local_sockets
 	on_hosts host1 <<-'end'
