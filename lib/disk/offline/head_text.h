@@ -3,7 +3,9 @@
  *   1042 7K3M-Q0ZD-...-9XWB
  *
  * has the head's last index, and nine groups in Crockford's base 32: the first
- * 160 bits of its hash, and 20 check bits that reveal typing errors. */
+ * 160 bits of its hash, and 20 check bits that reveal typing errors. The
+ * check bits are the first of the SHA-256 of those 160 bits and the index, as 8
+ * little-endian bytes. */
 
 #ifndef DISK_OFFLINE_HEAD_TEXT_H
 #define DISK_OFFLINE_HEAD_TEXT_H

@@ -6,7 +6,12 @@
  * count as if they had been taken after the erasure, and every startup
  * overwrites the data again. The file is removed once no other file contains
  * the data. Its list is empty if only the log may contain erased data, and the
- * entries are unknown. */
+ * entries are unknown.
+ *
+ * The file is a JSON array, like `erased` in a snapshot's header
+ * (snapshot_header.c), and has a copy (twin.h). An item with null has a ninth
+ * number: the change of the line's CRC-32C, which the member computes from its
+ * own copy of the entry. No other file has that number. */
 
 #ifndef DISK_STORE_ERASING_H
 #define DISK_STORE_ERASING_H

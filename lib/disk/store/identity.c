@@ -5,7 +5,10 @@
  *
  * on one line, without white space. The checksum covers all bytes before the
  * comma in front of its name. Files written by old versions have no
- * checksum. */
+ * checksum.
+ *
+ * The format is 2 for a witness. A data member raises it from 1 to 4 before it
+ * stores a snapshot of format 4, or begins an erasure that leads to one. */
 
 #include "disk/store/identity.h"
 

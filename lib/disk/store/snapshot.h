@@ -14,6 +14,10 @@
  * the header line, the payload, and a trailer line {"trailer":{"crc32c":N}}
  * with a checksum of both.
  *
+ * snapshot_header.c has the format of the header. DIR/snapshot/header is a copy
+ * of the newest one. An older header has no copy. If it is damaged, the next
+ * startup removes that snapshot, as the newest one covers all its entries.
+ *
  * A snapshot exists as soon as its .json file is renamed into place, which is
  * the last step. This is also true for a snapshot that a leader sent. The log
  * must then be emptied if it does not match the snapshot; if a crash occurs

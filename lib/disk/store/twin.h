@@ -1,7 +1,7 @@
 /* twin.h - a small JSON file that startup depends on, and its backup copy.
  *
- * DIR/NAME is plain JSON, without a checksum. DIR/NAME.copy
- * has a checksum followed by the same text, and is written first. */
+ * DIR/NAME is plain JSON, without a checksum. DIR/NAME.copy is written first.
+ * It has the text's crc32c in 8 hex digits, a newline, and the same text. */
 
 #ifndef DISK_STORE_TWIN_H
 #define DISK_STORE_TWIN_H

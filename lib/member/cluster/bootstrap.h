@@ -1,5 +1,8 @@
 /* bootstrap.h - bootstrapping a cluster, and its first election after a
- * start. */
+ * start.
+ *
+ * DIR/old-cluster has one line: the id of a cluster that knows this member by
+ * another data directory. */
 
 #ifndef MEMBER_CLUSTER_BOOTSTRAP_H
 #define MEMBER_CLUSTER_BOOTSTRAP_H

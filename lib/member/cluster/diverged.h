@@ -1,4 +1,7 @@
-/* diverged.h - detect a leader that has another log than this member. */
+/* diverged.h - detect a leader that has another log than this member.
+ *
+ * DIR/diverged is {"first":N,"last":N}: the committed entries that this member
+ * has and the leader lacks. */
 
 #ifndef MEMBER_CLUSTER_DIVERGED_H
 #define MEMBER_CLUSTER_DIVERGED_H

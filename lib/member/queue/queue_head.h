@@ -9,6 +9,14 @@
  *   1201:1201 worker=991 claim=1507 since=1795417933794
  *   team id=00000000a1b27c1e failures=2
  *
+ * These are the words (words.h) of each kind of line. The structures below
+ * explain them. Only `next` and `known` are written if they are 0:
+ *
+ *   FIRST       next= known= ok= ok_began= failed_after= due_from= prefers_due
+ *   FIRST:LAST  worker= claim= since= failed= lost= stopped= team= due
+ *               cancelled
+ *   team        id= failures= tried= succeeded
+ *
  * Workers of release 0.10.0 and older have written a single line, in which a
  * range is FIRST:LAST@WORKER. Worker 0 marks a free range whose jobs may have
  * run, and worker 1 one whose jobs have not:

@@ -5,6 +5,9 @@
  *
  *   web1 4711 team=00000000a1b27c1e batch=1 tries=3 backoff=60000
  *
+ * The process is ? if it is not known. The words (words.h) are team=, batch=,
+ * tries=, backoff= and backoff_max=, the last two in ms, and the flag skip.
+ *
  * Workers of release 0.10.0 and older have written other words after the
  * process. */
 

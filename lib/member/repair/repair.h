@@ -49,7 +49,8 @@
  * damaged entries, and any member skips those that have left its log. With
  * unsure=1, a repairing member also gives entries that a damaged write may have
  * replaced, as uncommitted; with unsure=next, it begins at the first entry that
- * it has from INDEX on. Raft-Torn-Term has the term of DIR/torn.
+ * it has from INDEX on. Such doubtful entries are taken only if no member that
+ * answers has a better copy. Raft-Torn-Term has the term of DIR/torn.
  *
  * A running member that meets damage in its log hands leadership over, and
  * starts again by itself. */

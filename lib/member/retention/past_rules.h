@@ -2,8 +2,22 @@
  *
  * A reader proves from the rules that none of its entries is missing
  * (api/log_reader.h). An earlier, stricter setting may have removed some. So
- * the leader records each setting before it cuts by it, as the value of a key:
- * see raft-data(5). A leader of 0.10.0 preserves it like any other key.
+ * the leader records each setting before it cuts by it, as the value of the key
+ * @keep. A leader of 0.10.0 preserves it like any other key. The value is JSON:
+ *
+ *   {"settings":[
+ *     {"keep":{"age_ms":0,"size_bytes":0,"rules":
+ *        {"audit":{"age_ms":86400000,"size_bytes":0}}},
+ *      "before":1200,"until_ms":1795417933794},
+ *     {"keep":{"age_ms":0,"size_bytes":0,"rules":{}}}]}
+ *
+ * The settings are listed oldest first, and the last one is in force. In
+ * `keep`, `age_ms` and `size_bytes` are the limits for entries without a rule.
+ * `rules` has those for each key, or for a prefix followed by an asterisk. 0
+ * means no limit. An earlier setting ended at the Unix time `until_ms`, when
+ * the log began with the entry `before`. If the record would exceed 64 KiB, its
+ * oldest settings are merged into one without `keep`, which may have removed
+ * any entry before its `before`.
  *
  * A proof needs a copy of an entry that precedes the reader. Cuts before the
  * first copy cannot hide anything from such a reader, so the record begins with

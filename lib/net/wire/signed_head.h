@@ -4,7 +4,45 @@
  * A head has a hash for each block of entries since the previous head, and the
  * hash of that head. A line counts as its erased form and the hash of its
  * original form. An erasure records that hash, so no block's hash changes.
- * raftkit-audit(7) has the format. */
+ *
+ * raftkit-audit(7) sends those who write their own checker here, so the rest
+ * of this comment is the specification.
+ *
+ * The lines of the history (raft-data(5)) are divided into blocks of about
+ * 1 MiB. The hash of a block starts as 32 zero bytes. For each line, it is
+ * replaced by the SHA-256 of these three parts, concatenated:
+ *
+ *   1. The block's hash so far.
+ *   2. The line, with its newline, as it would be if its data were erased.
+ *   3. The SHA-256 of the original line. This part is omitted if the line has
+ *      no data that could be erased, or if its data were erased before the head
+ *      was signed.
+ *
+ * A head is an entry with the key @head. Its data are a JSON object with these
+ * fields, in which hashes are in lower-case hex:
+ *
+ *   head         the version of this format: 1
+ *   time_ms      the time of signing by the leader's clock, in Unix ms
+ *   first        the index of the first entry in the first block
+ *   previous     the SHA-256 of the previous head's data; zeros if none exists
+ *   blocks       for each block, [INDEX,HASH] with the index of its last entry
+ *   erased       the indexes of the entries that were erased before the signing
+ *   certificate  the signer's certificate and any intermediate ones, as PEM
+ *   signature    in base64
+ *
+ * The signature covers all bytes of the object before the comma that precedes
+ * its field. It uses SHA-256, unless the key is Ed25519 or Ed448. A head has at
+ * most 4096 blocks; if there are more, the leader appends another head at once.
+ *
+ * The fingerprint that raft-dump --print-head prints has the first 160 bits of
+ * the SHA-256 of the head's data; disk/offline/head_text.h has its encoding.
+ *
+ * An erasure is recorded in a configuration entry, whose list `erase` has an
+ * array for each erased entry that begins with its index. If a head covers any
+ * of those entries, the record also has the list `originals`. For each erased
+ * entry, that list has the SHA-256 of the original line, or null if no head
+ * covers the entry. With this hash, a checker can still compute the block's
+ * hash, and so verify the erased entry's time, author, key and length. */
 
 #ifndef NET_WIRE_SIGNED_HEAD_H
 #define NET_WIRE_SIGNED_HEAD_H
