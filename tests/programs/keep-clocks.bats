@@ -184,7 +184,7 @@ is_outvoted() { # ID WRONG
 	raft-cluster kill 2
 	restart_with 1 "$RULES"
 	wait_for has_expired
-	grep -F 'Change it only while all members are up.' "$BATS_TEST_DIRNAME/../../man/raft-node.1.md"
+	grep -F 'Change it only while all members are up.' "$BATS_TEST_DIRNAME/../../man/raft-forget.1.md"
 }
 
 @test "keep: raft-forget frees space while the sizes differ" {
