@@ -112,7 +112,7 @@ loss_erase(struct strike *s)
 }
 
 /* Any file of the history. Not one of DATA/log: a member that finds damage
- * there does not start, see raft-data(5). */
+ * there does not start, see raftkit-troubleshooting(7). */
 static bool
 find_file(struct strike *s, const char *data, char path[512])
 {

@@ -275,7 +275,7 @@ answers_for_all(const struct checks *c, const struct host *h,
 }
 
 /* How long a member must wait for another that has the entry `index`, before it
- * gives up a torn write; see raft-data(5). */
+ * gives up a torn write; see raftkit-troubleshooting(7). */
 static uint64_t
 patience_ms(const struct host *h, const struct core_status *s, rk_index index)
 {
