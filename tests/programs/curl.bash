@@ -13,7 +13,7 @@ curl_examples() { # [ADDRESS]
 	# shellcheck disable=SC2016 # For that script.
 	echo 'set -e -o pipefail; curl() { command curl -f "${@/follow=1/follow=1\&limit=1}"; }'
 	echo "raft-cluster() { command raft-cluster \"\$@\" -o '$STEADY'; }"
-	examples_between DESCRIPTION Routes | sed "${1:+/raft-cluster up/c RAFT_ENDPOINTS=$1}"
+	examples_between DESCRIPTION Parameters | sed "${1:+/raft-cluster up/c RAFT_ENDPOINTS=$1}"
 	examples_between EXAMPLES 'SEE ALSO' | sed '/^raft-each/,+1d'
 }
 

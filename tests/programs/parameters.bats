@@ -24,13 +24,23 @@ post_lines() { # URL LINE [CURL-OPTION...]
 		ask -H "Content-Type: ${TYPE:-application/x-ndjson}" --data-binary @- "${@:3}" "$1"
 }
 
-# Print `METHOD PATH NAME' for each parameter that raft-http(5) lists.
+# Print `METHOD PATH' for each route that has a list item in raft-http(5) or lib/net/README.md,
+# and `METHOD PATH NAME' for each ?NAME in that item.
+items() {
+	awk '/^[^ ]/ { count = /^- `[A-Z]+ \// ? split($0, routes, "`") : 0 }
+		{
+			for (r = 2; r < count; r += 2) {
+				sub(/[?].*/, "", routes[r])
+				print routes[r]
+				for (rest = $0; match(rest, /[?][A-Za-z_]+/); rest = substr(rest, RSTART + 1))
+					print routes[r], substr(rest, RSTART + 1, RLENGTH - 1)
+			}
+		}' "$TOP/man/raft-http.5.md" "$TOP/lib/net/README.md" |
+		sed -E 's,/([A-Z]+|latest)\b,/x,' | sort -u
+}
+
 documented() {
-	sed -n '/^### Parameters/,/^### The log/p' "$TOP/man/raft-http.5.md" |
-		awk -F '`' '/^- / { count = split($0, routes, "`") }
-			/^  / { for (r = 2; r < count; r += 2) for (i = 2; i < NF; i += 2)
-				print routes[r], $i }' |
-		sed 's|/[A-Z][A-Z]* |/x |' | sort
+	items | awk 'NF == 3'
 }
 
 table() {
@@ -55,6 +65,7 @@ looked_up() {
 	} | sort -uf)
 	python3 "$TOP/tests/tools/routes.py" | sed 's/{.*}/x/' >routes
 	[ "$(wc -l <routes)" -gt 40 ]
+	items | awk 'NF == 2' | diff - <(sort routes)
 	while read -r method path; do
 		# The reply names the first unknown parameter. So nothing is changed, and nothing waits.
 		curl -sS -X "$method" -H 'Content-Length: 0' \

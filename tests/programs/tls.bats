@@ -175,10 +175,10 @@ follows_until_expiry() {
 	printf 'cert = others/cert.pem\nkey = others/key.pem\n' >with-certificate
 	printf 'header = "Authorization: Bearer %s"\n' \
 		"$(raft-cert token -q --scope=admin others eve)" >with-token
-	# Each request of the manual, but those that need no right.
-	grep -e '^- `[A-Z]* /' "$BATS_TEST_DIRNAME/../../man/raft-http.5.md" |
+	# Each documented request, but those that need no right.
+	grep -he '^- `[A-Z]* /' "$BATS_TEST_DIRNAME"/../../{man/raft-http.5.md,lib/net/README.md} |
 		grep -oE '[A-Z]+ /[^ ?`A-Z]*' | sort -u |
-		grep -v '/livez\|/v1/join' >requests
+		grep -v '/livez\|/readyz\|/leaderz\|/v1/join' >requests
 	[ "$(wc -l <requests)" -gt 20 ]
 	while read -r method path; do
 		[ "$path" = / ] || path=${path/%\//\/1}

@@ -1,11 +1,11 @@
 /* api.h - the table of routes: which function handles which path.
  *
  * A new route needs a function, a row in the table of api.c, a paragraph in
- * raft-http(5), and rows in tests/programs/access.bats. Its function sees only
- * the parameters that the row lists; raft-http(5) lists them, too. It answers
- * with reply/reply.h. It is closed to clients with patterns of keys unless it
- * checks them (rights.h). If only the leader can answer, see proxy.h; if it
- * must wait, waiter.h. */
+ * raft-http(5) or, if it is internal, in net/README.md, and rows in
+ * tests/programs/access.bats. Its function sees only the parameters that the
+ * row lists; the paragraph lists them, too. It answers with reply/reply.h. It
+ * is closed to clients with patterns of keys unless it checks them (rights.h).
+ * If only the leader can answer, see proxy.h; if it must wait, waiter.h. */
 
 #ifndef MEMBER_API_API_H
 #define MEMBER_API_API_H
