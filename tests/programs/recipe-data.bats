@@ -70,7 +70,7 @@ sees_flag() {
 }
 
 @test "recipes: flag takes any name as text, and any other value as off" {
-	script flag 'tls=/etc/flags-tls'
+	script flag feature-flags/flag.sh
 	stub curl 'cat flags'
 	with_each_shell sees_flag
 }
@@ -82,7 +82,7 @@ lists_backends() {
 }
 
 @test "recipes: set-backends takes only addresses, and keeps its file in an outage" {
-	script set-backends 'cd /etc/haproxy'
+	script set-backends service-registry/set-backends.sh
 	stub haproxy :
 	stub curl :
 	install -D /dev/null etc/haproxy/base.cfg
@@ -91,13 +91,13 @@ lists_backends() {
 	raft-append -k web/good 192.0.2.1:80
 	with_each_shell lists_backends
 	cluster_down
-	run timeout 1 bash -c "$(unit_command '-- set-backends')"
+	run timeout 1 bash -c "$(unit_command service-registry/backends.service)"
 	[ "$status" -ne 0 ]
 	grep server etc/haproxy/haproxy.cfg
 }
 
 @test "recipes: appconf publishes the bytes that it has checked, with any reason" {
-	script appconf 'put) # FILE'
+	script appconf config-history/appconf.sh
 	printf '{"id": 12345678901234567890}\n\n' >good
 	for file in set/*; do
 		fails appconf put "$file" refused
@@ -135,7 +135,7 @@ lists_backends() {
 		IFS= read -rd '' name <"$file" || :
 		gzip <"$file" >"mnt/in/$name.txt.gz"
 	done
-	bash -ec "$(block 'enable --now convert')"
+	bash -ec "$(code 'enable --now convert')"
 	# No job names these files, though a part of a job does.
 	for name in n nl x one blank dos ../x; do gzip </dev/null >"mnt/in/$name"; done
 	append_set convert
@@ -150,7 +150,7 @@ lists_backends() {
 
 passes_jobs() { # TEXT
 	rm -f got
-	drain "$(block "$1")"
+	drain "$(code "$1")"
 	sort got | cmp - wanted
 }
 
@@ -167,7 +167,7 @@ passes_jobs() { # TEXT
 }
 
 factors() {
-	expect_status 1 drain "$(block '-g factor')"
+	expect_status 1 drain "$(code job-result/factor-worker.sh)"
 	[ "$(raft-dump --latest -k 'result/*' --format='%k=%d')" = 'result/$(id)"=6: 2 3' ]
 	[ "$(failures)" = 28 ]
 }
@@ -181,7 +181,7 @@ factors() {
 }
 
 @test "recipes: sweep-results deletes any key, and fails in an outage" {
-	script sweep-results '3600 | todate'
+	script sweep-results job-result/sweep-results.sh
 	append_keys result/
 	append_set result/set
 	sed -i 's/now - 3600/now + 3600/' bin/sweep-results
@@ -192,8 +192,8 @@ factors() {
 }
 
 @test "recipes: the shop passes each order on unchanged, or refuses it" {
-	block 'def enqueue' >web.py
-	block 'import os, urllib' | sed 's/grace=30/drain=True/' >worker.py
+	code web-shop/web.py >web.py
+	code web-shop/worker.py | sed 's/grace=30/drain=True/' >worker.py
 	cat >shop.py <<-'END'
 		import glob, http.server, io, os, sys, threading, web
 
@@ -226,12 +226,12 @@ factors() {
 }
 
 @test "recipes: collect stores any line and key, and silent hosts are named" {
-	script collect 'BEGIN IMMEDIATE'
-	script silent-hosts 'is silent since'
+	script collect log-consumer/collect.sh
+	script silent-hosts log-consumer/silent-hosts.sh
 	probes=$EXAMPLES/../ansible/scripts/verify-probes.sh
 	append_set logs/web/a
 	append_keys logs/ /raftkit-probe
-	drain "$(unit_command '-g collect')"
+	drain "$(unit_command log-consumer/collect.service)"
 	sqlite3 srv/logs.db 'SELECT id, key, lower(hex(line)) FROM lines' |
 		cmp - <(raft-dump -k 'logs/*' --format='%i|%k|%x\n')
 	run -1 silent-hosts '-1 hour'
@@ -260,13 +260,13 @@ factors() {
 }
 
 lists_records() {
-	sh -c "$(block --since=today | grep -e --since=today)" >listing
+	sh -c "$(code --since=today | grep -e --since=today)" >listing
 	[ "$(wc -l <listing)" = 13 ]
 	cmp <(raft-dump -k 'audit/*' -J) listing
 }
 
 @test "recipes: the audit trail has each record once, and refuses a restored cluster" {
-	script save-audit 'cd /mnt/audit'
+	script save-audit audit-trail/save-audit.sh
 	raft-snapshot -q save night.snap
 	append_set audit/deploy
 	with_each_shell lists_records
@@ -297,19 +297,19 @@ lists_records() {
 keeps_files() {
 	local text
 	for text in 'tls far' 'tls workers2'; do
-		fails sh -c "$(block "$text" | sed -n '/^raft-cert/,$p')"
+		fails sh -c "$(code "$text" | sed -n '/^raft-cert/,$p')"
 		[ "$(<token)" = good ]
 	done
-	fails sh -c "$(unit_command 'raft-lock app' | sed 's,/usr/local/sbin/,,')"
+	fails sh -c "$(unit_command sqlite-writer/app.service | sed 's,/usr/local/sbin/,,')"
 	[ -e var/lib/app/db/app.db ]
-	fails sh -c "$(block '--force site')"
+	fails sh -c "$(code '--force site')"
 	[ ! -e mnt/archive ]
 	fails infra apply
 	[ ! -e applied ]
 }
 
 @test "recipes: in an outage, tokens, databases, archives and infrastructure stay as they are" {
-	script run-app 'litestream restore'
+	script run-app sqlite-writer/run-app.sh
 	script archive-site 'tar -czf'
 	script infra TF_HTTP_ADDRESS
 	stub tofu 'touch applied'
@@ -319,19 +319,19 @@ keeps_files() {
 	with_each_shell keeps_files
 }
 
-mails() { # TEXT
+mails() { # SOURCE
 	local file
 	for file in set/*; do
 		[ "$file" != set/nul ] || continue
 		cp "$file" said
-		[ "$(sh -c "$(block "$1" | sed -n 's/^0 [58] \* \* \* root //p')")" = "$(<said)" ]
+		[ "$(sh -c "$(code "$1" | sed -n 's/^0 [58] \* \* \* root //p')")" = "$(<said)" ]
 	done
 }
 
 @test "recipes: cron's mail has a plan or a job's message as it was printed" {
 	stub infra 'cat said; exit 2'
 	cp bin/infra bin/raft-once
-	for text in 'infra plan' '--check site' '--check audit'; do
+	for text in 'infra plan' '--check site' audit-trail/audit.cron; do
 		with_each_shell mails "$text"
 	done
 }

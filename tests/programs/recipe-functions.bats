@@ -8,7 +8,7 @@ setup() {
 	provide_library
 	mkdir -p srv/tasks
 	PYTHONPATH+=:$PWD/srv/tasks
-	block 'FUNCTIONS = ' | sed 's/^FUNCTIONS = {/import mine\n&**vars(mine), /' >srv/tasks/tasks.py
+	code functions/tasks.py | sed 's/^FUNCTIONS = {/import mine\n&**vars(mine), /' >srv/tasks/tasks.py
 	cat >srv/tasks/mine.py <<-'END'
 		import concurrent.futures, datetime, os, signal, subprocess, sys, threading, time
 		import raftkit
@@ -71,7 +71,7 @@ setup() {
 }
 
 start_worker() {
-	bash -c "$(unit_command tasks/tasks.py |
+	bash -c "$(unit_command functions/tasks.service |
 		sed 's/--backoff=10s/--backoff=10ms --ttl=3s/')" 2>>worker.log 3>&- &
 	worker=$!
 }
@@ -88,7 +88,7 @@ call() {
 }
 
 @test "functions: the caller gets its result, with any text, and the result is then deleted" {
-	[ "$(block uuid4 | python3)" = 42 ]
+	[ "$(code uuid4 | python3)" = 42 ]
 	awkward_entries set
 	call <<-'END'
 		texts = {n: os.fsdecode(open(f"set/{n}", "rb").read()) for n in os.listdir("set")}

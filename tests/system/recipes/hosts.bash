@@ -1,7 +1,7 @@
 # hosts.bash - run the text of raftkit-recipes(7) on hosts in namespaces
 #
-# A test file has `load hosts', and sets RECIPE to the title of its
-# subsection. It also gets tests/programs/helpers.bash, for `wait_for COMMAND [ARG...]'.
+# A test file has `load hosts', and sets RECIPE to the title of its subsection, or of its
+# README among the examples. It also gets tests/programs/helpers.bash, for `wait_for'.
 #
 #   needs_program NAME [PACKAGE]  before hosts_start: give the hosts this program, from
 #                                 PATH, build/debian, or PACKAGE of conda-forge; or skip
@@ -12,7 +12,8 @@
 #   block TEXT                    print the first block of the recipe that contains TEXT
 #   follow TEXT [HOST]            run that block's commands where their prompts say
 #                                 (host1#, member#, all#), or all of them on HOST
-#   put_file PATH HOST...         install the block that comes after `.Pa PATH'
+#   put_file PATH HOST...         run the README's command that installs PATH; for a recipe
+#                                 of the page, install the block after the mention of PATH
 #   cron_runs HOST FILE [TEXT]    run the (first) job of a file in /etc/cron.d that
 #                                 contains TEXT, as cron does
 #   renewal_job_works HOST DIR    install the page's renewal job, and run it
@@ -30,7 +31,7 @@
 #   host_named NAME               print the HOST that has this real name
 #
 # HOST is host1, host2, ..., as on the page. The real names are different, and replace
-# these words in the page's text. hostN has 192.0.2.N/24 on eth0, and no other route.
+# these words in the recipes. hostN has 192.0.2.N/24 on eth0, and no other route.
 # It has its own /etc, /run, /srv, /usr/local and /var/{backups,cache,lib,log,spool};
 # the test sees them, except /run, below $HOSTS/hostN. All share /mnt, which is $MNT.
 # Units are run by systemctl.py, which says what it knows; their output is in
@@ -43,6 +44,7 @@ load "$SOURCES/tests/programs/helpers"
 
 HOSTS=$BATS_TEST_TMPDIR/hosts MNT=$BATS_TEST_TMPDIR/mnt
 NAMES=(- oak elm-b fir.example.net ash7 yew)
+FOLDERS=share/doc/raftkit/examples
 
 name_of() { # HOST
 	printf '%s\n' "${NAMES[${1#host}]}"
@@ -97,6 +99,8 @@ hosts_boot() { # [COUNT]
 	ln -s "$RAFTKIT_BIN"/* "$HOSTS/local/bin"
 	ln -s "$RECIPES_DIR/systemctl.py" "$HOSTS/local/bin/systemctl"
 	cp -r "$SOURCES"/cmd/files/{lib,share} "$HOSTS/local"
+	find "$HOSTS/local/$FOLDERS" -type f -exec sed -i \
+		"$(for n in 1 2 3 4 5; do echo "s/host$n/${NAMES[n]}/g"; done)" {} +
 	# The user raftkit is root here, and nobody may drop groups.
 	printf '%s\n' '#!/bin/sh' 'shift 3' 'exec "$@"' |
 		install /dev/stdin "$HOSTS/local/bin/setpriv"
@@ -241,13 +245,20 @@ teardown() {
 			-exec tail -v -n 8 {} + || true
 }
 
-# The page
+# The page and the folders
+
+# Print the path of the recipe's README. Fail if the recipe is in the page.
+recipe_readme() {
+	grep -lxF "# $RECIPE" "$SOURCES/cmd/files/$FOLDERS"/*/README.md
+}
 
 # Print a block as the reader of the installed page would type it.
 page_block() { # TEXT PATH
+	local file
+	file=$(recipe_readme) || file=$SOURCES/man/raftkit-recipes.7.md
 	TEXT=$1 awk -v section="$RECIPE" -v path="$2" -v names="${NAMES[*]:1}" '
 		BEGIN { split(names, name) }
-		!in_block && sub(/^#+ /, "") { in_section = $0 == section }
+		!in_block && sub(/^#+ /, "") { in_section = $0 == section || FILENAME ~ /README.md$/ }
 		/^```/ { in_block = !in_block }
 		!in_section { next }
 		!in_block && !/^```/ {
@@ -268,7 +279,7 @@ page_block() { # TEXT PATH
 			text = text prompt $0 "\n"
 		}
 		END { if (found) printf "%s", text; exit !found }
-	' "$SOURCES/man/raftkit-recipes.7.md" || {
+	' "$file" || {
 		printf '%s: no block for %s\n' "$RECIPE" "$1$2" >&2
 		return 1
 	}
@@ -279,6 +290,23 @@ block() { # TEXT
 }
 
 put_file() { # PATH HOST...
+	if recipe_readme >/dev/null; then put_from_folder "$@"; else put_from_page "$@"; fi
+}
+
+put_from_folder() { # PATH HOST...
+	local readme command host
+	readme=$(recipe_readme)
+	command=$(sed -E 's/^[a-z0-9]+# //' "$readme" |
+		awk -v path="$1" '$1 == "install" && $NF == path' | grep .) || {
+		printf '%s: no command installs %s\n' "$RECIPE" "$1" >&2
+		return 1
+	}
+	for host in "${@:2}"; do
+		on "$host" "cd /usr/local/$FOLDERS/$(basename "${readme%/*}"); $command" || return
+	done
+}
+
+put_from_page() { # PATH HOST...
 	local text host mode=644
 	text=$(page_block '' "$1") || return
 	[[ $text != '#!'* ]] || mode=755

@@ -34,14 +34,18 @@ packages_install() { # HOST
 	printf '%s\n' '[Service]' 'ExecStart=probe.py /mnt/writes' >"$units/probe.service"
 }
 
-# As on the page, but for where the packages are.
+# As in the recipe, but for where the packages are.
 eval "printed_$(declare -f block)"
 block() { # TEXT
-	printed_block "$1" | sed -e 's,/usr/lib/python3/dist-packages,/usr/local/python,' \
-		-e "s,/usr/lib/postgresql,$PG_ROOT&,"
+	printed_block "$1" | sed 's,/usr/lib/python3/dist-packages,/usr/local/python,'
 }
 
-# Run the page's psql with another statement. A commit may wait for a standby forever.
+copy_script() { # HOST
+	sed "s,/usr/lib/postgresql,$PG_ROOT&," "$SOURCES/cmd/files/$FOLDERS/patroni/write-config.sh" |
+		on "$1" 'cat >write-config.sh'
+}
+
+# Run the recipe's psql with another statement. A commit may wait for a standby forever.
 sql() { # STATEMENT
 	local command
 	command=$(block PGPASSWORD | sed '1d; s/^host1# //; s/ psql / timeout 60 psql -qAt /')
@@ -90,7 +94,8 @@ never_two_primaries() {
 	for host in "${ALL[@]}"; do packages_install "$host"; done
 	for host in host1 host2 host3; do
 		on "$host" 'systemctl enable --now probe'
-		follow config.yml "$host"
+		copy_script "$host"
+		follow write-config.sh "$host"
 	done
 	renewal_job_works host1 /etc/patroni/tls
 	wait_for is_complete

@@ -6,7 +6,7 @@ export RECIPE='A web application'
 
 # The supplier runs on host3. All ten tries of an order take 5 s instead of 85 minutes,
 # and no time limit of the worker ends while the supplier holds an order.
-shop_install() { # TEXT-OF-THE-WORKER
+shop_install() { # WORKER
 	local host
 	hosts_start
 	follow 'raft-setup invite'
@@ -15,8 +15,9 @@ shop_install() { # TEXT-OF-THE-WORKER
 		put_file /srv/shop/web.py "$host"
 		put_file /etc/systemd/system/shop-web.service "$host"
 		put_file /etc/systemd/system/shop-worker.service "$host"
-		block "$1" | sed -E 's/backoff=10,/backoff=0.01,/; s/(timeout|total|grace)=[0-9]+/&00/' \
-			>"$HOSTS/$host/srv/shop/worker.py"
+		put_file /srv/shop/worker.py "$host"
+		sed -E 's/backoff=10,/backoff=0.01,/; s/(timeout|total|grace)=[0-9]+/&00/' \
+			"$SOURCES/cmd/files/$FOLDERS/web-shop/$1" >"$HOSTS/$host/srv/shop/worker.py"
 		cat >>"$HOSTS/$host/etc/default/shop" <<-end
 			SUPPLIER=http://$(address_of host3):9000/
 			PYTHONPATH=$SOURCES/lib/python
@@ -79,7 +80,7 @@ only_refusal_is_final() { # HOST
 }
 
 @test "web: gunicorn enqueues, a dead host's order is sent, and a failed one can be retried" {
-	shop_install urllib
+	shop_install worker.py
 	# The processes of gunicorn inherit a client that has a connection and a session.
 	echo 'raftkit.append("started", key="shop/starts")' >>"$HOSTS/host1/srv/shop/web.py"
 	on host1 'systemctl start shop-web shop-worker'
@@ -112,7 +113,7 @@ only_refusal_is_final() { # HOST
 
 @test "web: the async worker shares its connections, retries, and finishes a job at SIGTERM" {
 	local id
-	shop_install aiohttp
+	shop_install worker_async.py
 	on host1 'systemctl start shop-web shop-worker'
 	wait_for is_serving host1
 	for id in {1..12}; do order host1 "$id"; done
