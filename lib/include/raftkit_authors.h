@@ -2,8 +2,9 @@
  *
  * In a cluster with certificates, the leader records the author of each entry
  * that a client writes: the name of its certificate or token, `member N` for a
- * member's certificate, or USER@HOST for a local user. No client can set it.
- * See rk_entry_author(3). */
+ * member's certificate, or USER@HOST for a user of a member's Unix socket. No
+ * client can set or change it. All members see the same author, so a state
+ * machine may base its decisions on it. */
 
 #ifndef RAFTKIT_AUTHORS_H
 #define RAFTKIT_AUTHORS_H
@@ -35,7 +36,9 @@ RK_API bool rk_entry_is_by(const struct rk_entry *entry, const char *by);
 /* Like rk_client_read_keys(), rk_reader_read_keys() and
  * rk_reader_follow_keys(), for the entries that `by` selects; `what->last`
  * counts only these. With `keys->latest`, a key is left out if its newest entry
- * is not among them. RK_USAGE: no author can have such a name. */
+ * is not among them. The member does the filtering for a client, so other
+ * entries are not sent over the network. RK_USAGE: no author can have such a
+ * name. */
 RK_CALL rk_client_read_by(struct rk_client *c, const struct rk_read *what,
 			  const struct rk_key_read *keys, const char *by,
 			  bool (*entry)(void *user,

@@ -31,13 +31,14 @@ struct rk_client_config {
 /* Like rk_client_open_env(), but only read the settings, for a program with
  * options of its own. `endpoints`, `cluster` and the fields of `tls` override
  * the environment unless they are NULL; `tls` may be NULL too. All are copied.
- * The caller releases `*config` with rk_client_config_free(). RK_USAGE: the
- * file cannot be read, or a setting is wrong. */
+ * Open the client with the fields of `*config`. The caller releases `*config`
+ * with rk_client_config_free(). RK_USAGE: the file cannot be read, or a setting
+ * is wrong. */
 RK_CALL rk_client_config_read(const char *endpoints, const char *cluster,
 			      const struct rk_tls *tls,
 			      struct rk_client_config **config,
 			      struct rk_error *err);
-/* Accepts NULL. */
+/* Free the settings. Accepts NULL. */
 RK_API void rk_client_config_free(struct rk_client_config *config);
 
 /* Whether the file or the environment sets the timeout. */
@@ -52,18 +53,23 @@ RK_API void rk_client_use_full_timeout(struct rk_client *c);
 
 /* Give this client's appends low priority: they fail with RK_REJECTED while the
  * members' disks are almost full, so that locks and jobs can use the rest. Use
- * it for entries that are safe elsewhere, and can wait. */
+ * it for entries that are safe elsewhere, and can wait.
+ * `raft-append --low-priority` does the same. */
 RK_API void rk_client_use_low_priority(struct rk_client *c);
 
-/* Make the timeout count only time without progress, until
- * rk_client_set_timeout() is called. Renewals of leases are exempt. Use it for
- * the default timeout, as rk_client_open_env() does. */
+/* Make the timeout count only time without progress, so that a slow transfer
+ * can finish. rk_client_set_timeout() ends this mode. Renewals of leases are
+ * exempt. Use it for the default timeout, as rk_client_open_env() does. */
 RK_API void rk_client_use_idle_timeout(struct rk_client *c);
 
-/* Renew the client's certificate if that is due. Other calls do this by
- * themselves, so only a program that can be idle for long needs it. Call it as
- * often as you like: it sends nothing unless a renewal is due, and then blocks
- * for up to 4 seconds. A failure is silent, and a later call tries again. */
+/* Renew the client's certificate if that is due; see raft-cert(1). Other calls
+ * do this by themselves, so only a program that can be idle for weeks needs
+ * this function. Call it at least once an hour then, or as often as you like:
+ * it sends nothing unless a renewal is due, and then blocks for up to 4
+ * seconds.
+ *
+ * A failure is silent. A call tries again after an hour, or after a twentieth
+ * of the certificate's remaining lifetime if that is shorter. */
 RK_API void rk_client_renew_certificate(struct rk_client *c);
 
 /* Open a client for another thread, with the endpoints, cluster, timeout and

@@ -1,5 +1,10 @@
-/* raftkit_head.h - compare a history with a signed head; see raftkit-audit(7).
- */
+/* raftkit_head.h - compare a history with a signed head.
+ *
+ * A head is a signed hash of the log up to some entry; see raftkit-audit(7).
+ * Keep the line from rk_head_line() outside the cluster. rk_head_check() later
+ * compares a copy of the log with that line, to detect entries that were
+ * changed or removed. The copy can be a data directory, a snapshot, or an
+ * export, which is the output of `raft-dump --all -J`. */
 
 #ifndef RAFTKIT_HEAD_H
 #define RAFTKIT_HEAD_H

@@ -3,8 +3,9 @@
  * Each member runs one machine. The machine receives the data of all entries in
  * log order and replies to each; the client receives the reply of the leader's
  * machine. Machines must therefore be deterministic: no clock, no random
- * numbers, no outside input. Entries with a key, and duplicates within a
- * session, are not passed to the machine.
+ * numbers, no outside input. Otherwise the members' states diverge; see
+ * raftkit-machine(7). Entries with a key, and duplicates within a session, are
+ * not passed to the machine.
  *
  * The member keeps the log. At each start the machine loads its saved state, if
  * it has one, and all later entries are replayed. It runs on its own thread, so
@@ -19,8 +20,9 @@
 extern "C" {
 #endif
 
-/* The replies to a batch of entries. A member provides this object; the
- * functions let you test a machine without a member. */
+/* The replies to a batch of entries. A member provides this object. To test a
+ * machine without a member, create an empty one, pass it to your `apply`, and
+ * get each reply with rk_replies_get(). */
 struct rk_replies;
 RK_API struct rk_replies *rk_replies_new(void);
 RK_API void rk_replies_free(struct rk_replies *replies); /* Accepts NULL. */
@@ -46,8 +48,8 @@ struct rk_machine {
 	enum rk_code (*save)(void *user, int fd, struct rk_error *err);
 	enum rk_code (*load)(void *user, int fd, struct rk_error *err);
 	/* Answer a read-only query with one rk_reply(). Called on other
-	 * threads, concurrently with the other callbacks. NULL: queries are not
-	 * supported. */
+	 * threads, concurrently with the other callbacks, so protect the state
+	 * against concurrent access. NULL: queries are not supported. */
 	enum rk_code (*query)(void *user, const void *question, size_t len,
 			      struct rk_replies *reply, struct rk_error *err);
 	/* Called on another thread at shutdown, to make a running callback
@@ -73,6 +75,16 @@ RK_CALL rk_serve_machine(const struct rk_member *member,
 RK_CALL rk_serve_machine_new_cluster(const struct rk_member *member,
 				     const struct rk_machine *machine,
 				     struct rk_error *err);
+
+/* ---- Run an external program as the state machine ----
+ *
+ * rk_program_new() creates a machine that passes the entries to a program such
+ * as sqlite3, so that you need not write callbacks; see raftkit-machine(7).
+ * Give the machine to rk_serve_machine() or rk_member_start().
+ *
+ * The program runs as a child process, whose exit status the library must
+ * collect. The machine therefore fails if your program ignores SIGCHLD, or
+ * collects arbitrary children with a call such as wait(2). */
 
 /* How a program replies; see `reply` in struct rk_program. */
 enum rk_program_reply {
@@ -124,24 +136,40 @@ struct rk_program {
 #endif
 };
 
-/* The strings, except `dir`, must stay valid. If `program` is invalid, the
- * machine's `begin` and the start of a member return RK_USAGE. */
+/* Create the machine. The strings, except `dir`, must stay valid. If `program`
+ * is invalid, the machine's `begin` and the start of a member return
+ * RK_USAGE. */
 RK_API struct rk_machine *rk_program_new(const struct rk_program *program);
-/* Accepts NULL. In a child of fork(), it ignores the parent's machines. */
+/* Free the machine. Accepts NULL. In a child of fork(), this ignores the
+ * parent's machines. */
 RK_API void rk_program_free(struct rk_machine *machine);
 
-/* Get the reply to the i-th entry of the last rk_client_append(), counting from
- * 0. False: the cluster has no machine that replies. `reply->data` is NULL if
- * the reply is not available: the entry was in the log before this call, or the
+/* ---- Get answers from the state machine of a cluster ----
+ *
+ * A state machine replies to the entries that you append, and may also answer
+ * queries; see raftkit-machine(7). */
+
+/* Get the reply to entry `i`, counted from 0, of the last rk_client_append().
+ * False: the cluster has no machine that replies. `reply->data` is NULL if the
+ * reply is not available: the entry was in the log before this call, or the
  * machines skip it. Valid until the client's next call. */
 RK_API bool rk_client_reply(const struct rk_client *c, size_t i,
 			    struct rk_data *reply);
 
-/* Ask the machine a read-only question, which does not enter the log. The
- * answer is followed by a NUL that its `len` does not count, and is valid until
- * the client's next call. RK_ABSENT: no member has a machine that answers
- * queries. RK_USAGE, RK_FAILED: the machine refused the question, or failed.
- * RK_REJECTED: the question or the answer is too large. */
+/* Ask the machine of one member a read-only question, which does not enter the
+ * log. `level` is as for rk_client_read(). If the member fails or hangs, the
+ * client asks another, so a question may be executed more than once. The answer
+ * is followed by a NUL that its `len` does not count, and is valid until the
+ * client's next call. Besides the codes that are listed for rk_client_open(),
+ * the result may be:
+ *
+ * - RK_ABSENT: no member has a machine that answers queries.
+ * - RK_USAGE, RK_FAILED: the machine refused the question, or failed; `err` has
+ *   the reason. The command of `raft-node --query` also fails if it prints too
+ *   much output.
+ * - RK_REJECTED: the question is longer than 1 MiB, or the answer is longer
+ *   than 8 MiB.
+ * - RK_UNREACHABLE: no answer came within the client's timeout. */
 RK_CALL rk_client_query(struct rk_client *c, const void *question, size_t len,
 			enum rk_level level, struct rk_data *answer,
 			struct rk_error *err);

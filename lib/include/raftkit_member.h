@@ -1,16 +1,29 @@
 /* raftkit_member.h - run members in the background of a program.
  *
- * Each member has threads of its own, which block signals. Unlike
- * rk_serve(), it handles no signal, writes nothing to standard error, does not
- * notify a service manager, and does not raise the limit of open files. One
- * process can run several members, each with its own directory.
+ * The program then needs no separate raft-node(1) process. One process can run
+ * several members, each with its own directory. Each member has threads of its
+ * own, which block signals. Unlike rk_serve(), a member handles no signal,
+ * causes none to be sent to your threads, writes nothing to standard error, and
+ * does not notify a service manager.
+ *
+ * Nor does it raise the limit of open files. If you expect many clients, or run
+ * several members, raise that limit first; see raftkit-limits(7). If your
+ * program calls chdir(2), all paths that you give a member must be absolute,
+ * except `dir`.
  *
  * Any thread may call these functions, also several at once, but no call may
- * overlap or follow rk_member_stop(). The child of a fork() has no members: it
- * must not use the handles. The parent can stop and start members while such
- * children run: rk_member_stop() releases the ports, sockets and directory, and
- * disconnects the clients. A child does not disturb them if it exits, closes
- * descriptors, or calls rk_member_stop(). See rk_member_start(3). */
+ * overlap or follow rk_member_stop().
+ *
+ * The child of a fork() has no members: it must not use the handles. The parent
+ * can stop and start members while such children run: rk_member_stop() releases
+ * the ports, sockets and directory, and disconnects the clients. A child does
+ * not disturb them if it exits, closes descriptors, or calls rk_member_stop().
+ *
+ * But if the parent ends without rk_member_stop(), the child still has the
+ * member's descriptors. Until the child exits or calls exec, the ports then
+ * stay open, the directory stays locked, and the process of the state machine
+ * keeps running. To avoid that, fork before you start a member, or close the
+ * inherited descriptors in the child. */
 
 #ifndef RAFTKIT_MEMBER_H
 #define RAFTKIT_MEMBER_H
@@ -48,10 +61,16 @@ struct rk_member_options {
 };
 
 /* Start a member, and return when it is ready: it has read its directory and
- * accepts connections. It does not wait for an election, so one thread can
- * start the members of a cluster in turn. `member` is copied, with its strings
- * and settings; its `program` is not used. `options` may be NULL. The errors
- * are those of rk_serve(); after one, there is nothing to stop. */
+ * accepts connections. This does not wait for an election, so one thread can
+ * start the members of a cluster in turn. You can use a client right away,
+ * because its calls wait for a leader.
+ *
+ * `member` is as for rk_serve(). It is copied, with its strings and settings;
+ * its `program` is not used. `options` may be NULL.
+ *
+ * The errors are those of rk_serve(), such as RK_REJECTED if another member
+ * uses the directory, RK_USAGE for a wrong setting, and RK_FAILED for a port
+ * that is in use. After an error `*s` is NULL, and there is nothing to stop. */
 RK_CALL rk_member_start(const struct rk_member *member,
 			const struct rk_member_options *options,
 			struct rk_server **s, struct rk_error *err);
@@ -66,16 +85,18 @@ RK_API const char *rk_member_url(const struct rk_server *s);
 RK_API bool rk_member_leads(const struct rk_server *s);
 
 /* A descriptor that becomes readable, and stays so, when the member has ended
- * by itself. rk_member_stop() then returns the reason. Do not read or close
- * it. */
+ * by itself, for example after a disk error. Call rk_member_stop() then, which
+ * returns the reason. Do not read or close the descriptor. */
 RK_API int rk_member_fd(const struct rk_server *s);
 
 /* Read the certificates, revocations and tokens again, as raft-node does on
  * SIGHUP. After an error the previous ones stay in effect. */
 RK_CALL rk_member_reload(struct rk_server *s, struct rk_error *err);
 
-/* Hand over leadership, stop the member, and release `s`, which may be NULL.
- * Returns the error that ended the member, if any.
+/* Stop the member, and release `s`, which may be NULL. A leader first spends up
+ * to 3 seconds handing leadership over. The function then waits for disk writes
+ * and the state machine to finish. Returns the error that ended the member, if
+ * any.
  *
  * In a callback of a trace or a machine, and after fork(), this function and
  * rk_member_reload() do nothing and return RK_USAGE. */

@@ -1,15 +1,22 @@
 /* raftkit_queue.h - append from many threads, or from an event loop.
  *
- * A queue has a thread and connections of its own, and sends the waiting
- * entries in batches. It repeats a request until the client's timeout, so each
- * entry is applied once and in the order of submission, also across elections.
- * An entry that is refused does not affect the others. Consecutive entries
+ * This queue is only a buffer in your process; for job queues, see
+ * rk_worker_open(). It has a thread and connections of its own, and sends the
+ * waiting entries in batches. Each entry is applied once and in the order of
+ * submission, also across elections. An entry that is refused does not affect
+ * the others. The replies of a state machine are discarded. Consecutive entries
  * share a request if they have the same conditions and lease duration; one
  * whose condition names its own key ends the request.
  *
+ * The queue repeats a request until the client's timeout, or for ever if that
+ * is 0. When a request times out, its entries fail, and so do the unsent
+ * entries that have already waited for the whole timeout. After any failure,
+ * the queue goes on to send the later entries.
+ *
  * Any number of threads may use a queue at the same time; only rk_queue_close()
- * must be the last call. A child of fork(2) must open its own queue: there,
- * calls on an inherited one return RK_USAGE or false, or do nothing. */
+ * must be the last call, and must not overlap another. A child of fork(2) must
+ * open its own queue: there, calls on an inherited one return RK_USAGE or
+ * false, or do nothing. */
 
 #ifndef RAFTKIT_QUEUE_H
 #define RAFTKIT_QUEUE_H
@@ -69,19 +76,23 @@ RK_CALL rk_queue_open(struct rk_client *c,
 
 /* Append an entry, and wait until it is committed and applied. The code,
  * `*index` and `*there` are as in struct rk_queue_result; both pointers may be
- * NULL. The limits of the queue do not apply. */
+ * NULL. The limits of the queue do not apply. The possible codes are those of
+ * rk_client_append_keyed(). The entries of threads that call this at the same
+ * time share requests. */
 RK_CALL rk_queue_append(struct rk_queue *q, const struct rk_queue_entry *entry,
 			rk_index *index, rk_index *there, struct rk_error *err);
 
 /* Copy an entry into the queue, without waiting. After RK_OK, it gets exactly
- * one result. RK_REJECTED: the queue is full; try again after the next result.
- * RK_USAGE: the entry is invalid. RK_FAILED: the queue was cancelled, or is
- * closing. */
+ * one result, and the results arrive in the order of submission. RK_REJECTED:
+ * the queue is full; try again after the next result. RK_USAGE: the entry is
+ * invalid. RK_FAILED: the queue was cancelled, or is closing. */
 RK_CALL rk_queue_submit(struct rk_queue *q, const struct rk_queue_entry *entry,
 			struct rk_error *err);
 
 /* A descriptor that is readable while rk_queue_take() has a result; -1 with a
- * callback. Only poll it, and stop that before rk_queue_close(). */
+ * callback. Do not read or close it, and stop polling it before
+ * rk_queue_close(). With edge-triggered epoll (EPOLLET), take results until
+ * there is none. */
 RK_API int rk_queue_fd(const struct rk_queue *q);
 
 /* Take the oldest result, without waiting; false: there is none. */
@@ -97,8 +108,9 @@ RK_CALL rk_queue_flush(struct rk_queue *q, struct rk_error *err);
 RK_API void rk_queue_cancel(struct rk_queue *q);
 
 /* Wait as rk_queue_flush() does, and free the queue with the results that were
- * not taken. If called from `done`, cancel the queue instead; `done` is not
- * called again. Accepts NULL. */
+ * not taken. To close without waiting, call rk_queue_cancel() first. If called
+ * from `done`, cancel the queue instead; `done` is not called again. Accepts
+ * NULL. */
 RK_API void rk_queue_close(struct rk_queue *q);
 
 #ifdef __cplusplus

@@ -28,8 +28,8 @@ struct rk_tls {
 };
 
 /* Like rk_client_open(), for a client that uses only TLS. Without a certificate
- * it needs `cacert` (or `dir`) and `token_file`. RK_USAGE: a file is
- * missing.
+ * it needs `cacert` (or `dir`) and `token_file`. RK_USAGE: a file is missing or
+ * cannot be read, or a setting is wrong.
  *
  * The files are read at once, so the program may then change its directory or
  * drop privileges. Later connections use files that have changed, if these are
@@ -46,7 +46,9 @@ RK_CALL rk_client_open_tls(const struct rk_client_options *options,
 RK_CALL rk_token_read(const char *path, char token[RK_TOKEN],
 		      struct rk_error *err);
 
-/* ---- A certificate directory ----
+/* ---- Issue certificates and tokens ----
+ *
+ * These functions manage a certificate directory, as raft-cert(1) does.
  *
  * `hosts` is a NULL-terminated list of the names and addresses at which a
  * member is reached. rk_cert_new() also accepts NULL, for those of the local
@@ -80,11 +82,16 @@ RK_CALL rk_cert_token_keys(const char *dir, const char *name,
 			   enum rk_scope scope, const char *const *keys,
 			   char token[68], struct rk_error *err);
 
+/* ---- Invite new members and clients ----
+ *
+ * An invitation is a secret string with which a new host gets its certificate
+ * from the cluster; see raft-cert(1). It can be used once, within an hour. The
+ * new host redeems it with rk_cert_join(). */
+
 /* Invite a member that will be reachable at `address` (HOST:PORT). Only a
  * member that holds the authority's key can invite; `c` finds one, and needs a
- * member's certificate: for an id in use, that member's or the signer's. The
- * invitation can be used once, within an hour. Anybody who has it can become
- * that member. */
+ * member's certificate: for an id in use, that member's or the signer's.
+ * Anybody who has the invitation can become that member. */
 #define RK_INVITATION 512
 RK_CALL rk_client_invite(struct rk_client *c, rk_id id, const char *address,
 			 char invitation[RK_INVITATION], struct rk_error *err);
@@ -107,8 +114,8 @@ RK_CALL rk_client_invite_client(struct rk_client *c, const char *name,
 RK_CALL rk_invitation_read(int fd, char invitation[RK_INVITATION],
 			   struct rk_error *err);
 
-/* Create `dir` with a new key, and redeem the invitation for its
- * certificate. A call that was interrupted may be repeated. */
+/* On the new host, create `dir` with a new key, and redeem the invitation for
+ * its certificate. A call that was interrupted may be repeated. */
 RK_CALL rk_cert_join(const char *dir, const char *invitation,
 		     struct rk_error *err);
 
@@ -130,6 +137,10 @@ RK_CALL rk_cert_join_member(const char *dir, const char *invitation,
  * for the same id and key. RK_REJECTED: it is revoked, or of another authority.
  */
 #define RK_CERT_RENEW 8U
+
+/* ---- List and revoke certificates and tokens ----
+ *
+ * These functions work on a certificate directory, as raft-cert(1) does. */
 
 struct rk_cert {
 	char name[65];
@@ -161,10 +172,13 @@ RK_CALL rk_cert_list_tokens(const char *dir,
  * followed by a newline; "": it is not limited. */
 RK_API const char *rk_cert_keys(const struct rk_cert *cert);
 
-/* Revoke all certificates and tokens with this name, such as `alice` or `member
- * 3`, also those that `dir` has no record of. Set `*count` to the number of the
- * others. RK_ABSENT: `dir` has no key of an authority; or there is none, and
- * the name is revoked anyway. */
+/* Revoke all certificates and tokens with this name, such as `alice` or
+ * `member 3`, also those that `dir` has no record of. Set `*count` to the
+ * number of the others. RK_ABSENT: `dir` has no key of an authority; or there
+ * is none, and the name is revoked anyway.
+ *
+ * This records the revocation only in `dir`. Call rk_cert_enforce() afterwards,
+ * to send it to the members. */
 RK_CALL rk_cert_revoke(const char *dir, const char *name, size_t *count,
 		       struct rk_error *err);
 
@@ -203,7 +217,7 @@ rk_cert_enforce(const char *dir, const struct rk_client_config *config,
 			     enum rk_cert_effect effect, const char *why),
 		void *user, struct rk_error *err);
 
-/* Whether GnuTLS can be loaded. This loads it. */
+/* Whether GnuTLS, which TLS needs, can be loaded. This loads it. */
 RK_API bool rk_tls_available(void);
 
 #ifdef __cplusplus
