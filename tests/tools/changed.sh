@@ -79,6 +79,10 @@ tests_of() { # FILE
 	directory=${directory##*/}
 	case $1 in
 	README.md) programs readme ;;
+	man/examples/* | man/reference.sh | man/*.3.md)
+		programs manual
+		existing tests/programs/library/manual.bats
+		;;
 	man/*) programs completion manual page-examples ;;
 	cmd/files/share/*completion* | cmd/files/share/zsh/*) programs completion ;;
 	cmd/files/* | cmd/shared/* | lib/include/* | tests/programs/helpers.bash) ;;

@@ -67,14 +67,15 @@ setup() {
 	run -1 grep -F .debug_ sections
 }
 
-@test "install: each function that a page names leads to that page" {
-	for page in "$ROOT"/man/*.3.md; do
-		names=$(sed -n '5,/^$/p' "$page" | tr ',\n' '  ' | sed 's/ - .*//')
-		[ -n "$names" ]
-		for name in $names; do
-			grep -qi "^\.TH $(basename "$page" .3.md) 3 " "$MOVED/share/man/man3/$name.3"
-		done
-	done
+@test "install: each exported function has a page that declares it" {
+	nm -DP --defined-only "$LIB/libraftkit.so" | grep -o '^rk_[a-z_]*' >names
+	grep -qx rk_client_append names
+	while read -r name; do
+		page=$MOVED/share/man/man3/$name.3
+		grep -qi "^\.TH $(basename "$(realpath "$page")" .3) 3 " "$page"
+		grep -q "^ *$name(" "$page"
+	done <names
+	grep -q '^\.TH RAFTKIT 3 ' "$MOVED/share/man/man3/raftkit.3"
 }
 
 @test "install: without lowdown, all but the manual is installed, with a warning" {

@@ -22,6 +22,11 @@ check() { # FILE
 		sed 's/^ */markup in the text: /'
 }
 
-for file in ${1+"$@"} $([ $# -gt 0 ] || git ls-files 'man/*.[1-9].md'); do
-	check "$file" 2>&1 | sed "s|^|$file: |"
+if [ $# -eq 0 ]; then
+	sh man/reference.sh "$work" >/dev/null
+	# shellcheck disable=SC2046 # File names here hold no spaces.
+	set -- $(git ls-files 'man/*.[1-9].md') "$work"/*.md
+fi
+for file; do
+	check "$file" 2>&1 | sed "s|^|${file#"$work"/}: |"
 done | awk '1; END { exit NR > 0 }'
