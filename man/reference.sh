@@ -15,7 +15,7 @@ awk -v dir="${1-}" -v examples="$here/examples" '
 # room to indent it.
 function fill(line, gap, indent, later,  words, count, i, text, space) {
 	sub(/ \*\/$/, "\t*/", line) # The end of a comment stays with its last word.
-	count = split(line, words, gap " ")
+	count = split(line, words, gap "[ ]")
 	line = indent
 	for (i = 1; i <= count; i++) {
 		words[i] = words[i] (i < count ? gap : "")
@@ -146,7 +146,7 @@ FNR == 1 || /^\/\* ---- / {
 	next
 }
 {
-	in_braces += /\{$/ - /^\t*\};$/
+	in_braces += ($0 ~ /\{$/) - ($0 ~ /^\t*\};$/)
 	if ((type == "" || /^[a-z].*\{$/) && match($0, /(struct |enum )?(rk|RK)_[A-Za-z_]+/))
 		type = substr($0, RSTART, RLENGTH)
 	match($0, /^\t*/)
