@@ -4,8 +4,10 @@
  * system. The core detects it (see core_owed()). The functions here store this
  * for the next start, and report it.
  *
- * DIR/put-back has the last entry that the member may have confirmed. It is
- * removed once the member has caught up. */
+ * DIR/put-back has the last entry that the member may have confirmed:
+ * {"index":N,"term":N}, with "debt":1 after damage or "debt":2 after a torn
+ * write. The file has a copy (store/twin.h), and is removed once the member has
+ * caught up. */
 
 #ifndef MEMBER_STORAGE_PUT_BACK_H
 #define MEMBER_STORAGE_PUT_BACK_H

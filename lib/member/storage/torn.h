@@ -6,7 +6,8 @@
  *
  * A member that stops waiting notes its term. Every message carries the newest
  * such term, and every member stores it: whichever leads later must warn the
- * member that returns with the write (overwritten.h). */
+ * member that returns with the write (overwritten.h). DIR/torn has that term,
+ * as {"term":N}, and has a copy (store/twin.h). */
 
 #ifndef MEMBER_STORAGE_TORN_H
 #define MEMBER_STORAGE_TORN_H
