@@ -330,7 +330,7 @@ run(struct bench *b, struct rk_client *client, struct rk_error *err)
 				 appends ? "some entries may be in the log"
 					 : NULL,
 				 "no request succeeded: %s", r->errors[0].name);
-	return check_holds(b, err);
+	return options_check_holds(b, err);
 }
 
 int
@@ -342,7 +342,7 @@ main(int argc, char **argv)
 	struct rk_error err;
 	int status;
 
-	bench_options(&b, argc, argv);
+	options_of_bench(&b, argc, argv);
 	client = cmd_client(&b.cmd);
 	cmd_signals_catch(&b.signals, &b.cmd, client);
 	status = (int)run(&b, client, &err);

@@ -201,7 +201,7 @@ print_holder(struct cmd_hold *h)
 	struct rk_error ignored;
 	struct cmd_message m;
 
-	cmd_hold_set_deadline(h, cmd_boot_ms() + HOLDER_MS);
+	cmd_hold_set_deadline(h, cmd_guard_boot_ms() + HOLDER_MS);
 	if (rk_client_key_get(h->lease.client, h->lease.key, RK_LEADER, 0, 0,
 			      &value, &ignored)) {
 		cmd_warn(h->cmd, "the lock is taken by another process");
@@ -236,11 +236,11 @@ prepare_kept(struct lock *l, bool *is_busy, struct rk_error *err)
 		 rk_client_cluster(h->lease.client));
 	while (!reboot_enter(&l->reboot, cluster, l->name)) {
 		*is_busy = l->no_wait || h->idle_signal != 0 ||
-			   cmd_boot_ms() >= end_ms;
+			   cmd_guard_boot_ms() >= end_ms;
 		if (*is_busy)
 			return RK_REJECTED;
 		cmd_hold_note_waiting(h);
-		cmd_hold_wait(h, cmd_boot_ms() + NEIGHBOUR_MS);
+		cmd_hold_wait(h, cmd_guard_boot_ms() + NEIGHBOUR_MS);
 		cmd_hold_set_deadline(h, end_ms);
 	}
 	return reboot_choose_own(&l->reboot, h, l->name, &l->slots, err);
@@ -257,7 +257,8 @@ acquire(struct lock *l)
 	unsigned slot;
 
 	if (l->wait_ms != CMD_NEVER)
-		cmd_hold_set_deadline(&l->hold, cmd_boot_ms() + l->wait_ms);
+		cmd_hold_set_deadline(&l->hold,
+				      cmd_guard_boot_ms() + l->wait_ms);
 	for (slot = 1; !rc && slot <= l->slots; slot++) {
 		slots_key(key, l->name, slot);
 		rc = cmd_hold_check_outer(&l->hold, key, l->name, &err);

@@ -313,13 +313,13 @@ print_table(struct status *st, const struct rk_cluster_status *s)
 	const size_t width = cmd_terminal_width();
 
 	if (width > 0 && width < WIDE_COLUMNS && !st->cmd.verbose)
-		status_print_brief(&st->cmd, s);
+		table_print_brief(&st->cmd, s);
 	else
-		status_print_members(&st->cmd, s, width > 0);
-	status_print_verdict(s);
+		table_print_members(&st->cmd, s, width > 0);
+	table_print_verdict(s);
 	/* Scripts take the last line for the verdict. */
 	if (isatty(STDOUT_FILENO))
-		status_print_tolerance(s);
+		table_print_tolerance(s);
 	if (isatty(STDOUT_FILENO) || st->cmd.verbose)
 		note_signer(&st->cmd, s);
 	if (st->cmd.verbose)
@@ -341,7 +341,7 @@ show_members(struct status *st)
 	if (prints_table(st))
 		print_table(st, s);
 	else
-		status_print_objects(&st->cmd, s, st->fields);
+		table_print_objects(&st->cmd, s, st->fields);
 	status = exits[s->verdict];
 	rk_cluster_status_free(s);
 	return status;

@@ -9,10 +9,10 @@
 #include "shared/cmd.h"
 
 /* Monotonic nanoseconds. */
-uint64_t bench_now_ns(void);
+uint64_t histogram_now_ns(void);
 
 /* Allocate zeroed memory; ends the program if there is none. */
-void *bench_alloc(size_t count, size_t size);
+void *load_alloc(size_t count, size_t size);
 
 /* ---- Latencies, exact to 1 % ---- */
 
@@ -142,11 +142,11 @@ const struct load_result *load_result(const struct load *l);
 /* ---- The floor: a lower bound for this machine ---- */
 
 /* Open a new file without a name, which disappears when it is closed. */
-int bench_tmpfile(const char *dir);
+int limits_tmpfile(const char *dir);
 
 /* Listen on a free port of loopback; `*at` is the address. */
 struct sockaddr_in;
-int bench_listen(int flags, struct sockaddr_in *at);
+int floor_listen(int flags, struct sockaddr_in *at);
 
 /* Three processes that only copy what is sent to the URL into three files in
  * `dir`. floor_close() also accepts NULL. */
@@ -206,8 +206,8 @@ struct check {
 struct bench;
 
 /* RK_FAILED names the first condition that does not hold. */
-RK_CHECKED enum rk_code check_holds(const struct bench *b,
-				    struct rk_error *err);
+RK_CHECKED enum rk_code options_check_holds(const struct bench *b,
+					    struct rk_error *err);
 
 /* ---- The program ---- */
 
@@ -237,7 +237,7 @@ struct bench {
 };
 
 /* Read the command line; ends the program if it is wrong. */
-void bench_options(struct bench *b, int argc, char **argv);
+void options_of_bench(struct bench *b, int argc, char **argv);
 
 /* Entries that were appended or read a second. */
 double bench_rate(const struct load_result *r);

@@ -111,7 +111,7 @@ floor_drop(struct floor_bytes *b, size_t len)
 static bool
 floor_log_open(struct floor_log *log, const char *dir, uint64_t *syncs)
 {
-	*log = (struct floor_log){.fd = bench_tmpfile(dir), .syncs = syncs};
+	*log = (struct floor_log){.fd = limits_tmpfile(dir), .syncs = syncs};
 	return log->fd >= 0;
 }
 
@@ -282,7 +282,7 @@ accept_clients(struct leader *l)
 	int fd;
 
 	while ((fd = floor_accept(l->clients)) >= 0) {
-		c = bench_alloc(1, sizeof *c);
+		c = load_alloc(1, sizeof *c);
 		c->fd = fd;
 		watch(l, fd, c, false);
 	}
@@ -456,7 +456,7 @@ serve(struct leader *l)
 static void
 floor_lead(const char *dir, uint64_t *syncs, int clients, int peers)
 {
-	struct leader *l = bench_alloc(1, sizeof *l);
+	struct leader *l = load_alloc(1, sizeof *l);
 	size_t i;
 
 	l->epoll = epoll_create1(0);
@@ -509,7 +509,7 @@ make_reply(struct replier *r, size_t len)
 
 	r->len = len > head_len ? len : head_len;
 	free(r->reply);
-	r->reply = bench_alloc(r->len + 1, 1);
+	r->reply = load_alloc(r->len + 1, 1);
 	memset(r->reply, 'x', r->len);
 	snprintf(r->reply, head_len + 1, head, r->len - head_len);
 }
@@ -560,7 +560,7 @@ accept_readers(struct replier *r)
 	int fd;
 
 	while ((fd = floor_accept(r->clients)) >= 0) {
-		c = bench_alloc(1, sizeof *c);
+		c = load_alloc(1, sizeof *c);
 		c->fd = fd;
 		watch_reader(r, EPOLL_CTL_ADD, fd, c, EPOLLIN);
 	}
@@ -660,7 +660,7 @@ follow(const char *dir, uint64_t *syncs, const struct sockaddr_in *leader)
 }
 
 int
-bench_listen(int flags, struct sockaddr_in *at)
+floor_listen(int flags, struct sockaddr_in *at)
 {
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | flags, 0);
 	socklen_t len = sizeof *at;
@@ -679,14 +679,14 @@ bench_listen(int flags, struct sockaddr_in *at)
 static struct floor *
 new_floor(int *clients)
 {
-	struct floor *f = bench_alloc(1, sizeof *f);
+	struct floor *f = load_alloc(1, sizeof *f);
 	struct sockaddr_in at;
 
 	f->shared = mmap(NULL, sizeof *f->shared, PROT_READ | PROT_WRITE,
 			 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (f->shared == MAP_FAILED)
 		abort();
-	*clients = bench_listen(SOCK_NONBLOCK, &at);
+	*clients = floor_listen(SOCK_NONBLOCK, &at);
 	snprintf(f->url, sizeof f->url, "http://127.0.0.1:%u",
 		 (unsigned)ntohs(at.sin_port));
 	return f;
@@ -712,14 +712,14 @@ floor_open(const char *dir, struct floor **floor, struct rk_error *err)
 {
 	struct floor *f;
 	struct sockaddr_in peers_at;
-	int clients, peers, probe = bench_tmpfile(dir);
+	int clients, peers, probe = limits_tmpfile(dir);
 
 	if (probe < 0)
 		return cmd_error(err, RK_FAILED, NULL, "--floor: %s: %s", dir,
 				 strerror(errno));
 	close(probe);
 	*floor = f = new_floor(&clients);
-	peers = bench_listen(0, &peers_at);
+	peers = floor_listen(0, &peers_at);
 	if (start(f))
 		floor_lead(dir, f->shared->syncs, clients, peers);
 	close(clients);

@@ -18,7 +18,7 @@ static const uint64_t first_bounds[] = {10, 15, 20, 30, 50, 70};
 #define ROWS              (7 * BOUNDS_PER_DECADE)
 
 uint64_t
-bench_now_ns(void)
+histogram_now_ns(void)
 {
 	struct timespec now;
 

@@ -33,7 +33,7 @@ struct limits_probe {
 };
 
 int
-bench_tmpfile(const char *dir)
+limits_tmpfile(const char *dir)
 {
 	char path[4096];
 	int fd;
@@ -94,7 +94,7 @@ static bool
 open_echo(struct limits_probe *p)
 {
 	struct sockaddr_in at;
-	int listener = bench_listen(0, &at), on = 1;
+	int listener = floor_listen(0, &at), on = 1;
 	bool done;
 
 	p->echo = fork();
@@ -112,14 +112,14 @@ enum rk_code
 limits_open(const char *dir, size_t size_bytes, struct limits_probe **probe,
 	    struct rk_error *err)
 {
-	struct limits_probe *p = bench_alloc(1, sizeof *p);
+	struct limits_probe *p = load_alloc(1, sizeof *p);
 	size_t most = size_bytes > CHUNK ? size_bytes : CHUNK;
 
 	p->size_bytes = size_bytes;
-	p->data = bench_alloc(most, 1);
+	p->data = load_alloc(most, 1);
 	memset(p->data, 'x', most);
-	p->growing = bench_tmpfile(dir);
-	p->written = bench_tmpfile(dir);
+	p->growing = limits_tmpfile(dir);
+	p->written = limits_tmpfile(dir);
 	if (p->growing < 0 || p->written < 0 || !write_through(p, p->written))
 		return cmd_error(err, RK_FAILED, NULL, "--floor: %s: %s", dir,
 				 strerror(errno));
@@ -179,22 +179,22 @@ limits_measure(struct limits_probe *p)
 	size_t i;
 
 	for (i = 0; i < 3; i++) {
-		start_ns = now_ns = bench_now_ns();
+		start_ns = now_ns = histogram_now_ns();
 		while (done && now_ns - start_ns < PROBE_NS) {
 			before_ns = now_ns;
 			done = i == 0 ? sync_once(p, p->growing, &p->growing_at)
 			       : i == 1 ? sync_once(p, p->written,
 						    &p->written_at)
 					: round_trip(p);
-			now_ns = bench_now_ns();
+			now_ns = histogram_now_ns();
 			if (done)
 				histogram_add(h[i], now_ns - before_ns);
 		}
 	}
-	start_ns = bench_now_ns();
+	start_ns = histogram_now_ns();
 	if (write_through(p, p->written)) {
 		p->result.written_bytes += FILE_BYTES;
-		p->result.written_ns += bench_now_ns() - start_ns;
+		p->result.written_ns += histogram_now_ns() - start_ns;
 	}
 }
 

@@ -47,7 +47,7 @@ load_make_body(struct load *l)
 	size_t i;
 
 	l->body_len = s->what == LOAD_APPEND ? line_len * s->batch : 0;
-	l->body = bench_alloc(l->body_len + 1, 1);
+	l->body = load_alloc(l->body_len + 1, 1);
 	for (i = 0; i < l->body_len; i++) {
 		l->body[i] = letters[next_random(l) % (sizeof letters - 1)];
 		if (lines && i % line_len == s->size_bytes)
@@ -275,7 +275,7 @@ static void
 follow_begin(struct load *l)
 {
 	struct load *r = l->beside;
-	uint64_t now_ns = bench_now_ns(), end_ns = now_ns + READERS_WAIT_NS;
+	uint64_t now_ns = histogram_now_ns(), end_ns = now_ns + READERS_WAIT_NS;
 
 	if (r == NULL || r->settings.what != LOAD_FOLLOW)
 		return;
@@ -286,7 +286,7 @@ follow_begin(struct load *l)
 			link_start(r, r->idle[--r->idle_count], 0);
 		if (!load_wait(l, now_ns + STEP_NS))
 			break;
-		now_ns = bench_now_ns();
+		now_ns = histogram_now_ns();
 	}
 }
 
@@ -296,21 +296,21 @@ static void
 follow_end(struct load *l)
 {
 	struct load *r = l->beside;
-	uint64_t end_ns = bench_now_ns() + READERS_WAIT_NS;
+	uint64_t end_ns = histogram_now_ns() + READERS_WAIT_NS;
 	size_t i;
 
 	if (r->settings.what != LOAD_FOLLOW)
 		return;
 	while (r->result.requests < l->result.requests * r->settings.clients &&
-	       bench_now_ns() < end_ns &&
-	       load_wait(l, bench_now_ns() + STEP_NS))
+	       histogram_now_ns() < end_ns &&
+	       load_wait(l, histogram_now_ns() + STEP_NS))
 		continue;
 	for (i = 0; i < r->settings.clients; i++)
 		link_close(r, &r->links[i]);
 }
 
 void
-follow_ack(struct acks *acks, rk_index index, uint64_t now_ns)
+load_follow_ack(struct acks *acks, rk_index index, uint64_t now_ns)
 {
 	acks->ring[index % ACKS] = (struct ack){index, now_ns};
 	acks->last = index > acks->last ? index : acks->last;
@@ -331,7 +331,8 @@ count(struct load *l, struct link *k, uint64_t now_ns)
 }
 
 void
-follow_read(struct load *l, struct link *k, struct slice piece, uint64_t now_ns)
+load_follow_read(struct load *l, struct link *k, struct slice piece,
+		 uint64_t now_ns)
 {
 	const size_t start_len = strlen(line_start);
 	const char *data = (const char *)piece.data;
@@ -373,7 +374,7 @@ follow_read(struct load *l, struct link *k, struct slice piece, uint64_t now_ns)
 #define SILENCE_NS UINT64_C(2000000000)
 
 void *
-bench_alloc(size_t count, size_t size)
+load_alloc(size_t count, size_t size)
 {
 	void *p = calloc(count, size);
 
@@ -385,7 +386,7 @@ bench_alloc(size_t count, size_t size)
 struct load *
 load_new(const struct load_settings *settings)
 {
-	struct load *l = bench_alloc(1, sizeof *l);
+	struct load *l = load_alloc(1, sizeof *l);
 	struct rlimit files;
 	size_t i;
 
@@ -400,8 +401,8 @@ load_new(const struct load_settings *settings)
 	l->epoll = epoll_create1(EPOLL_CLOEXEC);
 	if (l->epoll < 0)
 		abort();
-	l->links = bench_alloc(settings->clients, sizeof *l->links);
-	l->idle = bench_alloc(settings->clients, sizeof(struct link *));
+	l->links = load_alloc(settings->clients, sizeof *l->links);
+	l->idle = load_alloc(settings->clients, sizeof(struct link *));
 	for (i = 0; i < settings->clients; i++)
 		l->links[i].fd = -1;
 	return l;
@@ -415,7 +416,7 @@ load_close(struct load *l)
 	if (l == NULL)
 		return;
 	for (i = 0; i < l->settings.clients; i++) {
-		session_free(l->links[i].session);
+		load_session_free(l->links[i].session);
 		http_reply_close(&l->links[i].reply);
 		if (l->links[i].fd >= 0)
 			close(l->links[i].fd);
@@ -451,7 +452,7 @@ bool
 load_wait(struct load *l, uint64_t until_ns)
 {
 	struct epoll_event events[EVENTS];
-	uint64_t now_ns = bench_now_ns();
+	uint64_t now_ns = histogram_now_ns();
 	uint64_t wait_ns = until_ns > now_ns ? until_ns - now_ns : 0;
 	/* The kernel's timespec; musl has no wrapper for this call. */
 	const int64_t wait[] = {(int64_t)(wait_ns / 1000000000),
@@ -494,14 +495,14 @@ is_opening(const struct load *l)
 static void
 connect_all(struct load *l)
 {
-	uint64_t end_ns = bench_now_ns() + SILENCE_NS;
+	uint64_t end_ns = histogram_now_ns() + SILENCE_NS;
 	uint64_t count_before = l->event_count;
 
-	load_tick(l, bench_now_ns());
-	while (is_opening(l) && bench_now_ns() < end_ns &&
+	load_tick(l, histogram_now_ns());
+	while (is_opening(l) && histogram_now_ns() < end_ns &&
 	       load_wait(l, end_ns)) {
 		if (l->event_count > count_before)
-			end_ns = bench_now_ns() + SILENCE_NS;
+			end_ns = histogram_now_ns() + SILENCE_NS;
 		count_before = l->event_count;
 	}
 }
@@ -520,7 +521,7 @@ struct phase {
 static uint64_t
 start_due(struct load *l, struct phase *s)
 {
-	uint64_t now_ns = bench_now_ns();
+	uint64_t now_ns = histogram_now_ns();
 	uint64_t next_ns;
 
 	if (load_tls_denial(l->settings.tls) != NULL)
@@ -559,10 +560,10 @@ drain(struct load *l, const struct load *of)
 	bool running = true;
 
 	while (running && of->busy > 0) {
-		load_tick(l, bench_now_ns());
+		load_tick(l, histogram_now_ns());
 		if (l->beside != NULL)
-			load_tick(l->beside, bench_now_ns());
-		running = load_wait(l, bench_now_ns() + TICK_NS);
+			load_tick(l->beside, histogram_now_ns());
+		running = load_wait(l, histogram_now_ns() + TICK_NS);
 	}
 	return running;
 }
@@ -572,7 +573,7 @@ static bool
 run_phase(struct load *l, struct phase *s)
 {
 	struct phase other = {.end_ns = s->end_ns, .left = UINT64_MAX};
-	uint64_t now_ns = bench_now_ns(), next_ns;
+	uint64_t now_ns = histogram_now_ns(), next_ns;
 	bool running = true;
 
 	while (running && now_ns < s->end_ns && (s->left > 0 || l->busy > 0)) {
@@ -586,7 +587,7 @@ run_phase(struct load *l, struct phase *s)
 		if (l->beside != NULL)
 			start_due(l->beside, &other);
 		running = load_wait(l, next_ns);
-		now_ns = bench_now_ns();
+		now_ns = histogram_now_ns();
 	}
 	start_due(l, s);
 	return running;
@@ -606,7 +607,7 @@ load_run(struct load *l, uint64_t for_ns, uint64_t most, int stop_fd)
 		connect_all(l->beside);
 	connect_all(l);
 	follow_begin(l);
-	start_ns = bench_now_ns();
+	start_ns = histogram_now_ns();
 	s.end_ns = start_ns + for_ns;
 	if (set->rate > 0) {
 		s.step_ns = 1e9 * (double)set->batch / set->rate;
@@ -621,12 +622,12 @@ load_run(struct load *l, uint64_t for_ns, uint64_t most, int stop_fd)
 			(uint64_t)(((double)s.end_ns - s.due_ns) / s.step_ns) +
 				1);
 	running = running && drain(l, l);
-	l->result.elapsed_ns += bench_now_ns() - start_ns;
+	l->result.elapsed_ns += histogram_now_ns() - start_ns;
 	if (l->beside != NULL) {
 		follow_end(l);
 		if (running)
 			drain(l, l->beside);
-		l->beside->result.elapsed_ns += bench_now_ns() - start_ns;
+		l->beside->result.elapsed_ns += histogram_now_ns() - start_ns;
 	}
 	epoll_ctl(l->epoll, EPOLL_CTL_DEL, stop_fd, NULL);
 }

@@ -38,12 +38,12 @@ struct target {
 /* The token to send; NULL: none. */
 const char *load_tls_token(const struct load_tls *t);
 
-/* TLS on the connected socket `fd`, which stays the caller's. session_free()
- * also accepts NULL. */
+/* TLS on the connected socket `fd`, which stays the caller's.
+ * load_session_free() also accepts NULL. */
 struct session;
-struct session *session_new(struct load_tls *tls, const struct target *target,
-			    int fd);
-void session_free(struct session *s);
+struct session *load_session_new(struct load_tls *tls,
+				 const struct target *target, int fd);
+void load_session_free(struct session *s);
 
 enum handshake {
 	HANDSHAKE_DONE,   /* Its last bytes leave with the first request. */
@@ -54,16 +54,16 @@ enum handshake {
 };
 
 /* Continue the handshake, which verifies the member's certificate. */
-enum handshake session_handshake(struct session *s);
+enum handshake load_session_handshake(struct session *s);
 
 /* As sendmsg(2). After EAGAIN, the next call must have the same message. */
-ssize_t session_send(struct session *s, const struct msghdr *message);
+ssize_t load_session_send(struct session *s, const struct msghdr *message);
 
 /* As recv(2). */
-ssize_t session_receive(struct session *s, char *data, size_t size);
+ssize_t load_session_receive(struct session *s, char *data, size_t size);
 
 /* Whether more was received already; epoll(7) does not report that. */
-bool session_has_more(const struct session *s);
+bool load_session_has_more(const struct session *s);
 
 enum link_state {
 	LINK_DOWN, /* Not connected; connects at resume_ns. */
@@ -132,11 +132,11 @@ const char *load_head(const struct head *h, uint64_t number, size_t *len);
 bool load_wait(struct load *l, uint64_t until_ns);
 
 /* Note that the entry was acknowledged. */
-void follow_ack(struct acks *acks, rk_index index, uint64_t now_ns);
+void load_follow_ack(struct acks *acks, rk_index index, uint64_t now_ns);
 
 /* Count the entries whose lines end in `piece`. */
-void follow_read(struct load *l, struct link *k, struct slice piece,
-		 uint64_t now_ns);
+void load_follow_read(struct load *l, struct link *k, struct slice piece,
+		      uint64_t now_ns);
 
 /* Begin to connect to the link's target. */
 void link_connect(struct load *l, struct link *k);

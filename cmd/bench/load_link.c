@@ -37,9 +37,9 @@ link_receive(const struct load *l, struct link *k)
 		return recv(k->fd, NULL,
 			    (size_t)(left < INT_MAX ? left : INT_MAX),
 			    MSG_TRUNC);
-	return k->session != NULL
-		       ? session_receive(k->session, k->in + k->in_len, room)
-		       : recv(k->fd, k->in + k->in_len, room, 0);
+	return k->session != NULL ? load_session_receive(
+					    k->session, k->in + k->in_len, room)
+				  : recv(k->fd, k->in + k->in_len, room, 0);
 }
 
 static bool
@@ -65,12 +65,12 @@ static void
 link_parse(struct load *l, struct link *k, size_t len)
 {
 	const uint64_t now_ns =
-		l->settings.what == LOAD_FOLLOW ? bench_now_ns() : 0;
+		l->settings.what == LOAD_FOLLOW ? histogram_now_ns() : 0;
 	struct slice rest = {(const uint8_t *)k->in, k->in_len + len}, piece;
 
 	while (http_reply_read(&k->reply, &rest, &piece)) {
 		if (is_following(l, k))
-			follow_read(l, k, piece, now_ns);
+			load_follow_read(l, k, piece, now_ns);
 		else
 			keep_body(k, piece);
 	}
@@ -123,7 +123,7 @@ link_close(struct load *l, struct link *k)
 		if (l->idle[i] == k)
 			l->idle[i--] = l->idle[--l->idle_count];
 	}
-	session_free(k->session);
+	load_session_free(k->session);
 	k->session = NULL;
 	if (k->fd >= 0)
 		close(k->fd);
@@ -140,14 +140,14 @@ link_fail(struct load *l, struct link *k, const char *class)
 	link_close(l, k);
 	k->target = (k->target + 1) % l->target_count;
 	k->checks_leader = true;
-	k->resume_ns = bench_now_ns() + BACKOFF_NS;
+	k->resume_ns = histogram_now_ns() + BACKOFF_NS;
 }
 
 static void
 rest(struct load *l, struct link *k, bool idle)
 {
 	k->state = idle ? LINK_IDLE : LINK_BACKOFF;
-	k->resume_ns = idle ? 0 : bench_now_ns() + BACKOFF_NS;
+	k->resume_ns = idle ? 0 : histogram_now_ns() + BACKOFF_NS;
 	if (idle)
 		l->idle[l->idle_count++] = k;
 }
@@ -212,7 +212,7 @@ send_more(struct load *l, struct link *k)
 		part[message.msg_iovlen++] =
 			(struct iovec){l->body + n, body_len - n};
 		sent = k->session != NULL
-			       ? session_send(k->session, &message)
+			       ? load_session_send(k->session, &message)
 			       : sendmsg(k->fd, &message, MSG_NOSIGNAL);
 		if (sent < 0 && errno == EAGAIN)
 			break;
@@ -241,7 +241,7 @@ send_request(struct load *l, struct link *k)
 static void
 handshake(struct load *l, struct link *k)
 {
-	switch (session_handshake(k->session)) {
+	switch (load_session_handshake(k->session)) {
 	case HANDSHAKE_DONE:
 		k->state = LINK_PROBING;
 		send_request(l, k);
@@ -276,9 +276,9 @@ connected(struct load *l, struct link *k)
 		return;
 	}
 	if (l->settings.tls != NULL && t->address.ss_family != AF_UNIX) {
-		k->session = session_new(l->settings.tls, t, k->fd);
+		k->session = load_session_new(l->settings.tls, t, k->fd);
 		k->state = LINK_HANDSHAKING;
-		k->began_ns = bench_now_ns();
+		k->began_ns = histogram_now_ns();
 		handshake(l, k);
 		return;
 	}
@@ -289,7 +289,7 @@ connected(struct load *l, struct link *k)
 void
 link_start(struct load *l, struct link *k, uint64_t due_ns)
 {
-	k->began_ns = bench_now_ns();
+	k->began_ns = histogram_now_ns();
 	k->due_ns = due_ns != 0 ? due_ns : k->began_ns;
 	k->state = LINK_BUSY;
 	k->number = load_next_number(l);
@@ -321,7 +321,7 @@ static void
 finish(struct load *l, struct link *k)
 {
 	bool done = k->reply.status / 100 == 2;
-	uint64_t now_ns = bench_now_ns();
+	uint64_t now_ns = histogram_now_ns();
 
 	if (k->state == LINK_PROBING) {
 		if (!done)
@@ -333,8 +333,8 @@ finish(struct load *l, struct link *k)
 	k->state = LINK_IDLE;
 	if (done && l->settings.acks != NULL)
 		/* The body is the index and a newline. */
-		follow_ack(l->settings.acks, strtoull(k->body, NULL, 10),
-			   now_ns);
+		load_follow_ack(l->settings.acks, strtoull(k->body, NULL, 10),
+				now_ns);
 	if (done) {
 		histogram_add(&l->result.latency, now_ns - k->due_ns);
 		l->result.requests++;
@@ -396,6 +396,6 @@ link_step(struct load *l, struct link *k, uint32_t events)
 		send_more(l, k);
 	if (k->fd >= 0 && (events & ~(uint32_t)EPOLLOUT) != 0)
 		receive(l, k);
-	while (k->session != NULL && session_has_more(k->session))
+	while (k->session != NULL && load_session_has_more(k->session))
 		receive(l, k);
 }

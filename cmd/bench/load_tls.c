@@ -124,7 +124,7 @@ load_tls_open(const struct rk_tls *files, struct load_tls **tls,
 	*tls = NULL;
 	if (!cmd_is_encrypted(files))
 		return RK_OK;
-	t = bench_alloc(1, sizeof *t);
+	t = load_alloc(1, sizeof *t);
 	if (gnutls_certificate_allocate_credentials(&t->credentials) < 0 ||
 	    gnutls_priority_init(&t->priority, PRIORITY, NULL) < 0)
 		rc = cmd_error(err, RK_FAILED, NULL, "initialise GnuTLS");
@@ -237,9 +237,9 @@ want(gnutls_vdata_types_t type, const char *text)
 }
 
 struct session *
-session_new(struct load_tls *tls, const struct target *target, int fd)
+load_session_new(struct load_tls *tls, const struct target *target, int fd)
 {
-	struct session *s = bench_alloc(1, sizeof *s);
+	struct session *s = load_alloc(1, sizeof *s);
 	const char *host = target->host;
 
 	s->tls = tls;
@@ -271,7 +271,7 @@ session_new(struct load_tls *tls, const struct target *target, int fd)
 }
 
 void
-session_free(struct session *s)
+load_session_free(struct session *s)
 {
 	if (s == NULL)
 		return;
@@ -322,7 +322,7 @@ deny(struct session *s, int rc)
 }
 
 enum handshake
-session_handshake(struct session *s)
+load_session_handshake(struct session *s)
 {
 	int rc;
 
@@ -382,7 +382,7 @@ encrypt_some(struct session *s, const struct msghdr *message)
 }
 
 ssize_t
-session_send(struct session *s, const struct msghdr *message)
+load_session_send(struct session *s, const struct msghdr *message)
 {
 	size_t len;
 
@@ -398,7 +398,7 @@ session_send(struct session *s, const struct msghdr *message)
 }
 
 ssize_t
-session_receive(struct session *s, char *data, size_t size)
+load_session_receive(struct session *s, char *data, size_t size)
 {
 	ssize_t n = gnutls_record_recv(s->gnutls, data, size);
 
@@ -409,7 +409,7 @@ session_receive(struct session *s, char *data, size_t size)
 }
 
 bool
-session_has_more(const struct session *s)
+load_session_has_more(const struct session *s)
 {
 	return s->in_from < s->in_to ||
 	       gnutls_record_check_pending(s->gnutls) > 0;

@@ -182,7 +182,7 @@ holds(double a, enum comparison how, double b)
 }
 
 enum rk_code
-check_holds(const struct bench *b, struct rk_error *err)
+options_check_holds(const struct bench *b, struct rk_error *err)
 {
 	const struct condition *c = b->check.conditions;
 	double value;
@@ -315,7 +315,7 @@ check_options(struct bench *b, uint64_t count)
 		s->level = "linearizable";
 	b->requests = (count + s->batch - 1) / s->batch;
 	if (b->watchers > 0)
-		s->acks = bench_alloc(1, sizeof *s->acks);
+		s->acks = load_alloc(1, sizeof *s->acks);
 	s->spread = (b->any && b->watchers == 0) || b->is_local;
 	s->cluster = b->cluster;
 	s->each_tick = bench_progress;
@@ -324,7 +324,7 @@ check_options(struct bench *b, uint64_t count)
 }
 
 void
-bench_options(struct bench *b, int argc, char **argv)
+options_of_bench(struct bench *b, int argc, char **argv)
 {
 	uint64_t count = 0;
 	int option;

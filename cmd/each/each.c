@@ -279,7 +279,7 @@ struct cmd_result
 each_run_alone(const struct each *e, const struct rk_job *job,
 	       struct cmd_task *task)
 {
-	const uint64_t began_ms = cmd_boot_ms();
+	const uint64_t began_ms = cmd_guard_boot_ms();
 	struct cmd_result r;
 	const char *why;
 
@@ -292,8 +292,8 @@ each_run_alone(const struct each *e, const struct rk_job *job,
 	}
 	if (!each_make_task(e, job, NULL, task))
 		return (struct cmd_result){.error = errno};
-	r = cmd_task_run(task, e->command);
-	cmd_overtime_check(e->cmd, cmd_boot_ms() - began_ms);
+	r = cmd_job_run_task(task, e->command);
+	cmd_overtime_check(e->cmd, cmd_guard_boot_ms() - began_ms);
 	close(task->input);
 	return r;
 }

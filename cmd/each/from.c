@@ -26,7 +26,7 @@ struct found {
 };
 
 struct each_from
-each_parse_from(const struct cmd *c, const char *text)
+from_parse(const struct cmd *c, const char *text)
 {
 	struct each_from from = {.text = text};
 
@@ -154,7 +154,7 @@ look_for_group(const struct new_group *g, bool *exists, struct rk_error *err)
 }
 
 enum rk_code
-each_find_start(const struct each *e, const char *group, rk_index *index,
+from_find_start(const struct each *e, const char *group, rk_index *index,
 		struct rk_error *err)
 {
 	struct new_group g = {.each = e};

@@ -144,7 +144,7 @@ conclude(struct latest *l, struct cmd_result r, unsigned runs)
 	const struct rk_job *entry = &l->job;
 	char failure[FAILURE_TEXT_BYTES];
 
-	if (cmd_result_status(&r) == 0)
+	if (cmd_job_result_status(&r) == 0)
 		return;
 	l->failure = r;
 	if (r.error != 0) {
@@ -309,7 +309,7 @@ follow(struct latest *l, struct rk_client *client)
 }
 
 int
-each_latest(const struct each *e)
+latest_run(const struct each *e)
 {
 	struct latest l = {.each = e, .client = cmd_client(e->cmd)};
 	struct rk_client *client = cmd_client(e->cmd);
@@ -329,5 +329,6 @@ each_latest(const struct each *e)
 	while (l.failed_count > 0)
 		free(l.failed[--l.failed_count].key);
 	free(l.failed);
-	return !l.rc ? cmd_result_status(&l.failure) : cmd_fail(e->cmd, &l.err);
+	return !l.rc ? cmd_job_result_status(&l.failure)
+		     : cmd_fail(e->cmd, &l.err);
 }

@@ -10,7 +10,7 @@
 #define KEY_BYTES (2 * RK_KEY_BYTES)
 
 struct each_limit
-each_parse_limit(const struct cmd *c, const char *text)
+limit_parse(const struct cmd *c, const char *text)
 {
 	struct each_limit limit = {.is_given = true};
 
@@ -62,8 +62,8 @@ delete_key(struct rk_client *client, const char *key, struct rk_error *err)
 }
 
 enum rk_code
-each_set_limit(struct rk_client *client, const char *group,
-	       const struct each_limit *limit, struct rk_error *err)
+limit_set(struct rk_client *client, const char *group,
+	  const struct each_limit *limit, struct rk_error *err)
 {
 	struct rk_key_value selection, there;
 	char key[KEY_BYTES];

@@ -347,7 +347,7 @@ install(struct table *t, struct rk_error *err)
 	job.data = t->input.data;
 	job.len = t->input.len;
 	t->result = each_run_alone(e, &job, &t->task);
-	if (cmd_result_status(&t->result) == 0) {
+	if (cmd_job_result_status(&t->result) == 0) {
 		text_take(&t->installed, &t->lines);
 		t->failures = 0;
 		return RK_OK;
@@ -366,7 +366,7 @@ install(struct table *t, struct rk_error *err)
 }
 
 int
-each_table(const struct each *e)
+table_run(const struct each *e)
 {
 	struct table t = {.each = e,
 			  .client = cmd_client(e->cmd),
@@ -392,7 +392,7 @@ each_table(const struct each *e)
 	free(t.lines.data);
 	free(t.installed.data);
 	if (!rc)
-		return cmd_result_status(&t.result);
+		return cmd_job_result_status(&t.result);
 	cmd_fail(e->cmd, &err);
 	return CMD_STATUS_FAILED;
 }

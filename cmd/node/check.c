@@ -364,12 +364,12 @@ load_half(const struct comparison *c, struct instance *instance,
 	fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	if (fd < 0)
 		harness_fail(c->harness, "open a file");
-	ok = instance_apply(instance, c->entries, half, false, err) &&
-	     instance_save(instance, fd, err) && lseek(fd, 0, SEEK_SET) == 0 &&
-	     instance_begin(loaded, c->harness, c->program, err) &&
-	     instance_load(loaded, fd, err) &&
-	     instance_apply(loaded, c->entries + half, c->count - half, false,
-			    err);
+	ok = harness_apply(instance, c->entries, half, false, err) &&
+	     harness_save(instance, fd, err) && lseek(fd, 0, SEEK_SET) == 0 &&
+	     harness_begin(loaded, c->harness, c->program, err) &&
+	     harness_load(loaded, fd, err) &&
+	     harness_apply(loaded, c->entries + half, c->count - half, false,
+			   err);
 	close(fd);
 	return ok;
 }
@@ -381,17 +381,16 @@ finish(const struct comparison *c, enum compared how, struct instance *b,
 {
 	switch (how) {
 	case COMPARED_KILLED:
-		return instance_apply(b, c->entries, c->count / 2, false,
-				      err) &&
-		       instance_restart(b, err) &&
-		       instance_apply(b, c->entries, c->count, true, err);
+		return harness_apply(b, c->entries, c->count / 2, false, err) &&
+		       harness_restart(b, err) &&
+		       harness_apply(b, c->entries, c->count, true, err);
 	case COMPARED_LOADED:
 		return load_half(c, b, third, err);
 	case COMPARED_COPIES:
 	case COMPARED_LATER:
 		break;
 	}
-	return instance_apply(b, c->entries, c->count, false, err);
+	return harness_apply(b, c->entries, c->count, false, err);
 }
 
 /* Whether `later`, started after a pause, answers like `a`. It gets all entries
@@ -403,8 +402,8 @@ is_same_later(const struct comparison *c, const struct instance *a,
 	while (cmd_now_ms() < begin_ms + LATER_MS &&
 	       !harness_is_stopped(c->harness))
 		cmd_nap(10);
-	return instance_begin(later, c->harness, c->program, err) &&
-	       instance_apply(later, c->entries, c->count, true, err) &&
+	return harness_begin(later, c->harness, c->program, err) &&
+	       harness_apply(later, c->entries, c->count, true, err) &&
 	       is_same(c, a, later, 0);
 }
 
@@ -421,9 +420,9 @@ compare(struct harness *h, const struct rk_program *program, enum compared how,
 	bool ok;
 
 	why[0] = '\0';
-	ok = instance_begin(&a, h, program, &err) &&
-	     instance_begin(&b, h, program, &err) &&
-	     instance_apply(&a, entries, count, false, &err) &&
+	ok = harness_begin(&a, h, program, &err) &&
+	     harness_begin(&b, h, program, &err) &&
+	     harness_apply(&a, entries, count, false, &err) &&
 	     finish(&c, how, &b, &third, &err) &&
 	     (how == COMPARED_LOADED ? is_same(&c, &a, &third, count / 2)
 				     : is_same(&c, &a, &b, 0)) &&
@@ -431,9 +430,9 @@ compare(struct harness *h, const struct rk_program *program, enum compared how,
 	      is_same_later(&c, &a, &third, begin_ms, &err));
 	if (!ok && why[0] == '\0')
 		snprintf(why, WHY_BYTES, "%s", err.text);
-	instance_end(&a);
-	instance_end(&b);
-	instance_end(&third);
+	harness_end(&a);
+	harness_end(&b);
+	harness_end(&third);
 	return ok;
 }
 
@@ -514,7 +513,7 @@ steps_start(struct steps *t)
 	struct probe probe;
 	char why[WHY_BYTES];
 
-	probe_run(&probe, &t->harness, &t->program, NULL, 0);
+	harness_probe(&probe, &t->harness, &t->program, NULL, 0);
 	describe_probe(&probe, &t->harness, NULL, false, why);
 	return report(t, "it starts, and waits in silence", why,
 		      advice[probe.result]);
@@ -573,7 +572,7 @@ takes(struct steps *t, const struct rk_program *program,
 {
 	struct probe probe;
 
-	probe_run(&probe, &t->harness, program, entries, count);
+	harness_probe(&probe, &t->harness, program, entries, count);
 	describe_probe(&probe, &t->harness, entries, false, why);
 	return probe.result == PROBE_OK &&
 	       compare(&t->harness, program, COMPARED_COPIES, entries, count,
@@ -627,8 +626,8 @@ answers(struct steps *t, const struct rk_program *program)
 {
 	struct probe probe;
 
-	probe_run(&probe, &t->harness, program, t->samples.entries,
-		  t->samples.count);
+	harness_probe(&probe, &t->harness, program, t->samples.entries,
+		      t->samples.count);
 	return probe.result == PROBE_OK;
 }
 
@@ -649,7 +648,7 @@ try_answers(struct steps *t)
 	char why[WHY_BYTES];
 	struct probe probe;
 
-	probe_run(&probe, &t->harness, &t->program, s->entries, s->count);
+	harness_probe(&probe, &t->harness, &t->program, s->entries, s->count);
 	describe_probe(&probe, &t->harness, s->entries,
 		       t->lines == (long)s->count, why);
 	if (probe.result != PROBE_OK)
@@ -716,8 +715,8 @@ check_run(const struct cmd *c, const struct rk_program *program)
 	t.program.limit_ms = 0;
 	samples_read(&t.samples, c, remedy_entries(&t.program));
 	harness_open(&t.harness, c);
-	t.lines = probe_whole(&t.harness, &t.program, t.samples.entries,
-			      t.samples.count);
+	t.lines = harness_probe_whole(&t.harness, &t.program, t.samples.entries,
+				      t.samples.count);
 	if (steps_start(&t) && try_answers(&t) && try_copies(&t)) {
 		steps_odd(&t);
 		if (!harness_is_stopped(&t.harness))

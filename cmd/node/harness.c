@@ -52,8 +52,8 @@ end_call(struct instance *instance, enum rk_code rc, struct rk_error *err)
 }
 
 bool
-instance_begin(struct instance *instance, struct harness *h,
-	       const struct rk_program *program, struct rk_error *err)
+harness_begin(struct instance *instance, struct harness *h,
+	      const struct rk_program *program, struct rk_error *err)
 {
 	struct rk_program own = *program;
 
@@ -64,11 +64,11 @@ instance_begin(struct instance *instance, struct harness *h,
 	instance->machine = rk_program_new(&own);
 	if (ftruncate(h->messages, 0) < 0)
 		harness_fail(h, "empty a file");
-	return instance_restart(instance, err);
+	return harness_restart(instance, err);
 }
 
 bool
-instance_restart(struct instance *instance, struct rk_error *err)
+harness_restart(struct instance *instance, struct rk_error *err)
 {
 	enum rk_code rc;
 
@@ -80,7 +80,7 @@ instance_restart(struct instance *instance, struct rk_error *err)
 }
 
 void
-instance_end(struct instance *instance)
+harness_end(struct instance *instance)
 {
 	if (instance->machine != NULL) {
 		begin_call(instance, 0, true);
@@ -105,8 +105,8 @@ instance_limit_ms(const struct instance *instance,
 }
 
 bool
-instance_apply(struct instance *instance, const struct rk_entry *entries,
-	       size_t count, bool at_once, struct rk_error *err)
+harness_apply(struct instance *instance, const struct rk_entry *entries,
+	      size_t count, bool at_once, struct rk_error *err)
 {
 	size_t step = at_once ? count : 1;
 	enum rk_code rc = RK_OK;
@@ -126,7 +126,7 @@ instance_apply(struct instance *instance, const struct rk_entry *entries,
 }
 
 bool
-instance_save(struct instance *instance, int fd, struct rk_error *err)
+harness_save(struct instance *instance, int fd, struct rk_error *err)
 {
 	begin_call(instance, instance->harness->limit_ms, false);
 	return end_call(
@@ -135,7 +135,7 @@ instance_save(struct instance *instance, int fd, struct rk_error *err)
 }
 
 bool
-instance_load(struct instance *instance, int fd, struct rk_error *err)
+harness_load(struct instance *instance, int fd, struct rk_error *err)
 {
 	begin_call(instance, instance->harness->limit_ms, false);
 	return end_call(
@@ -235,7 +235,7 @@ script_begin(struct instance *instance, struct script *o, struct harness *h,
 	memcpy(p.command, words, sizeof words);
 	memcpy(p.command + 6, program->command + 1,
 	       (count - 1) * sizeof *p.command);
-	ok = instance_begin(instance, h, &p, err);
+	ok = harness_begin(instance, h, &p, err);
 	o->command = p.command;
 	return ok;
 }
@@ -243,7 +243,7 @@ script_begin(struct instance *instance, struct script *o, struct harness *h,
 static void
 script_end(struct instance *instance, struct script *o)
 {
-	instance_end(instance);
+	harness_end(instance);
 	free(o->command);
 	close(o->fd);
 }
@@ -315,7 +315,7 @@ note_exit(struct probe *probe, struct instance *instance, struct rk_error *err)
 
 	probe->result = PROBE_ENDED;
 	if (err->text[0] == '\0' &&
-	    instance_apply(instance, &none, 1, false, err))
+	    harness_apply(instance, &none, 1, false, err))
 		return;
 	how = strstr(err->text, ": ");
 	snprintf(probe->text, sizeof probe->text, "%s",
@@ -349,7 +349,7 @@ probe_lines(struct probe *probe, struct instance *instance, struct script *o,
 		note_exit(probe, instance, &err);
 	for (i = 0; i < count && probe->result == PROBE_OK; i++) {
 		probe->entry = i + 1;
-		if (instance_apply(instance, entries + i, 1, false, &err))
+		if (harness_apply(instance, entries + i, 1, false, &err))
 			script_wait(
 				o, i + 1,
 				instance_limit_ms(instance, entries + i, 1));
@@ -372,8 +372,8 @@ probe_answers(struct probe *probe, struct instance *instance,
 	struct rk_error err = {0};
 
 	while (probe->entry < count && probe->result == PROBE_OK) {
-		if (!instance_apply(instance, entries + probe->entry, 1, false,
-				    &err)) {
+		if (!harness_apply(instance, entries + probe->entry, 1, false,
+				   &err)) {
 			if (instance->harness->is_late)
 				probe->result = PROBE_SILENT;
 			else
@@ -384,9 +384,9 @@ probe_answers(struct probe *probe, struct instance *instance,
 }
 
 void
-probe_run(struct probe *probe, struct harness *h,
-	  const struct rk_program *program, const struct rk_entry *entries,
-	  size_t count)
+harness_probe(struct probe *probe, struct harness *h,
+	      const struct rk_program *program, const struct rk_entry *entries,
+	      size_t count)
 {
 	static const char script[] =
 		"ulimit -f 131072; out=$1; shift; exec \"$@\" 3>&1 >\"$out\"";
@@ -395,26 +395,26 @@ probe_run(struct probe *probe, struct harness *h,
 	struct script o;
 
 	*probe = (struct probe){.result = PROBE_OK};
-	if (!instance_begin(&instance, h, program, &err)) {
+	if (!harness_begin(&instance, h, program, &err)) {
 		probe->result = PROBE_ABSENT;
 		snprintf(probe->text, sizeof probe->text, "%s", err.text);
 	} else if (count == 0 ? program->reply == RK_REPLY_ONE_SHOT
 			      : program->reply != RK_REPLY_LINE) {
 		probe_answers(probe, &instance, entries, count);
 	} else {
-		instance_end(&instance);
+		harness_end(&instance);
 		if (script_begin(&instance, &o, h, program, script,
 				 RK_REPLY_NONE, &err))
 			probe_lines(probe, &instance, &o, entries, count);
 		script_end(&instance, &o);
 		return;
 	}
-	instance_end(&instance);
+	harness_end(&instance);
 }
 
 long
-probe_whole(struct harness *h, const struct rk_program *program,
-	    const struct rk_entry *entries, size_t count)
+harness_probe_whole(struct harness *h, const struct rk_program *program,
+		    const struct rk_entry *entries, size_t count)
 {
 	static const char script[] = "ulimit -f 131072; out=$1; shift; \"$@\" "
 				     "<\"$0\" >\"$out\"; echo";
@@ -439,7 +439,7 @@ probe_whole(struct harness *h, const struct rk_program *program,
 	h->limit_ms = WHOLE_MS;
 	if (script_begin(&instance, &o, h, program, script, RK_REPLY_LINE,
 			 &err) &&
-	    instance_apply(&instance, &none, 1, false, &err)) {
+	    harness_apply(&instance, &none, 1, false, &err)) {
 		script_read(&o);
 		lines = (long)o.lines;
 	}

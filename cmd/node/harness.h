@@ -59,26 +59,26 @@ struct instance {
 	char dir[192];
 };
 
-/* Start an instance. Call instance_end() even if this fails. */
-RK_CHECKED bool instance_begin(struct instance *instance, struct harness *h,
-			       const struct rk_program *program,
-			       struct rk_error *err);
-void instance_end(struct instance *instance);
+/* Start an instance. Call harness_end() even if this fails. */
+RK_CHECKED bool harness_begin(struct instance *instance, struct harness *h,
+			      const struct rk_program *program,
+			      struct rk_error *err);
+void harness_end(struct instance *instance);
 
 /* Kill the instance, and start it again. */
-RK_CHECKED bool instance_restart(struct instance *instance,
-				 struct rk_error *err);
+RK_CHECKED bool harness_restart(struct instance *instance,
+				struct rk_error *err);
 
 /* Apply entries; one by one, or all at once. */
-RK_CHECKED bool instance_apply(struct instance *instance,
-			       const struct rk_entry *entries, size_t count,
-			       bool at_once, struct rk_error *err);
+RK_CHECKED bool harness_apply(struct instance *instance,
+			      const struct rk_entry *entries, size_t count,
+			      bool at_once, struct rk_error *err);
 
 /* Write the instance's state to a file, or read it from there. */
-RK_CHECKED bool instance_save(struct instance *instance, int fd,
-			      struct rk_error *err);
-RK_CHECKED bool instance_load(struct instance *instance, int fd,
-			      struct rk_error *err);
+RK_CHECKED bool harness_save(struct instance *instance, int fd,
+			     struct rk_error *err);
+RK_CHECKED bool harness_load(struct instance *instance, int fd,
+			     struct rk_error *err);
 
 /* ---- what a program writes, and when ---- */
 
@@ -99,14 +99,14 @@ struct probe {
 
 /* Feed the program the entries one by one. Without entries, it must wait and
  * print nothing. */
-void probe_run(struct probe *probe, struct harness *h,
-	       const struct rk_program *program, const struct rk_entry *entries,
-	       size_t count);
+void harness_probe(struct probe *probe, struct harness *h,
+		   const struct rk_program *program,
+		   const struct rk_entry *entries, size_t count);
 
 /* The number of lines that the program writes if its input is a file of all
  * entries; -1: it does not exit then. Adapts `h->limit_ms` to the speed of this
  * machine. */
-long probe_whole(struct harness *h, const struct rk_program *program,
-		 const struct rk_entry *entries, size_t count);
+long harness_probe_whole(struct harness *h, const struct rk_program *program,
+			 const struct rk_entry *entries, size_t count);
 
 #endif /* NODE_HARNESS_H */

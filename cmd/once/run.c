@@ -89,7 +89,7 @@ run_unrecorded(struct shell *s)
 	execvp(words[0], words);
 	result.error = errno;
 	cmd_warn(s->cmd, "%s: %s", words[0], strerror(result.error));
-	return cmd_result_status(&result);
+	return cmd_job_result_status(&result);
 }
 
 /* The command's process while it runs; or 0. */
@@ -137,7 +137,7 @@ supervise(struct run *r, const struct relay *relay)
 	 * process. */
 	words[2] = mem_strdup(words[2]);
 	memset(r->shell->command, 0, strlen(words[2]));
-	result.error = cmd_task_start(&task, words, &pid);
+	result.error = cmd_job_start_task(&task, words, &pid);
 	mem_free(words[2]);
 	command_pid = pid;
 	handle_signals(pass_signal);
@@ -214,7 +214,7 @@ note_result(struct run *r, const struct cmd_result *result, struct relay *relay)
 	struct relay_end output;
 
 	relay_flush(relay, NULL, &output);
-	record->status = cmd_result_status(result);
+	record->status = cmd_job_result_status(result);
 	record->state = record->status == 0 ? RUN_DONE : RUN_FAILED;
 	if (record->state == RUN_DONE)
 		return;
@@ -239,14 +239,14 @@ int
 run_recorded(struct run *r)
 {
 	struct relay relay = {.passes_sigpipe = true};
-	const uint64_t began_ms = cmd_boot_ms();
+	const uint64_t began_ms = cmd_guard_boot_ms();
 	struct cmd_result result;
 	uint64_t end_ms;
 
 	if (r->shell->crontab.stores_message && !relay_open(&relay))
 		relay = (struct relay){.errors = 0};
 	result = supervise(r, &relay);
-	end_ms = r->record.since_ms + (cmd_boot_ms() - began_ms);
+	end_ms = r->record.since_ms + (cmd_guard_boot_ms() - began_ms);
 	note_result(r, &result, &relay);
 	run_end(&r->record, end_ms);
 	/* The time of the record changes with each pause or report. */
@@ -255,7 +255,7 @@ run_recorded(struct run *r)
 	if (store_is_outage(record_end(r, RECORD_MS)))
 		record_end_later(r, &relay);
 	if (WIFSIGNALED(result.status))
-		cmd_die_from(WTERMSIG(result.status));
+		cmd_job_die_from(WTERMSIG(result.status));
 	return r->record.status;
 }
 
@@ -266,7 +266,7 @@ run_overlapping(struct run *r)
 	const char *const name = r->shell->line->name;
 	const struct cmd_result result =
 		supervise(r, &(struct relay){.errors = 0});
-	const int status = cmd_result_status(&result);
+	const int status = cmd_job_result_status(&result);
 	enum rk_code rc = status == 0 ? STORE_CHANGED : RK_OK;
 	struct rk_error ignored;
 
@@ -279,6 +279,6 @@ run_overlapping(struct run *r)
 		rc = store_put_record(store, name, &r->record, NULL, &ignored);
 	}
 	if (WIFSIGNALED(result.status))
-		cmd_die_from(WTERMSIG(result.status));
+		cmd_job_die_from(WTERMSIG(result.status));
 	return status;
 }

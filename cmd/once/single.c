@@ -40,7 +40,8 @@ struct once {
 	uint64_t minute_ms; /* When the call was made, by this host's clock. */
 	bool no_wait;
 	unsigned failed_starts; /* They count as tries for this host only. */
-	/* When the lock was first found to be held, by cmd_boot_ms(); or 0. */
+	/* When the lock was first found to be held, by cmd_guard_boot_ms(); or
+	 * 0. */
 	uint64_t blocked_ms;
 	uint64_t asked_ms; /* When the lock was last requested. */
 };
@@ -344,7 +345,7 @@ wait_for_other(struct once *o, int *status)
 	if (now_ms < r.changed_ms)
 		now_ms = r.changed_ms;
 	if (call.made_ms == 0)
-		call.made_ms = now_ms - (cmd_boot_ms() - o->blocked_ms);
+		call.made_ms = now_ms - (cmd_guard_boot_ms() - o->blocked_ms);
 	if (o->timetable != NULL)
 		slot_plan(&r, o->timetable, call.slot_ms, now_ms);
 	if (r.index < l->other || run_is_due(&r, &call, status) ||
@@ -407,7 +408,7 @@ static int
 run_command(struct once *o, struct run_record *r, uint64_t now_ms, bool *again)
 {
 	struct cmd_hold *h = &o->hold;
-	uint64_t began_ms = cmd_boot_ms();
+	uint64_t began_ms = cmd_guard_boot_ms();
 	bool has_guard = h->guard.fd >= 0, has_started, is_lost;
 	struct rk_error err;
 	enum rk_code rc;
@@ -419,7 +420,7 @@ run_command(struct once *o, struct run_record *r, uint64_t now_ms, bool *again)
 	r->state = end_state(h, r->status, has_started);
 	if (is_periodic(o) && !o->call.is_forced)
 		memcpy(r->command, o->command, sizeof r->command);
-	run_end(r, now_ms + (cmd_boot_ms() - began_ms));
+	run_end(r, now_ms + (cmd_guard_boot_ms() - began_ms));
 	cmd_hold_set_deadline(h, h->lease.state.renewed_ms + h->lease.ttl_ms);
 	rc = put_last_record(o, r, &is_lost, &err);
 	if (rc)
@@ -632,7 +633,7 @@ participate(struct once *o)
 		return fail(o, &err);
 	for (;;) {
 		cmd_hold_set_deadline(h, CMD_NEVER);
-		o->asked_ms = cmd_boot_ms();
+		o->asked_ms = cmd_guard_boot_ms();
 		if (acquire(o, &r, &err) == RK_OK) {
 			note_first(o, h->lease.entry);
 			again = false;
@@ -657,7 +658,7 @@ participate(struct once *o)
 		if (o->no_wait)
 			return not_waiting(o);
 		if (o->blocked_ms == 0)
-			o->blocked_ms = cmd_boot_ms();
+			o->blocked_ms = cmd_guard_boot_ms();
 		if (wait_for_other(o, &status))
 			return status;
 	}

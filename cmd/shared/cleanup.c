@@ -69,7 +69,7 @@ cmd_cleanup_allow(struct cmd_cleanup *c, uint64_t until_ms)
 bool
 cmd_cleanup_is_due(const struct cmd_cleanup *c)
 {
-	return c != NULL && cmd_boot_ms() + c->least_ms >= c->allowed_ms;
+	return c != NULL && cmd_guard_boot_ms() + c->least_ms >= c->allowed_ms;
 }
 
 static bool
@@ -106,7 +106,7 @@ static pid_t
 start(struct cmd_cleanup *c)
 {
 	pid_t expected = getpid() == c->program ? PID_RESERVED : PID_OPEN;
-	uint64_t least_ms = cmd_boot_ms() + c->least_ms;
+	uint64_t least_ms = cmd_guard_boot_ms() + c->least_ms;
 	uint64_t allowed_ms = c->allowed_ms;
 	pid_t pid = c->pid;
 
@@ -148,7 +148,7 @@ cmd_cleanup_run(struct cmd_cleanup *c)
 		}
 		if (info.si_pid != 0)
 			break;
-		if (cmd_boot_ms() >= c->limit_ms) {
+		if (cmd_guard_boot_ms() >= c->limit_ms) {
 			/* Before the message, as standard error may block. */
 			kill(-pid, SIGKILL);
 			fail(c, "it did not end in time");

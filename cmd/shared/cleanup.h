@@ -22,7 +22,8 @@ struct cmd_cleanup *cmd_cleanup_new(const struct cmd *c, const char *command,
  * clean up. `fence` is for $RAFT_IF. */
 void cmd_cleanup_arm(struct cmd_cleanup *c, const char *fence);
 
-/* The lease was renewed: a cleanup may run until this time of cmd_boot_ms(). */
+/* The lease was renewed: a cleanup may run until this time of
+ * cmd_guard_boot_ms(). */
 void cmd_cleanup_allow(struct cmd_cleanup *c, uint64_t until_ms);
 
 /* Whether no more than its least time is left of the lease. Accepts NULL. */

@@ -22,7 +22,7 @@
 /* ---- the clock ---- */
 
 uint64_t
-cmd_boot_ms(void)
+cmd_guard_boot_ms(void)
 {
 	struct timespec t = {0, 0};
 
@@ -31,13 +31,13 @@ cmd_boot_ms(void)
 }
 
 int
-cmd_timer_open(void)
+cmd_guard_timer_open(void)
 {
 	return timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
 }
 
 void
-cmd_timer_set(int fd, uint64_t at_ms)
+cmd_guard_timer_set(int fd, uint64_t at_ms)
 {
 	struct itimerspec when = {.it_value = {0, 0}};
 
@@ -358,7 +358,7 @@ start(struct guard *g, const struct request *r)
 	memcpy(g->fence, r->fence, sizeof g->fence);
 	g->deadlines = r->deadlines;
 	/* The program may have been stopped since it renewed the lease. */
-	g->result = (struct cmd_result){.is_lost = cmd_boot_ms() >=
+	g->result = (struct cmd_result){.is_lost = cmd_guard_boot_ms() >=
 						   g->deadlines.term_ms};
 	if (!g->result.is_lost)
 		g->result.error = cmd_job_start(&g->job, g->fence, &r->task);
@@ -381,7 +381,7 @@ terminate(struct guard *g)
 static void
 limit_grace(struct guard *g)
 {
-	uint64_t grace_ms = cmd_boot_ms() + GRACE_MS;
+	uint64_t grace_ms = cmd_guard_boot_ms() + GRACE_MS;
 
 	if (g->deadlines.kill_ms > grace_ms)
 		g->deadlines.kill_ms = grace_ms;
@@ -401,7 +401,7 @@ static void
 finish(struct guard *g)
 {
 	assert(g->state == ENDING);
-	if (cmd_boot_ms() >= g->deadlines.kill_ms)
+	if (cmd_guard_boot_ms() >= g->deadlines.kill_ms)
 		kill_descendants(getpid(), g->job.group, g->cleanup);
 	else if (has_children())
 		return;
@@ -413,7 +413,7 @@ finish(struct guard *g)
 static bool
 is_overdue(const struct guard *g)
 {
-	return cmd_boot_ms() >= g->deadlines.term_ms;
+	return cmd_guard_boot_ms() >= g->deadlines.term_ms;
 }
 
 /* Reap children, including adopted ones. */
@@ -493,7 +493,7 @@ step(struct guard *g)
 					[ENDING] = g->deadlines.kill_ms};
 	struct signalfd_siginfo info;
 
-	cmd_timer_set(g->timer, deadline_ms[g->state]);
+	cmd_guard_timer_set(g->timer, deadline_ms[g->state]);
 	poll(polls, 3, cmd_job_poll_terminal(&g->job) ? CMD_JOB_POLL_MS : -1);
 	/* All requests come first: the last one may be a renewal. */
 	while (!g->is_orphan && poll(polls, 1, 0) > 0)
@@ -513,13 +513,13 @@ _Noreturn static void
 serve(const struct cmd_guard *options, int fd)
 {
 	struct guard g = {.program = fd,
-			  .timer = cmd_timer_open(),
+			  .timer = cmd_guard_timer_open(),
 			  .cleanup = options->cleanup};
 	sigset_t set;
 
 	/* If the program is killed by name (pkill -9, with or without -f), the
 	 * guard must survive to clean up. */
-	cmd_rename("raft-guard", "(guard)");
+	cmd_job_rename("raft-guard", "(guard)");
 	cmd_job_open(&g.job, options->command, &options->mask);
 	/* Signals for the program's group are not for the guard. */
 	setpgid(0, 0);

@@ -14,12 +14,12 @@
 #define CMD_NEVER UINT64_MAX
 
 /* The clock of leases, which keeps running while the machine is suspended. */
-uint64_t cmd_boot_ms(void);
+uint64_t cmd_guard_boot_ms(void);
 
-/* Create a timerfd on the clock of cmd_boot_ms(); set it to a time, or to
+/* Create a timerfd on the clock of cmd_guard_boot_ms(); set it to a time, or to
  * CMD_NEVER. */
-int cmd_timer_open(void);
-void cmd_timer_set(int fd, uint64_t at_ms);
+int cmd_guard_timer_open(void);
+void cmd_guard_timer_set(int fd, uint64_t at_ms);
 
 /* The condition that a lease is still held, `KEY=INDEX`, fits in this size. */
 #define CMD_FENCE_BYTES (RK_KEY_BYTES + 32)

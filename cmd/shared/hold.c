@@ -91,20 +91,20 @@ lease_fate(const struct cmd_lease *l)
 }
 
 void
-cmd_lease_check_ttl(const struct cmd *c, uint64_t ttl_ms)
+cmd_hold_check_ttl(const struct cmd *c, uint64_t ttl_ms)
 {
 	if (ttl_ms < CMD_TTL_LEAST_MS || ttl_ms > CMD_TTL_MOST_MS)
 		cmd_usage(c, "--ttl is not between 3s and 1h");
 }
 
 enum rk_code
-cmd_lease_renew_if_due(struct cmd_lease *l, struct rk_error *err)
+cmd_hold_renew_if_due(struct cmd_lease *l, struct rk_error *err)
 {
 	enum rk_code rc;
 
 	do {
 		rc = rk_lock_check(l->lock, &l->state, err);
-		if (rc || cmd_boot_ms() < lease_at_ms(l, OVERDUE_PERCENT))
+		if (rc || cmd_guard_boot_ms() < lease_at_ms(l, OVERDUE_PERCENT))
 			return rc;
 		rc = rk_lock_renew(l->client, l->lock, err);
 	} while (!rc);
@@ -129,9 +129,9 @@ grants_grace(struct cmd_hold *h, int number)
 	if (number != SIGTERM || h->grace_ms == 0 || h->run_signal != 0)
 		return false;
 	h->grace_signal = number;
-	h->grace_until_ms = cmd_boot_ms() + h->grace_ms;
+	h->grace_until_ms = cmd_guard_boot_ms() + h->grace_ms;
 	if (h->grace_until_ms < h->deadline_ms)
-		cmd_timer_set(h->timer, h->grace_until_ms);
+		cmd_guard_timer_set(h->timer, h->grace_until_ms);
 	return true;
 }
 
@@ -236,7 +236,7 @@ cmd_hold_set_deadline(struct cmd_hold *h, uint64_t at_ms)
 		reopen_client(h);
 	h->is_late = false;
 	h->deadline_ms = at_ms;
-	cmd_timer_set(h->timer, at_ms);
+	cmd_guard_timer_set(h->timer, at_ms);
 }
 
 /* As cmd_hold_wait(), or until `fd` is readable; -1: none. */
@@ -275,7 +275,7 @@ on_waiting(void *user)
 static uint64_t
 time_left_ms(const struct cmd_hold *h)
 {
-	uint64_t now_ms = cmd_boot_ms();
+	uint64_t now_ms = cmd_guard_boot_ms();
 
 	if (h->deadline_ms == CMD_NEVER)
 		return RK_LOCK_FOREVER;
@@ -337,7 +337,7 @@ cmd_hold_confirm(struct cmd_hold *h)
 	struct cmd_lease *l = &h->lease;
 	struct rk_error ignored;
 
-	cmd_hold_set_deadline(h, cmd_boot_ms() + RENEW_KEPT_MS);
+	cmd_hold_set_deadline(h, cmd_guard_boot_ms() + RENEW_KEPT_MS);
 	return rk_lock_renew(l->client, l->lock, &ignored) != RK_REJECTED;
 }
 
@@ -345,7 +345,7 @@ bool
 cmd_hold_release(struct cmd_hold *h)
 {
 	struct cmd_lease *l = &h->lease;
-	uint64_t least_ms = cmd_boot_ms() + RELEASE_LEAST_MS, end_ms;
+	uint64_t least_ms = cmd_guard_boot_ms() + RELEASE_LEAST_MS, end_ms;
 	struct rk_error err;
 	enum rk_code rc;
 
@@ -370,8 +370,8 @@ static void
 give_up(struct cmd_hold *h)
 {
 	struct cmd_deadlines usual = lease_deadlines(&h->lease);
-	struct cmd_deadlines now = {.kill_ms = cmd_boot_ms() + usual.kill_ms -
-					       usual.term_ms};
+	struct cmd_deadlines now = {.kill_ms = cmd_guard_boot_ms() +
+					       usual.kill_ms - usual.term_ms};
 
 	if (now.kill_ms > usual.kill_ms)
 		now.kill_ms = usual.kill_ms;
@@ -403,7 +403,7 @@ follow_lease(struct cmd_hold *h)
 		cmd_guard_set_deadlines(&h->guard, lease_deadlines(l));
 		return lease_at_ms(l, DUE_PERCENT);
 	}
-	return cmd_boot_ms() + RETRY_MS;
+	return cmd_guard_boot_ms() + RETRY_MS;
 }
 
 /* End the grace if it is over. Returns when to look again: `due_ms` at the
@@ -413,7 +413,7 @@ follow_grace(struct cmd_hold *h, uint64_t due_ms)
 {
 	if (h->grace_signal == 0 || h->run_signal != 0)
 		return due_ms;
-	if (cmd_boot_ms() < h->grace_until_ms)
+	if (cmd_guard_boot_ms() < h->grace_until_ms)
 		return h->grace_until_ms < due_ms ? h->grace_until_ms : due_ms;
 	h->run_signal = h->grace_signal;
 	cmd_guard_signal(&h->guard, h->grace_signal);
@@ -439,7 +439,7 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 	struct cmd_lease *l = &h->lease;
 	struct cmd_deadlines deadlines = {0, 0}; /* These start nothing. */
 	const char *reason = "its lease was not renewed in time";
-	const uint64_t began_ms = cmd_boot_ms();
+	const uint64_t began_ms = cmd_guard_boot_ms();
 	bool is_killed = false;
 	uint64_t due_ms;
 
@@ -459,11 +459,11 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 	while (h->is_running) {
 		wait_with(h, due_ms,
 			  l->state.until_ms != 0 ? rk_lock_fd(l->lock) : -1);
-		cmd_overtime_check(h->cmd, cmd_boot_ms() - began_ms);
+		cmd_overtime_check(h->cmd, cmd_guard_boot_ms() - began_ms);
 		if (!h->is_running)
 			break;
 		due_ms = follow_grace(h, follow_lease(h));
-		if (cmd_boot_ms() >= lease_kill_ms(l, FALLBACK_PERCENT))
+		if (cmd_guard_boot_ms() >= lease_kill_ms(l, FALLBACK_PERCENT))
 			is_killed |= cmd_guard_kill_command(&h->guard);
 	}
 	lease_update(l);
@@ -473,7 +473,7 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 		cmd_warn(h->cmd, "%s: %s", h->guard.command[0],
 			 strerror(h->result.error));
 	if (!h->result.is_lost)
-		return cmd_result_status(&h->result);
+		return cmd_job_result_status(&h->result);
 	/* The worker reports a job that was cancelled. */
 	if (l->state.cancelled != 0 && h->guard.fd >= 0)
 		return CMD_STATUS_LOST;
@@ -502,7 +502,7 @@ cmd_hold_await_signal(struct cmd_hold *h)
 	}
 	h->is_ending = false; /* So that the signal ends the wait. */
 	if (h->idle_signal == 0)
-		cmd_hold_wait(h, cmd_boot_ms() + SIGNAL_DELAY_MS);
+		cmd_hold_wait(h, cmd_guard_boot_ms() + SIGNAL_DELAY_MS);
 	cmd_hold_set_deadline(h, CMD_NEVER);
 	h->is_ending = true;
 	h->run_signal = h->idle_signal;
@@ -629,7 +629,7 @@ init_lease(struct cmd_hold *h, const char *tree, const char *name)
 		snprintf(key, sizeof key, "%s%s", tree, name);
 		cmd_hold_choose(h, key);
 	}
-	cmd_lease_check_ttl(h->cmd, l->ttl_ms);
+	cmd_hold_check_ttl(h->cmd, l->ttl_ms);
 	host_name(host);
 	holder_format_process(h->holder, host, getpid());
 }
@@ -656,7 +656,7 @@ cmd_hold_open(struct cmd_hold *h, const struct cmd *c, const char *tree,
 		cmd_error(&err, RK_FAILED, NULL, "%s", strerror(errno));
 		fail(c, &err);
 	}
-	h->timer = cmd_timer_open();
+	h->timer = cmd_guard_timer_open();
 	h->events = epoll_create1(EPOLL_CLOEXEC);
 	epoll_ctl(h->events, EPOLL_CTL_ADD, h->signals, &any);
 	epoll_ctl(h->events, EPOLL_CTL_ADD, h->timer, &any);
@@ -676,6 +676,6 @@ cmd_hold_exit(struct cmd_hold *h, int status)
 	rk_client_close(h->lease.client);
 	status = cmd_finish(h->cmd, status);
 	if (number != 0 && status == 128 + number)
-		cmd_die_from(number);
+		cmd_job_die_from(number);
 	exit(status);
 }

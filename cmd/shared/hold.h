@@ -2,7 +2,7 @@
  *
  * This module handles all events that can occur while the program waits for the
  * cluster or for the command: signals, the end of the command, and deadlines.
- * Times are those of cmd_boot_ms(). */
+ * Times are those of cmd_guard_boot_ms(). */
 
 #ifndef SHARED_HOLD_H
 #define SHARED_HOLD_H
@@ -38,12 +38,12 @@ struct cmd_lease {
 };
 
 /* Exit if the cluster would refuse a lease of this length. */
-void cmd_lease_check_ttl(const struct cmd *c, uint64_t ttl_ms);
+void cmd_hold_check_ttl(const struct cmd *c, uint64_t ttl_ms);
 
 /* Check the lease, and renew it if the library is late: the next step should
  * have most of it. RK_REJECTED: the key is lost. */
-RK_CHECKED enum rk_code cmd_lease_renew_if_due(struct cmd_lease *l,
-					       struct rk_error *err);
+RK_CHECKED enum rk_code cmd_hold_renew_if_due(struct cmd_lease *l,
+					      struct rk_error *err);
 
 /* ---- holding a lock ---- */
 

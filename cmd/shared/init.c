@@ -21,7 +21,7 @@ reap(pid_t program)
 		if (pid != program)
 			continue;
 		if (!WIFSTOPPED(r.status))
-			_exit(cmd_result_status(&r));
+			_exit(cmd_job_result_status(&r));
 		/* No shell is above the leader of a session, so nobody would
 		 * resume the program after Ctrl-Z. */
 		if (getsid(0) == 1)

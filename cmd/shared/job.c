@@ -135,7 +135,7 @@ spawn_task(char **command, struct cmd_task *task, const struct cmd_job *j,
 }
 
 int
-cmd_result_status(const struct cmd_result *r)
+cmd_job_result_status(const struct cmd_result *r)
 {
 	if (r->error != 0)
 		return r->error == ENOENT ? CMD_STATUS_NOT_FOUND
@@ -145,7 +145,7 @@ cmd_result_status(const struct cmd_result *r)
 }
 
 void
-cmd_die_from(int number)
+cmd_job_die_from(int number)
 {
 	sigset_t set;
 
@@ -158,18 +158,18 @@ cmd_die_from(int number)
 }
 
 int
-cmd_task_start(struct cmd_task *task, char **command, pid_t *pid)
+cmd_job_start_task(struct cmd_task *task, char **command, pid_t *pid)
 {
 	return spawn_task(command, task, NULL, pid);
 }
 
 struct cmd_result
-cmd_task_run(struct cmd_task *task, char **command)
+cmd_job_run_task(struct cmd_task *task, char **command)
 {
 	struct cmd_result r = {.status = 0};
 	pid_t pid;
 
-	r.error = cmd_task_start(task, command, &pid);
+	r.error = cmd_job_start_task(task, command, &pid);
 	while (pid != 0 && waitpid(pid, &r.status, 0) < 0 && errno == EINTR)
 		continue;
 	return r;
@@ -298,7 +298,7 @@ cmd_job_ended(struct cmd_job *j)
 }
 
 void
-cmd_rename(const char *name, const char *title)
+cmd_job_rename(const char *name, const char *title)
 {
 	const size_t size = strlen(program_invocation_name) + 1;
 

@@ -32,7 +32,7 @@ struct cmd_task {
 	/* `input` is a file of further arguments, each followed by NUL. It is
 	 * emptied before the command starts. */
 	bool has_arguments;
-	/* For cmd_task_run(): it gets SIGTERM if the program dies. */
+	/* For cmd_job_run_task(): it gets SIGTERM if the program dies. */
 	bool ends_with_program;
 	/* `NAME=VALUE`, or "". The environment points to these strings, so a
 	 * name must have the same position in all tasks. */
@@ -49,18 +49,18 @@ struct cmd_result {
 };
 
 /* The exit status that a shell would report. */
-int cmd_result_status(const struct cmd_result *r);
+int cmd_job_result_status(const struct cmd_result *r);
 
 /* End the program by the signal that has ended its command. */
-void cmd_die_from(int number);
+void cmd_job_die_from(int number);
 
 /* Start a command in the program's own process group. The environment points to
  * `task` afterwards. Returns 0 or an errno. `*pid` is the child to wait for,
  * even after an error; or 0. */
-int cmd_task_start(struct cmd_task *task, char **command, pid_t *pid);
+int cmd_job_start_task(struct cmd_task *task, char **command, pid_t *pid);
 
-/* Like cmd_task_start(), but wait for the command. */
-struct cmd_result cmd_task_run(struct cmd_task *task, char **command);
+/* Like cmd_job_start_task(), but wait for the command. */
+struct cmd_result cmd_job_run_task(struct cmd_task *task, char **command);
 
 struct cmd_job {
 	char **command; /* As for execvp(3). */
@@ -108,6 +108,6 @@ bool cmd_job_ended(struct cmd_job *j);
 
 /* Give a helper process its own `name`, and put `title` in place of its whole
  * argv[0], which may be a path. */
-void cmd_rename(const char *name, const char *title);
+void cmd_job_rename(const char *name, const char *title);
 
 #endif /* SHARED_JOB_H */

@@ -18,17 +18,17 @@ struct snapshot_cmd {
 
 /* Each is the `run` of a struct cmd_command, and `program` is a struct
  * snapshot_cmd. */
-RK_CHECKED enum rk_code command_take(void *program, char **args,
+RK_CHECKED enum rk_code take_command(void *program, char **args,
 				     struct rk_error *err);
-RK_CHECKED enum rk_code command_list(void *program, char **args,
+RK_CHECKED enum rk_code take_list_command(void *program, char **args,
+					  struct rk_error *err);
+RK_CHECKED enum rk_code save_command(void *program, char **args,
 				     struct rk_error *err);
-RK_CHECKED enum rk_code command_save(void *program, char **args,
-				     struct rk_error *err);
-RK_CHECKED enum rk_code command_inspect(void *program, char **args,
+RK_CHECKED enum rk_code inspect_command(void *program, char **args,
 					struct rk_error *err);
-RK_CHECKED enum rk_code command_extract(void *program, char **args,
+RK_CHECKED enum rk_code extract_command(void *program, char **args,
 					struct rk_error *err);
-RK_CHECKED enum rk_code command_restore(void *program, char **args,
+RK_CHECKED enum rk_code restore_command(void *program, char **args,
 					struct rk_error *err);
 
 #endif /* SNAPSHOT_COMMANDS_H */

@@ -41,7 +41,7 @@ print_piece(void *user, const void *data, size_t len)
 }
 
 enum rk_code
-command_extract(void *program, char **args, struct rk_error *err)
+extract_command(void *program, char **args, struct rk_error *err)
 {
 	const struct snapshot_cmd *o = program;
 	struct copy_search search = {.is_found = false};

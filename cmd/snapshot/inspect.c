@@ -39,7 +39,7 @@ check_continues(const struct cmd *c, const struct rk_saved *s, const char *file,
 }
 
 enum rk_code
-command_inspect(void *program, char **args, struct rk_error *err)
+inspect_command(void *program, char **args, struct rk_error *err)
 {
 	const struct snapshot_cmd *o = program;
 	const struct rk_saved_info *info;

@@ -202,7 +202,7 @@ open_best(const struct cmd *c, char *const *files, int *fd, struct rk_saved **s,
 }
 
 enum rk_code
-command_restore(void *program, char **args, struct rk_error *err)
+restore_command(void *program, char **args, struct rk_error *err)
 {
 	struct snapshot_cmd *o = program;
 	const struct rk_restore *what = &o->restore;

@@ -339,7 +339,7 @@ save_to_temporary(struct target *t, const char *file, struct rk_error *err)
 }
 
 enum rk_code
-command_save(void *program, char **args, struct rk_error *err)
+save_command(void *program, char **args, struct rk_error *err)
 {
 	struct snapshot_cmd *o = program;
 	struct target t = {.cmd = &o->cmd,

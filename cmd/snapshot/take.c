@@ -50,7 +50,7 @@ take_open_client(struct snapshot_cmd *o)
 }
 
 enum rk_code
-command_take(void *program, char **args, struct rk_error *err)
+take_command(void *program, char **args, struct rk_error *err)
 {
 	struct snapshot_cmd *o = program;
 	struct rk_client *client = take_open_client(o);
@@ -76,7 +76,7 @@ command_take(void *program, char **args, struct rk_error *err)
 }
 
 enum rk_code
-command_list(void *program, char **args, struct rk_error *err)
+take_list_command(void *program, char **args, struct rk_error *err)
 {
 	struct snapshot_cmd *o = program;
 	const struct cmd *c = &o->cmd;

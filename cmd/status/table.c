@@ -146,8 +146,8 @@ add_member(struct table *t, const struct cmd *c,
 }
 
 void
-status_print_members(const struct cmd *c, const struct rk_cluster_status *s,
-		     bool is_terminal)
+table_print_members(const struct cmd *c, const struct rk_cluster_status *s,
+		    bool is_terminal)
 {
 	struct table t = {.has_colour = c->has_colour};
 	size_t i;
@@ -179,8 +179,8 @@ write_object(FILE *to, const struct cmd *c, const struct rk_member_status *m)
 }
 
 void
-status_print_objects(const struct cmd *c, const struct rk_cluster_status *s,
-		     const char *fields)
+table_print_objects(const struct cmd *c, const struct rk_cluster_status *s,
+		    const char *fields)
 {
 	struct fields_row row;
 	size_t i;
@@ -193,7 +193,7 @@ status_print_objects(const struct cmd *c, const struct rk_cluster_status *s,
 }
 
 void
-status_print_brief(const struct cmd *c, const struct rk_cluster_status *s)
+table_print_brief(const struct cmd *c, const struct rk_cluster_status *s)
 {
 	const struct rk_member_status *m;
 	struct table t = {.has_colour = c->has_colour};
@@ -216,7 +216,7 @@ status_print_brief(const struct cmd *c, const struct rk_cluster_status *s)
 }
 
 void
-status_print_verdict(const struct rk_cluster_status *s)
+table_print_verdict(const struct rk_cluster_status *s)
 {
 	char text[2048];
 
@@ -227,7 +227,7 @@ status_print_verdict(const struct rk_cluster_status *s)
 }
 
 void
-status_print_tolerance(const struct rk_cluster_status *s)
+table_print_tolerance(const struct rk_cluster_status *s)
 {
 	char text[256];
 
@@ -236,7 +236,7 @@ status_print_tolerance(const struct rk_cluster_status *s)
 }
 
 int
-status_for_plugin(const struct rk_cluster_status *s)
+table_for_plugin(const struct rk_cluster_status *s)
 {
 	char text[CELL_BYTES];
 	size_t i;
@@ -252,7 +252,7 @@ status_for_plugin(const struct rk_cluster_status *s)
 }
 
 rk_index
-status_highest_commit(const struct rk_cluster_status *s, rk_index commit)
+table_highest_commit(const struct rk_cluster_status *s, rk_index commit)
 {
 	size_t i;
 

@@ -8,28 +8,27 @@
 /* Print a row for each member. With -v the rows include the columns from
  * INFLIGHT to LASTS. Except on a terminal, a size has no blank before its unit,
  * so that it is one field. */
-void status_print_members(const struct cmd *c,
-			  const struct rk_cluster_status *s, bool is_terminal);
+void table_print_members(const struct cmd *c, const struct rk_cluster_status *s,
+			 bool is_terminal);
 
 /* Print a JSON object for each member; or only its `fields`, unless that is
  * NULL. */
-void status_print_objects(const struct cmd *c,
-			  const struct rk_cluster_status *s,
-			  const char *fields);
+void table_print_objects(const struct cmd *c, const struct rk_cluster_status *s,
+			 const char *fields);
 
 /* Print the few columns that fit on any terminal. */
-void status_print_brief(const struct cmd *c, const struct rk_cluster_status *s);
+void table_print_brief(const struct cmd *c, const struct rk_cluster_status *s);
 
 /* Print the verdict on one line. */
-void status_print_verdict(const struct rk_cluster_status *s);
+void table_print_verdict(const struct rk_cluster_status *s);
 /* How many more members may fail. */
-void status_print_tolerance(const struct rk_cluster_status *s);
+void table_print_tolerance(const struct rk_cluster_status *s);
 
 /* The exit status of a monitoring plugin. */
-int status_for_plugin(const struct rk_cluster_status *s);
+int table_for_plugin(const struct rk_cluster_status *s);
 
 /* The highest commit index of any member, but at least `commit`. */
-rk_index status_highest_commit(const struct rk_cluster_status *s,
-			       rk_index commit);
+rk_index table_highest_commit(const struct rk_cluster_status *s,
+			      rk_index commit);
 
 #endif /* STATUS_TABLE_H */

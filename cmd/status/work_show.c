@@ -299,7 +299,7 @@ print_groups(const struct cmd *c, struct rk_client *client,
 	if (inexact > 0) {
 		if (rk_client_status(client, &s, err))
 			return err->code;
-		last = status_highest_commit(s, 0);
+		last = table_highest_commit(s, 0);
 		rk_cluster_status_free(s);
 	}
 	if (is_table)

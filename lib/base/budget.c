@@ -27,7 +27,7 @@ budget_portion(const struct budget *b)
 }
 
 bool
-portion_is_over(struct portion s)
+budget_portion_is_over(struct portion s)
 {
 	return clock_now_us() >= s.until_us;
 }

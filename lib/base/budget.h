@@ -30,6 +30,6 @@ struct budget budget_new(void);
 /* Take a portion, which begins now. */
 struct portion budget_portion(const struct budget *b);
 
-bool portion_is_over(struct portion s);
+bool budget_portion_is_over(struct portion s);
 
 #endif /* BASE_BUDGET_H */

@@ -156,7 +156,7 @@ give_up(struct rk_queue *q, uint64_t until_ms, const struct rk_error *why,
 	while (q->waiting.head != NULL &&
 	       q->waiting.head->came_ms <= until_ms) {
 		list_push(batch, list_pop(&q->waiting));
-		queued_fail(batch->tail, why, RK_KEY_NO_INDEX);
+		sender_fail_queued(batch->tail, why, RK_KEY_NO_INDEX);
 	}
 }
 

@@ -21,7 +21,8 @@ struct queued {
 	struct rk_error *error; /* Owned; NULL: none. */
 };
 
-void queued_fail(struct queued *e, const struct rk_error *why, rk_index there);
+void sender_fail_queued(struct queued *e, const struct rk_error *why,
+			rk_index there);
 
 /* Zeroed but for its client, it is ready. */
 struct sender {

@@ -217,7 +217,7 @@ rk_client_status_wait(struct rk_client *client,
 				  (is_final == NULL && census_trusts_none(s));
 		else if (is_final == NULL)
 			is_done = !census_has_silent(s) ||
-				  status_are_absent_down(o.status);
+				  verdict_are_absent_down(o.status);
 		else
 			is_done = is_final(user, o.status);
 		if (is_done || !may_go_on(c, &deadline))

@@ -30,7 +30,7 @@ read_members(const struct client *c, struct bytes *text, struct bytes *urls)
 	const char *p;
 	size_t len;
 
-	if (tls_file_read(c->members_file, MEMBERS_BYTES, text, &ignored))
+	if (trust_file_read(c->members_file, MEMBERS_BYTES, text, &ignored))
 		text->len = 0;
 	bytes_append_char(text, '\0');
 	for (p = (const char *)text->data; *p != '\0'; p += len) {

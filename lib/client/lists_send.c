@@ -88,7 +88,7 @@ is_being_offered(const struct sending *s, const char *url)
 static void
 offer_to_endpoints(struct sending *s)
 {
-	const bool is_used = sending_use(s, s->status) == USE_SOME;
+	const bool is_used = targets_use(s, s->status) == USE_SOME;
 	const struct endpoint *e = s->c->endpoints;
 	size_t i;
 
@@ -234,7 +234,7 @@ may_spread(const struct sending *s)
 			return true;
 	}
 	return !has_any_replied(s, false) && find_refusal(s) == NULL &&
-	       sending_use(s, s->status) == USE_SOME;
+	       targets_use(s, s->status) == USE_SOME;
 }
 
 /* `m` is the status of a member that runs. */
@@ -246,7 +246,7 @@ judge_running(const struct sending *s, struct delivery *d,
 	const bool tells = rk_member_value(m, "lists", digest, sizeof digest);
 
 	if (tells && strcmp(digest, s->digest) == 0 &&
-	    sending_use(s, s->status) != USE_NONE) {
+	    targets_use(s, s->status) != USE_NONE) {
 		d->effect = rk_member_value(m, "lists_error", why, sizeof why)
 				    ? RK_CERT_IN_MEMORY
 				    : RK_CERT_STORED;
@@ -257,7 +257,7 @@ judge_running(const struct sending *s, struct delivery *d,
 		d->is_open = tells;
 	} else if (cause_is_stranger(d->call.cause) &&
 		   !has_any_replied(s, false) &&
-		   sending_use(s, s->status) != USE_SOME) {
+		   targets_use(s, s->status) != USE_SOME) {
 		d->effect = RK_CERT_DOWN; /* The authority is not in use. */
 		d->is_open = false;
 	} else {
@@ -454,11 +454,11 @@ deliver(struct sending *s, struct rk_error *err)
 	size_t i;
 
 	if (lazy_load(LAZY_GNUTLS, err) ||
-	    cert_dir_merge(s->dir, &s->lists, err) || sending_open(s, err))
+	    cert_dir_merge(s->dir, &s->lists, err) || targets_open(s, err))
 		return err->code;
-	rc = sending_find_members(s, err);
+	rc = targets_find_members(s, err);
 	if (rc && s->on_effect != NULL)
-		sending_report_endpoints(s);
+		targets_report_endpoints(s);
 	if (!rc)
 		rc = send_to_all(s, err);
 	if (!rc)

@@ -51,19 +51,19 @@ struct sending {
 /* ---- lists_targets.c ---- */
 
 /* Open `s->c`. */
-RK_CHECKED enum rk_code sending_open(struct sending *s, struct rk_error *err);
+RK_CHECKED enum rk_code targets_open(struct sending *s, struct rk_error *err);
 
 /* Get `s->status`. This may replace `s->c`. */
-RK_CHECKED enum rk_code sending_find_members(struct sending *s,
+RK_CHECKED enum rk_code targets_find_members(struct sending *s,
 					     struct rk_error *err);
 
-/* After sending_find_members() has failed, tell whether there may be members
+/* After targets_find_members() has failed, tell whether there may be members
  * all the same. */
-void sending_report_endpoints(const struct sending *s);
+void targets_report_endpoints(const struct sending *s);
 
 /* Whether members use this authority, by their own word. */
 enum use { USE_UNKNOWN, USE_NONE, USE_SOME };
-enum use sending_use(const struct sending *s,
+enum use targets_use(const struct sending *s,
 		     const struct rk_cluster_status *status);
 
 #endif /* CLIENT_LISTS_SEND_H */

@@ -18,7 +18,7 @@ begins_with(const char *text, const char *prefix)
 /* The directory's own certificate may be expired or revoked, so the client gets
  * one that exists only in memory. */
 enum rk_code
-sending_open(struct sending *s, struct rk_error *err)
+targets_open(struct sending *s, struct rk_error *err)
 {
 	struct rk_client *client = NULL;
 	struct trust *trust;
@@ -34,7 +34,7 @@ sending_open(struct sending *s, struct rk_error *err)
 }
 
 enum use
-sending_use(const struct sending *s, const struct rk_cluster_status *status)
+targets_use(const struct sending *s, const struct rk_cluster_status *status)
 {
 	char own[PIN_TEXT], value[PIN_TEXT];
 	const struct rk_member_status *m;
@@ -85,7 +85,7 @@ find_by_gateway(struct sending *s)
 	for (i = 0; i < c->endpoint_count; i++)
 		is_safe &= c->is_tls || is_local(c->endpoints[i].url);
 	if (rk_client_status(client, &status, why) == RK_OK) {
-		use = sending_use(s, status);
+		use = targets_use(s, status);
 		error_set(why, RK_REJECTED, "%s",
 			  use == USE_SOME
 				  ? "the lists are not sent in clear text"
@@ -150,7 +150,7 @@ may_appear(const struct sending *s)
 }
 
 enum rk_code
-sending_find_members(struct sending *s, struct rk_error *err)
+targets_find_members(struct sending *s, struct rk_error *err)
 {
 	const struct client_deadline deadline = client_deadline_begin(s->c);
 	struct rk_error last;
@@ -169,7 +169,7 @@ sending_find_members(struct sending *s, struct rk_error *err)
 }
 
 void
-sending_report_endpoints(const struct sending *s)
+targets_report_endpoints(const struct sending *s)
 {
 	struct rk_error why;
 	bool is_down;

@@ -388,7 +388,7 @@ core_new(const struct core_settings *settings, const struct core_start *start)
 	c->uncommitted_bytes =
 		ledger_bytes(&c->ledger, c->commit + 1, c->ledger.last + 1);
 	c->role = ROLE_LEARNER;
-	role_on_configuration(c);
+	election_on_configuration(c);
 	if (is_sole_voter(c))
 		/* There is no other voter to wait for. */
 		c->election_ms = c->now_ms;
@@ -440,7 +440,7 @@ is_for_leader(struct core *c, const struct message *m)
 	if (m->term > c->hard_state.term) {
 		if (c->role == ROLE_LEADER)
 			replication_on_newer_term(c, m);
-		role_adopt_term(c, m->term);
+		election_adopt_term(c, m->term);
 	}
 	return m->term == c->hard_state.term && c->role == ROLE_LEADER;
 }
@@ -455,7 +455,7 @@ on_reply(struct core *c, const struct message *m)
 	if (!is_for_leader(c, m) || leader_detect_rollback(c, m))
 		return CORE_OK;
 	if (m->type == MESSAGE_TIMEOUT_NOW_REPLY)
-		transfer_on_reply(c, m->from);
+		leader_on_transfer_reply(c, m->from);
 	if (m->type == MESSAGE_APPEND_REPLY)
 		replication_on_append_reply(c, m);
 	else if (m->type == MESSAGE_HEARTBEAT_REPLY)
@@ -480,7 +480,7 @@ on_message(struct core *c, const struct message *m)
 			       : follower_on_heartbeat(c, m);
 	case MESSAGE_SNAPSHOT:
 		return has_bad_term(c, m) ? reject(c, m, MESSAGE_SNAPSHOT_REPLY)
-					  : install_on_chunk(c, m);
+					  : follower_on_chunk(c, m);
 	case MESSAGE_TIMEOUT_NOW:
 		return has_bad_term(c, m)
 			       ? reject(c, m, MESSAGE_TIMEOUT_NOW_REPLY)
@@ -533,7 +533,7 @@ on_persisted(struct core *c, uint64_t seq)
 static int
 on_persist_failed(struct core *c)
 {
-	role_become(c, ROLE_SHUTDOWN);
+	election_become(c, ROLE_SHUTDOWN);
 	c->leader = 0;
 	c->failed = true;
 	return CORE_OK;
@@ -574,11 +574,11 @@ on_event(struct core *c, const struct event *ev)
 	case EVENT_PROPOSE:
 		return leader_on_propose(c, &ev->as.propose);
 	case EVENT_CONFIGURE:
-		return membership_on_configure(c, &ev->as.configure);
+		return leader_on_configure(c, &ev->as.configure);
 	case EVENT_READ:
-		return read_on_read(c, ev->as.read_token);
+		return leader_on_read(c, ev->as.read_token);
 	case EVENT_TRANSFER:
-		return transfer_on_transfer(c, ev->as.transfer_to);
+		return leader_on_transfer(c, ev->as.transfer_to);
 	case EVENT_CAMPAIGN:
 		return election_on_campaign(c);
 	case EVENT_RESIGN:
@@ -597,7 +597,7 @@ on_event(struct core *c, const struct event *ev)
 	case EVENT_SNAPSHOT_SENT:
 		return on_snapshot_sent(c, &ev->as.snapshot_sent);
 	case EVENT_SNAPSHOT_RECEIVED:
-		return install_on_received(c, &ev->as.snapshot_received);
+		return follower_on_received(c, &ev->as.snapshot_received);
 	case EVENT_PEER_UNREACHABLE:
 		replication_on_unreachable(c, &ev->as.unreachable);
 		if (ev->as.unreachable.request == 0)
@@ -692,7 +692,7 @@ core_step(struct core *c, const struct event *ev, struct effects *effects)
 		/* Apply entries that were committed, but not applied, before
 		 * the start. */
 		state_commit(c, c->commit);
-		role_on_configuration(c);
+		election_on_configuration(c);
 	}
 	c->out.now.role_changed = c->role != role || c->leader != leader ||
 				  c->hard_state.term != term;

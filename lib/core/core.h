@@ -434,7 +434,7 @@ const struct configuration_at *core_configuration(const struct core *c);
  * known. */
 rk_term core_term_at(const struct core *c, rk_index index);
 
-const char *role_name(enum role role);
+const char *election_role_name(enum role role);
 const char *stream_state_name(enum stream_state state);
 
 #endif /* CORE_CORE_H */

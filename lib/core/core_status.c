@@ -112,7 +112,8 @@ core_owed(const struct core *c)
 	struct log_end kept = {stable, ledger_term(&c->ledger, stable)};
 
 	/* Only entries on disk count: the others could be lost again. */
-	return vote_may_grant(c->owed, kept) ? (struct log_end){0, 0} : c->owed;
+	return quorum_may_grant_vote(c->owed, kept) ? (struct log_end){0, 0}
+						    : c->owed;
 }
 
 uint64_t

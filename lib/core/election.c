@@ -5,14 +5,14 @@
  *                  |  +------------|--------------->|            |
  *                  +---------------+----------------+------------+
  *
- *   LEARNER   <-> FOLLOWER      role_on_configuration  promoted, demoted
+ *   LEARNER   <-> FOLLOWER      election_on_configuration  promoted, demoted
  *   FOLLOWER   -> PRE_CANDIDATE campaign               timeout
  *   FOLLOWER   -> CANDIDATE     campaign               no pre-vote, or asked
  *   PRE_CAND.  -> CANDIDATE     tally                  pre-vote won
  *   CANDIDATE  -> LEADER        tally                  vote won
- *   ...        -> FOLLOWER      role_revert            lost, newer term,
+ *   ...        -> FOLLOWER      election_revert            lost, newer term,
  *                                                      a leader, cut off
- *   LEADER     -> LEARNER       role_revert            removed
+ *   LEADER     -> LEARNER       election_revert            removed
  *   any        -> SHUTDOWN      core_step              the disk failed */
 
 #include "core/election.h"
@@ -82,7 +82,7 @@ static const bool may_become[6][6] = {
 };
 
 void
-role_become(struct core *c, enum role role)
+election_become(struct core *c, enum role role)
 {
 	assert(may_become[c->role][role]);
 	if (c->role == ROLE_LEADER)
@@ -105,38 +105,38 @@ role_become(struct core *c, enum role role)
 }
 
 void
-role_revert(struct core *c)
+election_revert(struct core *c)
 {
 	enum role role = state_is_voter(c) ? ROLE_FOLLOWER : ROLE_LEARNER;
 
 	/* A log truncation may have removed a candidate from the voters. It
 	 * becomes a follower first, and then a learner. */
 	if (c->role == ROLE_PRE_CANDIDATE || c->role == ROLE_CANDIDATE)
-		role_become(c, ROLE_FOLLOWER);
+		election_become(c, ROLE_FOLLOWER);
 	if (c->role != role)
-		role_become(c, role);
+		election_become(c, role);
 }
 
 void
-role_adopt_term(struct core *c, rk_term term)
+election_adopt_term(struct core *c, rk_term term)
 {
 	assert(term > c->hard_state.term);
 	/* This must come first, because the results of pending proposals carry
 	 * the old term. */
-	role_revert(c);
+	election_revert(c);
 	c->leader = 0;
 	state_set_hard_state(c, (struct hard_state){.term = term});
 }
 
 void
-role_on_configuration(struct core *c)
+election_on_configuration(struct core *c)
 {
 	if (c->role == ROLE_LEARNER || c->role == ROLE_FOLLOWER)
-		role_revert(c);
+		election_revert(c);
 }
 
 const char *
-role_name(enum role role)
+election_role_name(enum role role)
 {
 	assert((size_t)role < LEN(name));
 	return name[role];
@@ -155,7 +155,7 @@ election_on_leader(struct core *c, rk_id leader)
 {
 	assert(c->role != ROLE_LEADER);
 	assert(c->leader == 0 || c->leader == leader);
-	role_revert(c);
+	election_revert(c);
 	c->leader = leader;
 	c->contact_ms = c->now_ms;
 	c->fast_until_ms = 0;
@@ -197,10 +197,10 @@ tally(struct core *c)
 		if (c->role == ROLE_PRE_CANDIDATE)
 			campaign(c, CAMPAIGN_REAL);
 		else
-			role_become(c, ROLE_LEADER);
+			election_become(c, ROLE_LEADER);
 		break;
 	case QUORUM_LOST:
-		role_revert(c);
+		election_revert(c);
 		break;
 	}
 }
@@ -256,13 +256,13 @@ campaign(struct core *c, enum campaign kind)
 	c->ballot = (struct ballot){.count = 0};
 	c->campaign_request = c->last_request + 1;
 	if (kind == CAMPAIGN_PRE) {
-		role_become(c, ROLE_PRE_CANDIDATE);
+		election_become(c, ROLE_PRE_CANDIDATE);
 		ballot_add(&c->ballot, state_configuration(c), own);
 		request_votes(c, kind);
 		tally(c);
 		return;
 	}
-	role_become(c, ROLE_CANDIDATE);
+	election_become(c, ROLE_CANDIDATE);
 	state_set_hard_state(c, (struct hard_state){
 					.term = c->hard_state.term + 1,
 					.vote = c->settings.id,
@@ -378,11 +378,11 @@ election_on_vote(struct core *c, const struct message *m)
 	}
 	/* A pre-vote changes no term, vote or timer here. */
 	if (m->term > c->hard_state.term && !vote->pre)
-		role_adopt_term(c, m->term);
+		election_adopt_term(c, m->term);
 	/* While this server's vote is still being written, its candidate may
 	 * win with it. So reject pre-votes for a newer term. */
-	grants =
-		vote_may_grant(own, vote->last) && !(vote->pre && c->is_voting);
+	grants = quorum_may_grant_vote(own, vote->last) &&
+		 !(vote->pre && c->is_voting);
 	grants = grants && !is_known_to_lack(c, vote->last.index);
 	if (m->term == c->hard_state.term)
 		grants = grants && c->role != ROLE_LEADER &&
@@ -391,7 +391,7 @@ election_on_vote(struct core *c, const struct message *m)
 	if (grants && !vote->pre) {
 		if (c->hard_state.vote == 0) {
 			/* This server may have been a pre-candidate. */
-			role_revert(c);
+			election_revert(c);
 			state_set_hard_state(c, (struct hard_state){
 							.term = m->term,
 							.vote = m->from,
@@ -413,7 +413,7 @@ election_on_vote_reply(struct core *c, const struct message *m)
 	if (m->term > c->hard_state.term &&
 	    !(reply->pre && reply->granted &&
 	      m->term == c->hard_state.term + 1)) {
-		role_adopt_term(c, m->term);
+		election_adopt_term(c, m->term);
 		return CORE_OK;
 	}
 	if (c->role != (reply->pre ? ROLE_PRE_CANDIDATE : ROLE_CANDIDATE) ||

@@ -10,16 +10,16 @@
 
 /* Transition to `role`. When a leader steps down, its streams end, and all
  * pending proposals and reads get their results. */
-void role_become(struct core *c, enum role role);
+void election_become(struct core *c, enum role role);
 
 /* Revert to follower, or to learner if this server is not a voter. */
-void role_revert(struct core *c);
+void election_revert(struct core *c);
 
 /* Adopt a newer term, with no vote and no known leader. */
-void role_adopt_term(struct core *c, rk_term term);
+void election_adopt_term(struct core *c, rk_term term);
 
 /* The latest configuration may have changed. */
-void role_on_configuration(struct core *c);
+void election_on_configuration(struct core *c);
 
 /* ---- elections ---- */
 

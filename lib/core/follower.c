@@ -32,7 +32,7 @@ follower_accept(struct core *c, const struct message *m)
 {
 	assert(follower_may_accept(c, m));
 	if (m->term > c->hard_state.term)
-		role_adopt_term(c, m->term);
+		election_adopt_term(c, m->term);
 	election_on_leader(c, m->from);
 }
 
@@ -163,7 +163,7 @@ accept_append(struct core *c, const struct message *m, rk_index from)
 		if (from <= c->ledger.last)
 			follower_truncate(c, from);
 		append_entries(c, a, from);
-		role_on_configuration(c);
+		election_on_configuration(c);
 	}
 	send = state_reply(c, m, MESSAGE_APPEND_REPLY);
 	send->gate = durable_gate(&c->durable, verified);
@@ -183,7 +183,7 @@ follower_on_append(struct core *c, const struct message *m)
 
 	if (!follower_may_accept(c, m) || !append_is_valid(m))
 		return CORE_INVALID;
-	if (!agreement_at(&c->ledger, c->commit, a->prev, &conflict)) {
+	if (!ledger_agreement_at(&c->ledger, c->commit, a->prev, &conflict)) {
 		follower_accept(c, m);
 		note_leader_commit(c, a->commit);
 		send = state_reply(c, m, MESSAGE_APPEND_REPLY);
@@ -216,7 +216,7 @@ detect_rollback(struct core *c, const struct message *m)
 	struct log_end confirmed = {m->as.heartbeat.commit, m->term};
 
 	if (confirmed.index <= c->ledger.last ||
-	    !vote_may_grant(c->owed, confirmed))
+	    !quorum_may_grant_vote(c->owed, confirmed))
 		return;
 	c->owed = confirmed;
 	if (c->hard_state.vote == 0 && c->ledger.last > 0)
@@ -270,7 +270,7 @@ meta_is_valid(const struct snapshot_meta *meta, rk_term term)
 }
 
 int
-install_on_chunk(struct core *c, const struct message *m)
+follower_on_chunk(struct core *c, const struct message *m)
 {
 	struct effect_send *send;
 
@@ -307,11 +307,11 @@ replace_log(struct core *c, const struct snapshot_meta *meta)
 	c->commit = meta->last.index;
 	c->uncommitted_bytes = 0;
 	c->compact_requested = meta->last.index;
-	role_on_configuration(c);
+	election_on_configuration(c);
 }
 
 int
-install_on_received(struct core *c, const struct snapshot_meta *meta)
+follower_on_received(struct core *c, const struct snapshot_meta *meta)
 {
 	struct effect_snapshot_install *install = &c->out.now.install;
 
@@ -321,7 +321,7 @@ install_on_received(struct core *c, const struct snapshot_meta *meta)
 		return CORE_OK;
 	/* Abandon any election: it was based on another log, and perhaps on
 	 * other voters. */
-	role_revert(c);
+	election_revert(c);
 	install->meta = *meta;
 	install->seq = state_write(c);
 	install->keep_tail = ledger_has(&c->ledger, meta->last);

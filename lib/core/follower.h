@@ -24,11 +24,11 @@ void follower_truncate(struct core *c, rk_index from);
 
 /* A chunk has arrived. CORE_INVALID, with no change, if no correct leader could
  * have sent it. */
-int install_on_chunk(struct core *c, const struct message *m);
+int follower_on_chunk(struct core *c, const struct message *m);
 
 /* A snapshot is complete and verified. It is ignored if all its entries have
  * been committed here in the meantime. CORE_INVALID if it cannot belong to this
  * log. */
-int install_on_received(struct core *c, const struct snapshot_meta *meta);
+int follower_on_received(struct core *c, const struct snapshot_meta *meta);
 
 #endif /* CORE_FOLLOWER_H */

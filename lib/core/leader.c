@@ -22,7 +22,7 @@ static void
 leader_step_down(struct core *c)
 {
 	assert(c->role == ROLE_LEADER);
-	role_revert(c);
+	election_revert(c);
 	c->leader = 0;
 }
 
@@ -76,7 +76,7 @@ leader_detect_rollback(struct core *c, const struct message *m)
 /* ---- reads ---- */
 
 int
-read_on_read(struct core *c, uint64_t token)
+leader_on_read(struct core *c, uint64_t token)
 {
 	struct read_queue *q = &c->reads;
 	rk_index index = c->commit;
@@ -218,7 +218,7 @@ best_target(const struct core *c)
 }
 
 int
-transfer_on_transfer(struct core *c, rk_id to)
+leader_on_transfer(struct core *c, rk_id to)
 {
 	struct leadership *lead = &c->lead;
 
@@ -241,7 +241,7 @@ transfer_on_transfer(struct core *c, rk_id to)
 }
 
 void
-transfer_on_reply(struct core *c, rk_id from)
+leader_on_transfer_reply(struct core *c, rk_id from)
 {
 	if (from == c->lead.transfer_to && c->lead.transfer_sent)
 		c->lead.transfer_acked_ms = c->now_ms;
@@ -362,7 +362,7 @@ check_configure(const struct core *c)
 }
 
 int
-membership_on_configure(struct core *c, const struct event_configure *ev)
+leader_on_configure(struct core *c, const struct event_configure *ev)
 {
 	struct configuration now = latest(c)->configuration;
 	struct configuration next = {
@@ -685,7 +685,7 @@ leader_pump(struct core *c)
 	assert(c->role == ROLE_LEADER);
 	membership_pump(c);
 	transfer_pump(c);
-	spare_pump(c);
+	witness_stream_pump(c);
 	replication_pump(c);
 	read_pump(c);
 }
@@ -715,8 +715,8 @@ leader_deadline_ms(const struct core *c)
 
 	if (disk_ms < deadline_ms)
 		deadline_ms = disk_ms;
-	if (spare_deadline_ms(c) < deadline_ms)
-		deadline_ms = spare_deadline_ms(c);
+	if (witness_stream_deadline_ms(c) < deadline_ms)
+		deadline_ms = witness_stream_deadline_ms(c);
 	if (c->lead.transfer_to != 0 && c->lead.transfer_until_ms < deadline_ms)
 		deadline_ms = c->lead.transfer_until_ms;
 	if (membership_is_due(c))

@@ -6,7 +6,7 @@
 
 #include "core/state.h"
 
-/* Begin and end leadership. Only role_become() calls these. */
+/* Begin and end leadership. Only election_become() calls these. */
 void leader_start(struct core *c);
 void leader_stop(struct core *c);
 
@@ -48,7 +48,7 @@ uint64_t leader_quorum_contact_ms(const struct core *c);
  * serves all reads that arrived before it. */
 
 /* Start a read. CORE_NOT_LEADER, or 0: the result follows as an effect. */
-int read_on_read(struct core *c, uint64_t token);
+int leader_on_read(struct core *c, uint64_t token);
 
 /* ---- leadership transfer (thesis, 3.10) ---- */
 
@@ -57,10 +57,10 @@ int read_on_read(struct core *c, uint64_t token);
  * timeout passes. Does nothing if `to` is this server, or is already the
  * target. CORE_NOT_LEADER, CORE_BUSY (a transfer to another member is in
  * progress), CORE_INVALID (no such voter). */
-int transfer_on_transfer(struct core *c, rk_id to);
+int leader_on_transfer(struct core *c, rk_id to);
 
 /* Member `from` has replied to TimeoutNow. */
-void transfer_on_reply(struct core *c, rk_id from);
+void leader_on_transfer_reply(struct core *c, rk_id from);
 
 /* ---- membership changes by joint consensus (thesis, 4.3) ---- */
 
@@ -72,6 +72,6 @@ void transfer_on_reply(struct core *c, rk_id from);
 /* Start a change. CORE_NOT_LEADER, CORE_BUSY (another change or a transfer is
  * in progress), CORE_NOT_READY (no entry of this term is committed),
  * CORE_INVALID. If nothing has to change, the result is immediate. */
-int membership_on_configure(struct core *c, const struct event_configure *ev);
+int leader_on_configure(struct core *c, const struct event_configure *ev);
 
 #endif /* CORE_LEADER_H */

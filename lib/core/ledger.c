@@ -408,8 +408,8 @@ ledger_check(const struct ledger *l)
 /* ---- the AppendEntries consistency check (thesis, 3.5) ---- */
 
 bool
-agreement_at(const struct ledger *l, rk_index commit, struct log_end prev,
-	     struct log_end *conflict)
+ledger_agreement_at(const struct ledger *l, rk_index commit,
+		    struct log_end prev, struct log_end *conflict)
 {
 	if (prev.index <= commit || ledger_has(l, prev))
 		return true;
@@ -427,7 +427,8 @@ agreement_at(const struct ledger *l, rk_index commit, struct log_end prev,
 }
 
 rk_index
-agreement_below(const struct ledger *l, rk_index prev, struct log_end conflict)
+ledger_agreement_below(const struct ledger *l, rk_index prev,
+		       struct log_end conflict)
 {
 	rk_index at;
 

@@ -123,13 +123,13 @@ void ledger_check(const struct ledger *l);
 /* For the follower: whether its log matches at `prev`. Committed entries are
  * identical in every log, so nothing up to `commit` is compared. On a mismatch,
  * fills `*conflict` for message_append_reply. */
-bool agreement_at(const struct ledger *l, rk_index commit, struct log_end prev,
-		  struct log_end *conflict);
+bool ledger_agreement_at(const struct ledger *l, rk_index commit,
+			 struct log_end prev, struct log_end *conflict);
 
 /* For the leader: the last index at which the logs may match, after the
  * follower rejected `prev`, which is not 0, with `conflict`. The result is
  * always below `prev`, even if the hint is nonsense. */
-rk_index agreement_below(const struct ledger *l, rk_index prev,
-			 struct log_end conflict);
+rk_index ledger_agreement_below(const struct ledger *l, rk_index prev,
+				struct log_end conflict);
 
 #endif /* CORE_LEDGER_H */

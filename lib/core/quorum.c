@@ -95,7 +95,7 @@ quorum_verdict(const struct configuration *c, const struct quorum_vote *votes,
 /* ---- votes ---- */
 
 bool
-vote_may_grant(struct log_end own, struct log_end theirs)
+quorum_may_grant_vote(struct log_end own, struct log_end theirs)
 {
 	if (theirs.term != own.term)
 		return theirs.term > own.term;

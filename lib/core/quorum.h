@@ -44,7 +44,7 @@ enum quorum_verdict quorum_verdict(const struct configuration *c,
 /* Whether a server whose log ends at `own` may vote for a candidate whose log
  * ends at `theirs`: the candidate's log must be at least as up-to-date (thesis,
  * 3.6.1). */
-bool vote_may_grant(struct log_end own, struct log_end theirs);
+bool quorum_may_grant_vote(struct log_end own, struct log_end theirs);
 
 /* The votes of one election. A zeroed structure is valid and empty. */
 struct ballot {

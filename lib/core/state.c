@@ -174,7 +174,7 @@ state_is_voter(const struct core *c)
 bool
 state_is_rolled_back(const struct core *c)
 {
-	return !vote_may_grant(c->owed, ledger_last(&c->ledger));
+	return !quorum_may_grant_vote(c->owed, ledger_last(&c->ledger));
 }
 
 bool

@@ -553,7 +553,7 @@ rejected(struct stream *s, const struct stream_view *v,
 		}
 		return fail(s, v) | reports;
 	}
-	next = agreement_below(v->ledger, r->prev, ev->conflict) + 1;
+	next = ledger_agreement_below(v->ledger, r->prev, ev->conflict) + 1;
 	/* The hint may be too low, and a witness has only its log to offer. */
 	if (v->witness_leads && next <= v->ledger->compacted.index &&
 	    r->prev > v->ledger->compacted.index)

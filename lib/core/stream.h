@@ -137,7 +137,7 @@ struct stream_reads {
 	unsigned int unanswered; /* How many it has not answered. */
 };
 
-/* Set by spare_pump(); all zero unless the target is a witness. */
+/* Set by witness_stream_pump(); all zero unless the target is a witness. */
 struct stream_witness {
 	bool is_target;
 	bool is_spared;   /* Send it no entries. */

@@ -175,7 +175,7 @@ should_skip(const struct core *c, const struct stream *w, rk_index to)
 }
 
 void
-spare_pump(struct core *c)
+witness_stream_pump(struct core *c)
 {
 	struct sparing *p = &c->lead.sparing;
 	struct stream *w = replication_find(c, c->witness);
@@ -207,7 +207,7 @@ spare_pump(struct core *c)
 }
 
 uint64_t
-spare_deadline_ms(const struct core *c)
+witness_stream_deadline_ms(const struct core *c)
 {
 	const struct sparing *p = &c->lead.sparing;
 

@@ -12,9 +12,9 @@
 #include "core/state.h"
 
 /* Before the streams send: set `is_target`, `is_spared` and `skip_to`. */
-void spare_pump(struct core *c);
+void witness_stream_pump(struct core *c);
 
 /* When a data member will be late, unless it replies; UINT64_MAX: never. */
-uint64_t spare_deadline_ms(const struct core *c);
+uint64_t witness_stream_deadline_ms(const struct core *c);
 
 #endif /* CORE_WITNESS_STREAM_H */

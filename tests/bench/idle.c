@@ -65,7 +65,7 @@ static int64_t
 measure(struct load_settings *settings, const char *url, const char *pid,
 	size_t count)
 {
-	struct load **groups = bench_alloc(count, sizeof(struct load *));
+	struct load **groups = load_alloc(count, sizeof(struct load *));
 	int64_t before_bytes = resident_bytes(pid), growth_bytes;
 	size_t i, n = 0;
 

@@ -56,15 +56,15 @@ rk_head_line(const void *data, size_t len, char line[RK_HEAD_LINE_BYTES],
 
 	if (lazy_load(LAZY_GNUTLS, err))
 		return err->code;
-	rc = chain_head_decode((struct slice){data, len},
-			       (struct slice){NULL, 0}, &head, err);
+	rc = signed_head_decode((struct slice){data, len},
+				(struct slice){NULL, 0}, &head, err);
 	paper.last = head.last;
-	chain_head_close(&head);
+	signed_head_close(&head);
 	if (rc)
 		return error_wrap(err, "not a valid head");
 	secret_hash_bytes(data, len, hash);
 	memcpy(paper.hash, hash, PAPER_HASH);
-	paper_write(&paper, line);
+	head_text_write(&paper, line);
 	return RK_OK;
 }
 
@@ -74,10 +74,10 @@ static enum rk_code
 read_paper(const char *path, struct paper *paper, struct rk_error *err)
 {
 	struct bytes text = {0};
-	enum rk_code rc = tls_file_read(path, PAPER_FILE_BYTES, &text, err);
+	enum rk_code rc = trust_file_read(path, PAPER_FILE_BYTES, &text, err);
 
 	if (!rc &&
-	    paper_read((struct slice){text.data, text.len}, paper, err)) {
+	    head_text_read((struct slice){text.data, text.len}, paper, err)) {
 		error_wrap(err, "%s", path);
 		rc = error_hint(err,
 				"compare it with the original; the history "
@@ -92,7 +92,7 @@ read_authority(const char *path, struct bytes *pem, struct rk_error *err)
 {
 	static const char label[] = "CERTIFICATE-----";
 
-	if (tls_file_read(path, AUTHORITY_FILE_BYTES, pem, err))
+	if (trust_file_read(path, AUTHORITY_FILE_BYTES, pem, err))
 		return err->code = RK_USAGE;
 	if (memmem(pem->data, pem->len, label, strlen(label)) == NULL)
 		return error_set(err, RK_USAGE,
@@ -122,7 +122,7 @@ note_configuration(struct audit *a, const struct line *line)
 	struct bytes data = {0};
 	struct rk_error ignored;
 
-	chain_erasures_note(&a->erasures, line);
+	signed_erasures_note(&a->erasures, line);
 	line_decode_data(line, &data);
 	if (members_decode((struct slice){data.data, data.len}, &members,
 			   &addresses, &ignored) == RK_OK &&
@@ -164,7 +164,7 @@ find_head(const struct audit *a, size_t end, const uint8_t *hash, size_t len)
 static enum rk_code
 decode(const struct audit *a, struct found_head *f, struct rk_error *err)
 {
-	if (chain_head_decode(
+	if (signed_head_decode(
 		    (struct slice){f->data.data, f->data.len},
 		    (struct slice){a->authority.data, a->authority.len},
 		    &f->head, err))
@@ -183,7 +183,7 @@ follow_chain(const struct audit *a, struct found_head *f, struct rk_error *err)
 		if (decode(a, f, err))
 			return err->code;
 		if (f->head.last != last) {
-			chain_head_close(&f->head);
+			signed_head_close(&f->head);
 			break;
 		}
 		last = f->head.first - 1;
@@ -222,7 +222,7 @@ compare(struct audit *a, const struct chain_head *h, rk_index *first,
 	enum rk_code rc = RK_OK;
 	rk_index next;
 
-	*first = c.from = chain_walk_begin(&a->walk, h, a->reader->first);
+	*first = c.from = signed_walk_begin(&a->walk, h, a->reader->first);
 	for (next = c.from; !rc && next <= h->last; next++) {
 		rc = reader_next(&c, err);
 		if (rc)
@@ -231,8 +231,8 @@ compare(struct audit *a, const struct chain_head *h, rk_index *first,
 			rc = error_set(err, RK_CORRUPT,
 				       "entry %" PRIu64 " is missing", next);
 		else
-			rc = chain_walk_step(&a->walk, c.text, &c.line,
-					     &a->erasures, err);
+			rc = signed_walk_step(&a->walk, c.text, &c.line,
+					      &a->erasures, err);
 		if (rc) {
 			error_wrap(err, "%s", a->what->source);
 		} else if (c.line.type == RK_ENTRY_GONE) {
@@ -296,7 +296,7 @@ report_erased(const struct audit *a, struct rk_head_result *result)
 	size_t i;
 
 	for (i = 0; i < a->gone_count; i++) {
-		e = chain_erasures_find(&a->erasures, a->gone[i]);
+		e = signed_erasures_find(&a->erasures, a->gone[i]);
 		if (e == NULL || e->record <= a->paper.last) {
 			result->erased_before++;
 			continue;
@@ -442,7 +442,7 @@ rk_head_check(const struct rk_head_check *what, struct rk_head_result *result,
 	if (rc)
 		*err = own;
 	while (a.count-- > 0) {
-		chain_head_close(&a.heads[a.count].head);
+		signed_head_close(&a.heads[a.count].head);
 		bytes_close(&a.heads[a.count].data);
 	}
 	mem_free(a.heads);

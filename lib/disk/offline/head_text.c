@@ -36,7 +36,7 @@ encode(const struct paper *p, char digits[DIGITS])
 }
 
 void
-paper_write(const struct paper *p, char line[RK_HEAD_LINE_BYTES])
+head_text_write(const struct paper *p, char line[RK_HEAD_LINE_BYTES])
 {
 	int at = snprintf(line, RK_HEAD_LINE_BYTES, "%" PRIu64, p->last);
 	char digits[DIGITS];
@@ -135,7 +135,7 @@ decode(const char *text, size_t len, struct paper *p, struct rk_error *err)
 }
 
 enum rk_code
-paper_read(struct slice text, struct paper *p, struct rk_error *err)
+head_text_read(struct slice text, struct paper *p, struct rk_error *err)
 {
 	struct bytes utf8 = {0}, digits = {0};
 	enum rk_code rc;

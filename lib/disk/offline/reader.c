@@ -66,7 +66,8 @@ reader_next(struct reader_cursor *c, struct rk_error *err)
 		return err->code;
 	if (archive_next(a, &c->text, &c->line, err))
 		return err->code;
-	if (c->text.len > 0 && logged_differs(&r->logged, c->text, &c->line))
+	if (c->text.len > 0 &&
+	    sums_logged_differs(&r->logged, c->text, &c->line))
 		return error_set(err, RK_CORRUPT,
 				 "%s: index %" PRIu64 " differs from the log",
 				 r->source.archive.path, c->line.index);

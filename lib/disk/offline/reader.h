@@ -82,12 +82,12 @@ RK_CHECKED enum rk_code reader_check_backup(const struct reader *r,
 					    struct rk_error *err);
 
 /* Add the next line of a log. */
-void logged_add(struct logged *l, struct slice text, rk_index index);
+void sums_add_logged(struct logged *l, struct slice text, rk_index index);
 
 /* Whether the log has the entry of a line of the history, and differs in more
  * than the mark of a repeat. The log may still have data that are erased. */
-bool logged_differs(const struct logged *l, struct slice text,
-		    const struct line *line);
+bool sums_logged_differs(const struct logged *l, struct slice text,
+			 const struct line *line);
 
 /* A read has hit corruption: reopen the directory and compare everything. False
  * if that was already done, or if it does not yield the entry `from`. */

@@ -67,7 +67,7 @@ note_line(struct pass *p, struct slice text, rk_index index)
 {
 	const struct archive *a = &p->r->source.archive;
 
-	logged_add(&p->r->logged, text, index);
+	sums_add_logged(&p->r->logged, text, index);
 	if (index != a->first && index != a->last)
 		return;
 	archive_cursor_close(&p->cursor);
@@ -95,7 +95,7 @@ on_log_line(void *context, struct slice text, const struct line *line,
 	if (r->tail.len == 0 && r->source.archive.path == NULL)
 		r->first = line->index;
 	r->last = line->index;
-	logged_add(&r->logged, text, line->index);
+	sums_add_logged(&r->logged, text, line->index);
 	bytes_append(&r->tail, text.data, text.len);
 	return RK_OK;
 }

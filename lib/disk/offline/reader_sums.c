@@ -15,7 +15,7 @@
 #include "disk/store/history_files.h"
 
 void
-logged_add(struct logged *l, struct slice text, rk_index index)
+sums_add_logged(struct logged *l, struct slice text, rk_index index)
 {
 	if (l->count == 0)
 		l->first = index;
@@ -24,8 +24,8 @@ logged_add(struct logged *l, struct slice text, rk_index index)
 }
 
 bool
-logged_differs(const struct logged *l, struct slice text,
-	       const struct line *line)
+sums_logged_differs(const struct logged *l, struct slice text,
+		    const struct line *line)
 {
 	const uint8_t *end;
 
@@ -72,7 +72,7 @@ add_line(void *context, struct slice text, const struct line *line,
 	 struct rk_error *err)
 {
 	(void)err;
-	logged_add(context, text, line->index);
+	sums_add_logged(context, text, line->index);
 	return RK_OK;
 }
 
@@ -232,7 +232,8 @@ reader_check_line(struct reader *r, const struct reader_cursor *c)
 		load(r);
 		end = p->shift + c->archive.offset + c->archive.at;
 	}
-	if (p->differs == 0 && logged_differs(&p->logged, c->text, &c->line))
+	if (p->differs == 0 &&
+	    sums_logged_differs(&p->logged, c->text, &c->line))
 		p->differs = c->line.index;
 	for (at = end - c->text.len; at < end; at = p->last.to) {
 		if (at >= p->last.from && at < p->last.to)

@@ -84,8 +84,8 @@ copy_payload(struct saved *s, const char *path, struct rk_error *err)
 }
 
 enum rk_code
-saved_take(struct saved *s, const char *dir, const struct snapshot_header *h,
-	   struct rk_error *err)
+restore_take_saved(struct saved *s, const char *dir,
+		   const struct snapshot_header *h, struct rk_error *err)
 {
 	struct path part = path_join(dir, "payload.part");
 	struct snapshot_header stored = *h;
@@ -181,7 +181,7 @@ copy_snapshot(struct saved *s, const struct target *t, struct rk_error *err)
 	if (last == 0)
 		return RK_OK;
 	memcpy(h.cluster, t->identity.cluster, sizeof h.cluster);
-	if (saved_take(s, t->dir.text, &h, err) ||
+	if (restore_take_saved(s, t->dir.text, &h, err) ||
 	    finish_erasing(s->name, t->dir.text, err))
 		return err->code;
 	rc = verify_copy(t->dir.text, err);

@@ -47,11 +47,11 @@ restore_state_take(struct saved *s, const char *dir,
 	int fd;
 
 	if (s->header.state_bytes == 0)
-		return saved_take(s, dir, h, err);
+		return restore_take_saved(s, dir, h, err);
 	if (state_file_receive(dir, &fd, err))
 		return err->code;
 	s->state_fd = &fd;
-	err->code = saved_take(s, dir, h, err);
+	err->code = restore_take_saved(s, dir, h, err);
 	s->state_fd = NULL;
 	if (!err->code)
 		return finish(dir, fd, h->begin.index, h->meta.last.index, err);

@@ -12,8 +12,8 @@ RK_CHECKED enum rk_code restore_state_copy(const struct saved *s,
 					   const char *dir,
 					   struct rk_error *err);
 
-/* As saved_take(), and also store the state that the saved snapshot `s` may
- * have. */
+/* As restore_take_saved(), and also store the state that the saved snapshot `s`
+ * may have. */
 RK_CHECKED enum rk_code restore_state_take(struct saved *s, const char *dir,
 					   const struct snapshot_header *h,
 					   struct rk_error *err);

@@ -24,7 +24,8 @@ struct saved {
 	struct log_salvage *salvage;
 	int fd;
 	struct unpack *unpack; /* If `fd` is compressed; else NULL. */
-	bool is_scratch; /* saved_take() frees what it has read of `fd`. */
+	bool is_scratch; /* restore_take_saved() frees what it has read of `fd`.
+			  */
 	char *name;
 	struct snapshot_header header;
 	struct rk_saved_info info;
@@ -45,9 +46,9 @@ saved_of(const struct rk_saved *handle)
 
 /* Store the payload as a snapshot in the data directory `dir`, with the header
  * `h`. The checksums are verified before the snapshot exists. */
-RK_CHECKED enum rk_code saved_take(struct saved *s, const char *dir,
-				   const struct snapshot_header *h,
-				   struct rk_error *err);
+RK_CHECKED enum rk_code restore_take_saved(struct saved *s, const char *dir,
+					   const struct snapshot_header *h,
+					   struct rk_error *err);
 
 /* RK_CORRUPT if a file that begins with `start` is compressed. Backups often
  * are, and must not be reported as damaged. Only rk_saved_open() reads zstd. */

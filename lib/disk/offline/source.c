@@ -162,8 +162,8 @@ source_read_log(struct source *s,
 
 	log_recovered_close(&s->log);
 	s->is_replaced = s->has_bad_line = false;
-	rc = is_directory ? log_inspect(s->path, step, &w, &s->log, err)
-			  : log_inspect_file(s->path, step, &w, &s->log, err);
+	rc = is_directory ? inspect_log_dir(s->path, step, &w, &s->log, err)
+			  : inspect_log_file(s->path, step, &w, &s->log, err);
 	s->is_new = rc == RK_ABSENT && is_directory && !w.has_lines;
 	/* The log's own hint knows nothing of the history. */
 	if (rc == RK_CORRUPT && is_directory)

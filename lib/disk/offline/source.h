@@ -59,7 +59,7 @@ RK_CHECKED enum rk_code source_open_archive(struct source *s, bool strict,
 					    struct rk_error *err);
 
 /* Call `visit` for each entry of the log until it fails; without an identity,
- * the path is that of one segment. Returns the errors of log_inspect() or
+ * the path is that of one segment. Returns the errors of inspect_log_dir() or
  * `visit`. RK_ABSENT: the log was compacted at the same time. */
 RK_CHECKED enum rk_code source_read_log(
 	struct source *s,

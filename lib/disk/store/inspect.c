@@ -160,9 +160,9 @@ inspect_once(struct traversal *t, struct log_recovered *recovered,
 }
 
 enum rk_code
-log_inspect(const char *dir, bool (*visit)(void *context, struct slice line),
-	    void *context, struct log_recovered *recovered,
-	    struct rk_error *err)
+inspect_log_dir(const char *dir,
+		bool (*visit)(void *context, struct slice line), void *context,
+		struct log_recovered *recovered, struct rk_error *err)
 {
 	struct traversal t = {
 		.visit = visit, .context = context, .source = dir};
@@ -187,7 +187,7 @@ log_inspect(const char *dir, bool (*visit)(void *context, struct slice line),
 }
 
 enum rk_code
-log_inspect_file(const char *path,
+inspect_log_file(const char *path,
 		 bool (*visit)(void *context, struct slice line), void *context,
 		 struct log_recovered *recovered, struct rk_error *err)
 {

@@ -251,13 +251,13 @@ bool log_segment_is_missing(const char *dir, const char *name);
  * `*recovered` is unchanged. RK_ABSENT: there is no log, or the member
  * compacted entries before they were visited; these are in a snapshot now. */
 RK_CHECKED enum rk_code
-log_inspect(const char *dir, bool (*visit)(void *context, struct slice line),
-	    void *context, struct log_recovered *recovered,
-	    struct rk_error *err);
+inspect_log_dir(const char *dir,
+		bool (*visit)(void *context, struct slice line), void *context,
+		struct log_recovered *recovered, struct rk_error *err);
 
-/* Like log_inspect(), for one segment file. */
+/* Like inspect_log_dir(), for one segment file. */
 RK_CHECKED enum rk_code
-log_inspect_file(const char *path,
+inspect_log_file(const char *path,
 		 bool (*visit)(void *context, struct slice line), void *context,
 		 struct log_recovered *recovered, struct rk_error *err);
 

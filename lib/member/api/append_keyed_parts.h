@@ -30,17 +30,17 @@ struct key_request {
 
 /* Read the request. If it is not valid, answer it and return false. Some of its
  * keys may be left `unchecked`. */
-bool key_request_read(struct node *n, struct key_request *q);
+bool keyed_request_read(struct node *n, struct key_request *q);
 
 /* Check more of the `unchecked` keys, for a portion of the budget. If one is
  * not valid, answer the request and return false. */
-bool key_request_check_more(struct node *n, struct key_request *q);
+bool keyed_request_check_more(struct node *n, struct key_request *q);
 
-/* Whether key_request_read() can be called; see parsing_is_done(). */
-bool key_request_is_parsed(struct node *n, struct inbound_request *r,
-			   void (*resume)(struct node *n,
-					  struct inbound_request *r));
+/* Whether keyed_request_read() can be called; see parsing_is_done(). */
+bool keyed_request_is_parsed(struct node *n, struct inbound_request *r,
+			     void (*resume)(struct node *n,
+					    struct inbound_request *r));
 
-void key_request_free(struct node *n, struct waiter *held);
+void keyed_request_free(struct node *n, struct waiter *held);
 
 #endif /* MEMBER_API_APPEND_KEYED_PARTS_H */

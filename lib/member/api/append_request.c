@@ -432,8 +432,8 @@ read_index(const char *text, rk_index *index)
 }
 
 enum rk_code
-key_tags_read(const struct inbound_request *r, const char *name,
-	      struct key_tags *tags, struct rk_error *err)
+append_tags_read(const struct inbound_request *r, const char *name,
+		 struct key_tags *tags, struct rk_error *err)
 {
 	const char *text = inbound_header(r, name);
 
@@ -449,8 +449,8 @@ key_tags_read(const struct inbound_request *r, const char *name,
 }
 
 bool
-key_tags_have(const struct key_tags *tags, rk_index index,
-	      enum field_comparison how)
+append_tags_have(const struct key_tags *tags, rk_index index,
+		 enum field_comparison how)
 {
 	char tag[24];
 
@@ -526,8 +526,8 @@ read_headers(struct write_options *t, const struct inbound_request *r,
 				 "If-Match and If-None-Match are for one key");
 	if (match != NULL) {
 		write_options_add(t, t->key, 0);
-		if (key_tags_read(r, "If-Match",
-				  &t->conditions[t->count - 1].wanted, err))
+		if (append_tags_read(r, "If-Match",
+				     &t->conditions[t->count - 1].wanted, err))
 			return err->code;
 	}
 	if (none == NULL)
@@ -536,8 +536,8 @@ read_headers(struct write_options *t, const struct inbound_request *r,
 	if (strcmp(none, "*") == 0)
 		return RK_OK;
 	t->conditions[t->count - 1].is_negated = true;
-	return key_tags_read(r, "If-None-Match",
-			     &t->conditions[t->count - 1].wanted, err);
+	return append_tags_read(r, "If-None-Match",
+				&t->conditions[t->count - 1].wanted, err);
 }
 
 static enum rk_code

@@ -86,13 +86,14 @@ void write_options_add(struct write_options *t, const char *key,
 
 /* Read the header `name` into `tags`, which is unchanged if the request has no
  * such header. The caller frees `tags->list`. RK_USAGE: it is malformed. */
-RK_CHECKED enum rk_code key_tags_read(const struct inbound_request *r,
-				      const char *name, struct key_tags *tags,
-				      struct rk_error *err);
+RK_CHECKED enum rk_code append_tags_read(const struct inbound_request *r,
+					 const char *name,
+					 struct key_tags *tags,
+					 struct rk_error *err);
 
 /* Whether `tags` names the entry `index`; 0 stands for no entry. */
-bool key_tags_have(const struct key_tags *tags, rk_index index,
-		   enum field_comparison how);
+bool append_tags_have(const struct key_tags *tags, rk_index index,
+		      enum field_comparison how);
 
 /* Whether the request may write this key, or delete it. If not, `err` says why.
  */

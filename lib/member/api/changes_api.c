@@ -259,7 +259,8 @@ put_membership(struct bytes *out, const char *name, const struct membership *m)
 	bytes_printf(out, ",\"%s\":{", name);
 	put_ids(out, "voters", &m->sets.voters);
 	put_ids(out, "learners", &m->sets.learners);
-	bytes_printf(out, "\"quorum\":%zu}", quorum_of(&m->sets.voters));
+	bytes_printf(out, "\"quorum\":%zu}",
+		     member_change_quorum(&m->sets.voters));
 }
 
 static void
@@ -287,7 +288,7 @@ change_reply_error(struct node *n, const struct change *c,
 static void
 forward(struct node *n, const struct change *c)
 {
-	proxy_handle(n, c->request, members_handle);
+	proxy_handle(n, c->request, changes_handle_members);
 }
 
 static const struct change_owner members_owner = {
@@ -308,7 +309,7 @@ reply_members(struct node *n, struct inbound_request *r)
 		",\"index\":%" PRIu64 ",\"committed\":%s,\"quorum\":%zu,",
 		n->self.cluster, core_leader(n->core), core_term(n->core),
 		at->index, at->index <= core_commit(n->core) ? "true" : "false",
-		quorum_of(&now.sets.voters));
+		member_change_quorum(&now.sets.voters));
 	/* The rest of the object, without its first brace. */
 	bytes_append(&body, members.data + 1, members.len - 1);
 	bytes_append_char(&body, '\n');
@@ -359,7 +360,7 @@ parse_incarnation(const char *text, struct change_spec *w, struct rk_error *err)
 {
 	if (text == NULL)
 		return RK_OK;
-	if (!incarnation_is_valid(text))
+	if (!members_incarnation_is_valid(text))
 		return error_set(err, RK_USAGE,
 				 "incarnation: not 16 hex digits");
 	memcpy(w->incarnation, text, MEMBER_INCARNATION);
@@ -498,10 +499,10 @@ accept_change(struct node *n, struct inbound_request *r, rk_id id)
 }
 
 void
-members_handle(struct node *n, struct inbound_request *r)
+changes_handle_members(struct node *n, struct inbound_request *r)
 {
 	const char *level = inbound_query(r, "level");
-	const char *text = request_parameter(r);
+	const char *text = reply_request_parameter(r);
 	rk_id id = 0;
 
 	if (text != NULL &&
@@ -513,7 +514,7 @@ members_handle(struct node *n, struct inbound_request *r)
 	else if (request_only_reads(r) &&
 		 (level == NULL || strcmp(level, "leader") != 0))
 		reply_members(n, r); /* Any member may answer. */
-	else if (!proxy_check_leader(n, r, members_handle))
+	else if (!proxy_check_leader(n, r, changes_handle_members))
 		return;
 	else if (request_only_reads(r))
 		reply_members(n, r);
@@ -573,18 +574,18 @@ check_target(struct node *n, struct inbound_request *r, rk_id to)
 	size_t i;
 
 	changes_now(n, &now);
-	if (to != 0 && membership_kind(&now, to) == MEMBER_NONE) {
+	if (to != 0 && member_change_kind(&now, to) == MEMBER_NONE) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
 			      "there is no member %" PRIu64, to);
 		return false;
 	}
-	if (node_is_witness(n, to)) {
+	if (witness_is_self(n, to)) {
 		reply_problem(n, r, PROBLEM_CONFLICT, "name a data member",
 			      "member %" PRIu64 " is a witness and cannot lead",
 			      to);
 		return false;
 	}
-	if (to != 0 && membership_kind(&now, to) != MEMBER_VOTER) {
+	if (to != 0 && member_change_kind(&now, to) != MEMBER_VOTER) {
 		reply_problem(n, r, PROBLEM_CONFLICT, "promote it first",
 			      "member %" PRIu64 " is a learner and cannot lead",
 			      to);
@@ -594,8 +595,8 @@ check_target(struct node *n, struct inbound_request *r, rk_id to)
 	for (i = 0; i < up.count; i++)
 		can = can || up.ids[i] == to ||
 		      (to == 0 && up.ids[i] != n->self.id &&
-		       !node_is_witness(n, up.ids[i]) &&
-		       membership_kind(&now, up.ids[i]) == MEMBER_VOTER);
+		       !witness_is_self(n, up.ids[i]) &&
+		       member_change_kind(&now, up.ids[i]) == MEMBER_VOTER);
 	roles_witnesses(n, &witnesses);
 	if (!can && to == 0 && witnesses.count != 0)
 		reply_problem(n, r, PROBLEM_CONFLICT,
@@ -641,7 +642,7 @@ handover_decide(struct node *n, struct waiter *w)
 		if (h->to == 0 || h->to == leader)
 			handover_reply(n, w->request, leader, false);
 		else
-			handover_handle(n, w->request);
+			changes_handle_handover(n, w->request);
 		return true;
 	}
 	if (!waiter_is_expired(n, w))
@@ -688,14 +689,14 @@ handover_begin(struct node *n, struct inbound_request *r, rk_id to)
 }
 
 void
-handover_handle(struct node *n, struct inbound_request *r)
+changes_handle_handover(struct node *n, struct inbound_request *r)
 {
 	struct rk_error err;
 	rk_id to;
 
 	if (parse_target(r, &to, &err))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
-	else if (!proxy_check_leader(n, r, handover_handle))
+	else if (!proxy_check_leader(n, r, changes_handle_handover))
 		return;
 	else if ((to != n->self.id || n->settings.witness != 0) &&
 		 !check_target(n, r, to))

@@ -9,8 +9,8 @@
  * `knows`, `witness` and `known_index`, the index of the last configuration
  * that it saw. It is refused if it was removed since, is too old, or would be a
  * second witness. */
-void members_handle(struct node *n, struct inbound_request *r);
-void handover_handle(struct node *n, struct inbound_request *r);
+void changes_handle_members(struct node *n, struct inbound_request *r);
+void changes_handle_handover(struct node *n, struct inbound_request *r);
 
 /* A change with the parameters that all requests for a change share. The caller
  * pushes or refuses it. */

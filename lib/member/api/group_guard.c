@@ -81,9 +81,9 @@ is_being_created(const struct guard *g)
 {
 	char key[JOB_KEY_BYTES];
 
-	return leader_is_writing(g->node, job_key_join(key, KEY_POSITIONS,
-						       g->name, "")) ||
-	       leader_is_writing(
+	return service_is_writing(g->node, job_key_join(key, KEY_POSITIONS,
+							g->name, "")) ||
+	       service_is_writing(
 		       g->node, job_key_join(key, KEY_SELECTIONS, g->name, ""));
 }
 

@@ -376,7 +376,7 @@ prepare(struct node *n, struct change_call *c)
 		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
 		return false;
 	}
-	if (leader_is_up_to_date(n))
+	if (service_is_up_to_date(n))
 		return check_change(n, c);
 	reply_problem(n, r, PROBLEM_NO_LEADER, "try again",
 		      "the new leader has not applied all entries yet");

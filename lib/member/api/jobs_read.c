@@ -267,8 +267,8 @@ add(struct pass *p, struct job_walk *w)
 	j->count += state != JOB_STATE_ABSENT;
 	j->has_unfinished |= has_state(JOB_LIST_UNFINISHED, state);
 	w->at++;
-	return portion_is_over(p->source.portion) ? PROGRESS_PAUSED
-						  : PROGRESS_GOES_ON;
+	return budget_portion_is_over(p->source.portion) ? PROGRESS_PAUSED
+							 : PROGRESS_GOES_ON;
 }
 
 static enum progress
@@ -328,7 +328,7 @@ await(struct pass *p)
 		    has_state(JOB_LIST_UNFINISHED, state))
 			return PROGRESS_WAITS;
 		j->passed++;
-		if (portion_is_over(p->source.portion))
+		if (budget_portion_is_over(p->source.portion))
 			return PROGRESS_PAUSED;
 	}
 	return PROGRESS_COMPLETE;

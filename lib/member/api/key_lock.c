@@ -182,14 +182,14 @@ read_holder(struct node *n, struct key_entry entry, const char *wanted,
 
 	*h = (struct lock_entry){.kind = HOLDER_UNREADABLE,
 				 .index = entry.index};
-	if (line_cursor_read(&cursor, n, entry.at, false, &line, &text,
-			     &ignored) == RK_OK) {
+	if (cursor_read(&cursor, n, entry.at, false, &line, &text, &ignored) ==
+	    RK_OK) {
 		h->kind = HOLDER_FOREIGN;
 		line_key(&line, h->key);
 		if (line.type == RK_ENTRY_DATA)
 			line_decode_data(&line, &h->data);
 	}
-	line_cursor_close(&cursor);
+	cursor_close(&cursor);
 	holder_parse(&value, (struct rk_data){h->data.data, h->data.len});
 	if (entry.ttl_ms != 0 || value.info.len == 0 ||
 	    read_info((struct slice){value.info.data, value.info.len}, id, host,

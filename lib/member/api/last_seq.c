@@ -17,7 +17,7 @@
 bool
 last_seq_check(struct node *n, struct inbound_request *r)
 {
-	const char *id = request_parameter(r);
+	const char *id = reply_request_parameter(r);
 
 	if (line_session_is_valid(id, strlen(id)) &&
 	    !later_is_session(id, strlen(id)))
@@ -32,7 +32,7 @@ last_seq_check(struct node *n, struct inbound_request *r)
 void
 last_seq_reply(struct node *n, struct inbound_request *r)
 {
-	const char *id = request_parameter(r);
+	const char *id = reply_request_parameter(r);
 	char own[LIMIT_SESSION_ID + 1];
 	struct session_last last;
 

@@ -89,7 +89,7 @@ log_reader_mark_table(struct log_reader *reader)
 				  ? (size_t)reader->most_keys
 				  : SIZE_MAX;
 	while (!keys_mark(key_table(n), machine_applied(n->machine), m)) {
-		if (portion_is_over(portion))
+		if (budget_portion_is_over(portion))
 			return false;
 	}
 	return true;
@@ -401,15 +401,14 @@ read_rows(struct log_reader *reader, size_t max_bytes, struct bytes *out,
 	for (rows = 0; !rc && rows < STEP_ROWS && out->len < max_bytes &&
 		       list->count != 0;
 	     rows++) {
-		rc = line_cursor_read(&cursor, reader->node,
-				      list->entries[0].at, is_near(list), &line,
-				      &text, err);
+		rc = cursor_read(&cursor, reader->node, list->entries[0].at,
+				 is_near(list), &line, &text, err);
 		if (!rc)
 			rc = emit(reader, text, &line, true, out, err);
 		if (!rc)
 			key_list_pop(list, &ignored);
 	}
-	line_cursor_close(&cursor);
+	cursor_close(&cursor);
 	if (list->count == 0)
 		key_list_close(list);
 	return rc;
@@ -425,8 +424,8 @@ is_next_row_shown(const struct log_reader *reader, struct line_cursor *cursor)
 	const uint8_t *text;
 	struct line line;
 
-	if (line_cursor_read(cursor, reader->node, list->entries[0].at,
-			     is_near(list), &line, &text, &ignored))
+	if (cursor_read(cursor, reader->node, list->entries[0].at,
+			is_near(list), &line, &text, &ignored))
 		return true;
 	return is_wanted(reader, &line, true) &&
 	       (reader->rights == NULL ||
@@ -451,10 +450,10 @@ log_reader_sift_table(struct log_reader *reader)
 		if (is_shown)
 			key_list_offer(&reader->shown, row,
 				       (size_t)reader->most_keys);
-		if (portion_is_over(portion))
+		if (budget_portion_is_over(portion))
 			break;
 	}
-	line_cursor_close(&cursor);
+	cursor_close(&cursor);
 	if (list->count != 0)
 		return;
 	key_list_close(list);
@@ -643,9 +642,9 @@ emit_kept(struct log_reader *reader, size_t max_bytes, size_t *bytes,
 		    (copy.at < cursor.from || copy.at >= cursor.to))
 			break;
 		if (!kept_copies_line(copies, reader->node, copy.at, &line))
-			rc = line_cursor_read(&cursor, reader->node, copy.at,
-					      is_near(&copies->list), &line,
-					      &text, err);
+			rc = cursor_read(&cursor, reader->node, copy.at,
+					 is_near(&copies->list), &line, &text,
+					 err);
 		if (rc)
 			break;
 		*bytes += line.len;
@@ -658,7 +657,7 @@ emit_kept(struct log_reader *reader, size_t max_bytes, size_t *bytes,
 		if (!rc)
 			reader->next = copy.index + 1;
 	}
-	line_cursor_close(&cursor);
+	cursor_close(&cursor);
 	bytes_close(&unpacked);
 	return rc;
 }

@@ -18,12 +18,12 @@
 
 #include "member/node/node.h"
 
-void proxies_open(struct node *n);
-void proxies_close(struct node *n);
+void proxy_open(struct node *n);
+void proxy_close(struct node *n);
 /* How long a request may wait for a leader or its answer, in ms. */
 uint64_t proxy_wait_limit_ms(const struct inbound_request *r);
 
-/* Refuse a request for the leader, if members_is_outside(). */
+/* Refuse a request for the leader, if standing_is_outside(). */
 void proxy_refuse_outside(struct node *n, struct inbound_request *r);
 
 /* Handle `r` with `local` if this member leads. Otherwise forward it, keep it
@@ -53,6 +53,7 @@ uint64_t proxy_deadline_ms(const struct node *n);
 /* Whether a leader refuses this bundle, so that each entry is sent separately:
  * a user's machine answers each client, and the member that sent the request
  * has none yet. */
-bool bundle_is_unwanted(const struct node *n, const struct inbound_request *r);
+bool proxy_bundle_is_unwanted(const struct node *n,
+			      const struct inbound_request *r);
 
 #endif /* MEMBER_API_PROXY_H */

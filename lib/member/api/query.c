@@ -77,7 +77,7 @@ struct queries {
 };
 
 void
-queries_open(struct node *n, const struct rk_machine *machine, int event_fd)
+query_open(struct node *n, const struct rk_machine *machine, int event_fd)
 {
 	struct queries *qs = n->queries = mem_alloc(1, sizeof *qs);
 
@@ -88,13 +88,13 @@ queries_open(struct node *n, const struct rk_machine *machine, int event_fd)
 }
 
 void
-queries_stop(struct node *n)
+query_stop(struct node *n)
 {
 	atomic_store(&n->queries->is_stopped, true);
 }
 
 void
-queries_close(struct node *n)
+query_close(struct node *n)
 {
 	size_t i;
 
@@ -168,7 +168,7 @@ find_mark(struct node *n, struct query *q)
 		q->mark = n->queries->done;
 		return true;
 	}
-	if (members_is_outside(n)) {
+	if (standing_is_outside(n)) {
 		proxy_refuse_outside(n, q->held.request);
 		return false;
 	}

@@ -8,13 +8,12 @@
 #include "member/node/node.h"
 
 /* `machine` may be NULL. The threads of the queries write to `event_fd`. */
-void queries_open(struct node *n, const struct rk_machine *machine,
-		  int event_fd);
+void query_open(struct node *n, const struct rk_machine *machine, int event_fd);
 /* Start no more queries. */
-void queries_stop(struct node *n);
+void query_stop(struct node *n);
 /* Waits for the running queries, so stop the machine first. Their requests
  * stay unanswered. */
-void queries_close(struct node *n);
+void query_close(struct node *n);
 
 void query_handle(struct node *n, struct inbound_request *r);
 /* Collect the machine's answers. Call this before the waiters are advanced. */

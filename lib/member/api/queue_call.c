@@ -27,7 +27,7 @@ bool
 queue_call_read_group(struct node *n, struct inbound_request *r,
 		      char group[LIMIT_KEY_BYTES + 1])
 {
-	const char *const name = request_parameter(r);
+	const char *const name = reply_request_parameter(r);
 	const size_t len = strlen(name);
 	struct rk_error err;
 	enum rk_code rc = key_check(name, len, &err);
@@ -177,7 +177,7 @@ is_here(struct node *n, const struct queue_call *c)
 {
 	if (c->route->is_repeatable || !c->request.has_written)
 		return proxy_check_leader(n, c->http, c->route->handle);
-	if (node_serves(n) && !n->ending.is_stopping)
+	if (witness_serves(n) && !n->ending.is_stopping)
 		return true;
 	refuse_as_unknown(n, c, "the leader has changed during the request");
 	return false;

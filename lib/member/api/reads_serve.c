@@ -380,10 +380,10 @@ polls_on(struct node *n, struct read *read, bool is_free, bool is_known)
 			begin_poll(n, read);
 		return may_wait && is_known;
 	}
-	ticket_enter(n, &read->holder, read->key);
-	if (!may_wait || ticket_is_called(n, &read->holder, is_free)) {
+	wait_order_enter(n, &read->holder, read->key);
+	if (!may_wait || wait_order_is_called(n, &read->holder, is_free)) {
 		inbound_add_number(held->request, "Raft-Waiters",
-				   ticket_line_length(&read->holder));
+				   wait_order_line_length(&read->holder));
 		return false;
 	}
 	begin_poll(n, read);
@@ -403,7 +403,7 @@ read_serve_key(struct node *n, struct read *read)
 	keys_find(key_table(n), key, &entry);
 	/* If-Match comes first, and 404 before both (RFC 9110, 13.2). */
 	if (entry.index != 0 &&
-	    !key_tags_have(&read->wanted, entry.index, FIELD_STRONG)) {
+	    !append_tags_have(&read->wanted, entry.index, FIELD_STRONG)) {
 		read_add_level(n, read);
 		reply_add_tag(r, entry.index);
 		reply_problem(n, r, PROBLEM_CONDITION, NULL,
@@ -411,7 +411,7 @@ read_serve_key(struct node *n, struct read *read)
 			      entry.index);
 		return true;
 	}
-	is_known = key_tags_have(&read->known, entry.index, FIELD_WEAK);
+	is_known = append_tags_have(&read->known, entry.index, FIELD_WEAK);
 	if (polls_on(n, read, entry.index == 0, is_known))
 		return false;
 	/* raft-once also sees from this header that crontabs may be used. */

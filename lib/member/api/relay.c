@@ -215,7 +215,7 @@ choose_data_member(const struct node *n, rk_id other)
 			&a->members[(i + n->now_ms / 1000) % a->count];
 
 		if (m->id != other && m->knows >= VERSION_LEAST &&
-		    !node_is_witness(n, m->id) && members_url(n, m->id) != NULL)
+		    !witness_is_self(n, m->id) && members_url(n, m->id) != NULL)
 			return m->id;
 	}
 	return 0;
@@ -429,7 +429,7 @@ relay_to_data_member(struct node *n, struct inbound_request *r)
 	struct relay *y;
 
 	inbound_add_header(r, HEADER_WITNESS, "1");
-	if (members_is_outside(n)) {
+	if (standing_is_outside(n)) {
 		proxy_refuse_outside(n, r);
 	} else if (inbound_header(r, HEADER_WITNESS) != NULL ||
 		   inbound_header(r, "Raft-Forwarded") != NULL) {

@@ -36,11 +36,11 @@ status_cluster_handle(struct node *n, struct inbound_request *r)
 static void
 reply_recent(struct node *n, struct inbound_request *r)
 {
-	reply_json(n, r, recent_object(n));
+	reply_json(n, r, status_recent_object(n));
 }
 
 void
-recent_handle(struct node *n, struct inbound_request *r)
+status_handle_recent(struct node *n, struct inbound_request *r)
 {
 	const char *level = inbound_query(r, "level");
 	bool is_of_leader = level != NULL && strcmp(level, "leader") == 0;
@@ -48,14 +48,14 @@ recent_handle(struct node *n, struct inbound_request *r)
 	if (level != NULL && !is_of_leader && strcmp(level, "stale") != 0)
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "level=%.40s: leader or stale", level);
-	else if (is_of_leader && (!node_is_leader(n) || members_is_outside(n)))
+	else if (is_of_leader && (!node_is_leader(n) || standing_is_outside(n)))
 		proxy_handle(n, r, reply_recent);
 	else
 		reply_recent(n, r);
 }
 
 void
-metrics_handle(struct node *n, struct inbound_request *r)
+status_handle_metrics(struct node *n, struct inbound_request *r)
 {
 	struct bytes body = {0};
 

@@ -9,7 +9,7 @@
 void status_handle(struct node *n, struct inbound_request *r);
 void status_leader_handle(struct node *n, struct inbound_request *r);
 void status_cluster_handle(struct node *n, struct inbound_request *r);
-void recent_handle(struct node *n, struct inbound_request *r);
-void metrics_handle(struct node *n, struct inbound_request *r);
+void status_handle_recent(struct node *n, struct inbound_request *r);
+void status_handle_metrics(struct node *n, struct inbound_request *r);
 
 #endif /* MEMBER_API_STATUS_API_H */

@@ -29,20 +29,20 @@ struct tickets {
 };
 
 void
-tickets_open(struct node *n)
+wait_order_open(struct node *n)
 {
 	n->tickets = mem_alloc(1, sizeof *n->tickets);
 }
 
 void
-tickets_close(struct node *n)
+wait_order_close(struct node *n)
 {
 	mem_free(n->tickets);
 }
 
 enum rk_code
-ticket_read(const struct inbound_request *r, uint64_t *ticket,
-	    struct rk_error *err)
+wait_order_read(const struct inbound_request *r, uint64_t *ticket,
+		struct rk_error *err)
 {
 	const char *text = inbound_query(r, "ticket");
 
@@ -74,7 +74,7 @@ line_of(struct tickets *all, const char *key)
 }
 
 void
-ticket_enter(struct node *n, struct ticket_holder *p, const char *key)
+wait_order_enter(struct node *n, struct ticket_holder *p, const char *key)
 {
 	struct ticket_line *line;
 
@@ -91,7 +91,7 @@ ticket_enter(struct node *n, struct ticket_holder *p, const char *key)
 }
 
 void
-ticket_leave(struct ticket_holder *p)
+wait_order_leave(struct ticket_holder *p)
 {
 	struct ticket_line *line = p->line;
 
@@ -109,7 +109,8 @@ ticket_leave(struct ticket_holder *p)
 }
 
 bool
-ticket_is_called(const struct node *n, struct ticket_holder *p, bool is_free)
+wait_order_is_called(const struct node *n, struct ticket_holder *p,
+		     bool is_free)
 {
 	struct ticket_line *line = p->line;
 	const struct ticket_holder *other;
@@ -145,7 +146,7 @@ ticket_is_called(const struct node *n, struct ticket_holder *p, bool is_free)
 }
 
 size_t
-ticket_line_length(const struct ticket_holder *p)
+wait_order_line_length(const struct ticket_holder *p)
 {
 	return p->line->length;
 }

@@ -20,12 +20,12 @@
 #include "member/leader/next_waiter.h"
 #include "member/node/node.h"
 
-void tickets_open(struct node *n);
-void tickets_close(struct node *n); /* After all have left their lines. */
+void wait_order_open(struct node *n);
+void wait_order_close(struct node *n); /* After all have left their lines. */
 
 /* Read the parameter `ticket`; 0: there is none. RK_USAGE: it is not valid. */
-RK_CHECKED enum rk_code ticket_read(const struct inbound_request *r,
-				    uint64_t *ticket, struct rk_error *err);
+RK_CHECKED enum rk_code wait_order_read(const struct inbound_request *r,
+					uint64_t *ticket, struct rk_error *err);
 
 /* Initialize `ticket` and `request`, and the others with zeros. */
 struct ticket_holder {
@@ -36,15 +36,15 @@ struct ticket_holder {
 };
 
 /* Enter the line of `key`, unless `p` is in it. */
-void ticket_enter(struct node *n, struct ticket_holder *p, const char *key);
-void ticket_leave(struct ticket_holder *p); /* Fine if it is in no line. */
+void wait_order_enter(struct node *n, struct ticket_holder *p, const char *key);
+void wait_order_leave(struct ticket_holder *p); /* Fine if it is in no line. */
 
 /* Whether `p` is to be told now that the key is free. Call this whenever the
  * key changes, and after TICKET_CALL_MS while it `is_free`. */
-bool ticket_is_called(const struct node *n, struct ticket_holder *p,
-		      bool is_free);
+bool wait_order_is_called(const struct node *n, struct ticket_holder *p,
+			  bool is_free);
 
 /* How many polls are in the line of `p`. */
-size_t ticket_line_length(const struct ticket_holder *p);
+size_t wait_order_line_length(const struct ticket_holder *p);
 
 #endif /* MEMBER_API_WAIT_ORDER_H */

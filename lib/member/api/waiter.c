@@ -48,7 +48,7 @@ waiter_has_left(const struct node *n, struct waiter *w)
 void
 waiter_list_note_work(struct waiter_list *list)
 {
-	list->is_spent = portion_is_over(list->portion);
+	list->is_spent = budget_portion_is_over(list->portion);
 }
 
 static void

@@ -76,7 +76,8 @@ watchers_close(struct node *n)
 static uint64_t
 contact_ms(const struct node *n)
 {
-	return members_lead_alone(n) ? n->now_ms : core_contact_ms(n->core);
+	return incarnations_lead_alone(n) ? n->now_ms
+					  : core_contact_ms(n->core);
 }
 
 /* When the client must switch to another member. */
@@ -98,7 +99,7 @@ static bool
 is_lost(const struct node *n, const struct watcher *f)
 {
 	return f->kind == FOLLOW && !f->ends &&
-	       (members_is_outside(n) || n->now_ms >= lost_ms(n, f) ||
+	       (standing_is_outside(n) || n->now_ms >= lost_ms(n, f) ||
 		(stall_is_found(n) && !f->waits));
 }
 
@@ -321,7 +322,7 @@ watchers_tick(struct node *n)
 	if (heard_ms > all->heard_ms)
 		all->heard_ms = heard_ms;
 	if (all->first == NULL ||
-	    (n->now_ms < all->due_ms && !members_is_outside(n) &&
+	    (n->now_ms < all->due_ms && !standing_is_outside(n) &&
 	     !stall_is_found(n)))
 		return;
 	all->due_ms = UINT64_MAX;

@@ -170,7 +170,8 @@ is_successor(const struct trust *t, enum list_kind kind,
 	       trust_has_signed(t, kind, list) &&
 	       /* The member could not start with a wrong line. */
 	       (kind != LIST_TOKENS ||
-		tokens_list(list, TLS_TOKENS, NULL, NULL, &ignored) == RK_OK);
+		trust_list_tokens(list, TLS_TOKENS, NULL, NULL, &ignored) ==
+			RK_OK);
 }
 
 /* Use those lists that are successors of this member's. It fails if they, or
@@ -229,7 +230,7 @@ static bool
 has_unstored(const struct node *n)
 {
 	return !lists_are_empty(trust_unstored(n->trust)) &&
-	       n->exchanges->stored != certificates_reloads(n)->count;
+	       n->exchanges->stored != cert_reloads(n)->count;
 }
 
 /* Report in the status that the lists could not be stored. */
@@ -256,7 +257,7 @@ use_stored(struct node *n, struct lists_result *r)
 		n->exchanges->error[0] = '\0';
 	n->duties->use_trust(n, &r->load);
 	if (!r->error.code)
-		n->exchanges->stored = certificates_reloads(n)->count;
+		n->exchanges->stored = cert_reloads(n)->count;
 }
 
 static void
@@ -320,7 +321,7 @@ end_job(struct node *n)
 	if (is_current)
 		use_result(n, j);
 	if (r->load.trust != NULL)
-		tls_files_free(&r->load.files);
+		trust_files_free(&r->load.files);
 	trust_unref(r->load.trust);
 	trust_unref(r->load.old);
 	bytes_close(&r->reply);
@@ -349,8 +350,7 @@ run_jobs(struct node *n)
 		j->has_unstored = has_unstored(n);
 		j->result = (struct lists_result){
 			.load = {.old = trust_ref(n->trust),
-				 .has_revoked =
-					 certificates_reloads(n)->has_revoked}};
+				 .has_revoked = cert_reloads(n)->has_revoked}};
 		if (!is_small(n, j) && !j->was_overtaken &&
 		    parser_submit(n, &j->job))
 			return;
@@ -489,7 +489,7 @@ ask(struct node *n, struct exchange *x, const char *url)
 	n->exchanges->sent_bytes = json.len;
 	body = payload_new_take(&json);
 	x->is_busy = true;
-	x->sent = certificates_reloads(n)->count;
+	x->sent = cert_reloads(n)->count;
 	node_ask(n, (struct outbound_request){.method = "POST",
 					      .url = url,
 					      .path = "/v1/access",
@@ -562,12 +562,12 @@ access_lists_tick(struct node *n)
 			continue;
 		if (x->id != id)
 			*x = (struct exchange){.node = n, .id = id};
-		if (x->done == certificates_reloads(n)->count ||
-		    (x->sent == certificates_reloads(n)->count &&
+		if (x->done == cert_reloads(n)->count ||
+		    (x->sent == cert_reloads(n)->count &&
 		     n->now_ms < x->retry_ms))
 			continue;
 		ask(n, x, n->addresses.members[i].url);
-		if (portion_is_over(portion)) {
+		if (budget_portion_is_over(portion)) {
 			node_wake(n);
 			return;
 		}

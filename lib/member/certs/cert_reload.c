@@ -45,19 +45,19 @@ struct renewal {
 };
 
 void
-renew_open(struct node *n)
+cert_renewal_open(struct node *n)
 {
 	n->renewal = mem_alloc(1, sizeof *n->renewal);
 }
 
 void
-renew_close(struct node *n)
+cert_renewal_close(struct node *n)
 {
 	mem_free(n->renewal);
 }
 
 void
-renew_check_soon(struct node *n)
+cert_renewal_check_soon(struct node *n)
 {
 	n->renewal->renew_ms = 0;
 }
@@ -130,7 +130,7 @@ on_answer(void *user, struct outbound_call *call,
 			   "one member has not renewed the certificate: %s",
 			   err.text);
 	else
-		secure_reload(n, &err);
+		cert_reload_now(n, &err);
 }
 
 static void
@@ -254,14 +254,14 @@ take_back_future(struct node *n)
 	n->renewal->take_back_ms = n->now_ms + LATE_MS;
 	if (may_be_from_future(n) && would_outlast_log(n) &&
 	    renew_alone(n, &ignored) == RK_OK &&
-	    secure_reload(n, &ignored) == RK_OK) {
+	    cert_reload_now(n, &ignored) == RK_OK) {
 		n->renewal->renew_ms = n->renewal->take_back_ms = 0;
 		n->renewal->has_taken_back = true;
 	}
 }
 
 void
-renew_tick(struct node *n)
+cert_renewal_tick(struct node *n)
 {
 	uint64_t now_ms, from_ms, until_ms, left_ms;
 	struct rk_error err;
@@ -292,7 +292,7 @@ renew_tick(struct node *n)
 			   "renewed it",
 			   time);
 	if (renew_alone(n, &err) == RK_OK) {
-		secure_reload(n, &err);
+		cert_reload_now(n, &err);
 		return;
 	}
 	if (err.code != RK_ABSENT) /* Else it has no key of the authority. */
@@ -331,14 +331,14 @@ read_files(const struct node *n, rk_id id, bool has_revoked,
 	const struct who *own;
 	struct stat st;
 
-	if (tls_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
-			   false, files, err))
+	if (trust_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
+			     false, files, err))
 		return err->code;
 	if (refuse_pipes(files, err)) {
-		tls_files_free(files);
+		trust_files_free(files);
 		return err->code;
 	}
-	tls_files_keep_in(files, n->dir);
+	trust_files_keep_in(files, n->dir);
 	if (trust_open(files, trust, err) == RK_OK) {
 		own = trust_own(*trust);
 		if (own->member != id)
@@ -358,7 +358,7 @@ read_files(const struct node *n, rk_id id, bool has_revoked,
 		trust_unref(*trust);
 		*trust = NULL;
 	}
-	tls_files_free(files);
+	trust_files_free(files);
 	return err->code;
 }
 
@@ -368,7 +368,7 @@ hold(struct node *n, struct tls_files *files)
 {
 	trust_hold(n->trust, files);
 	outbound_use_trust(n->out, trust_ref(n->trust));
-	certificates_reloads(n)->count++;
+	cert_reloads(n)->count++;
 	n->reply_lines.len = 0; /* They have the size of the list. */
 }
 
@@ -395,8 +395,8 @@ refuse_own(const struct node *n, const struct tls_files *files,
 }
 
 enum rk_code
-secure_open(struct node *n, const struct rk_member *member,
-	    struct rk_error *err)
+cert_reload_open(struct node *n, const struct rk_member *member,
+		 struct rk_error *err)
 {
 	const struct node_settings *s = &n->settings;
 	struct tls_files files;
@@ -417,7 +417,7 @@ secure_open(struct node *n, const struct rk_member *member,
 	    (trust_until_ms(n->trust) <= clock_wall_ms() ||
 	     n->renewal->has_taken_back) &&
 	    renew_alone(n, &ignored) == RK_OK) {
-		tls_files_free(&files);
+		trust_files_free(&files);
 		trust_unref(n->trust);
 		n->trust = NULL;
 		rc = read_files(n, member->id, false, &files, &n->trust, err);
@@ -426,11 +426,10 @@ secure_open(struct node *n, const struct rk_member *member,
 		return rc;
 	if (trust_own_fault(n->trust) != NULL) {
 		rc = refuse_own(n, &files, err);
-		tls_files_free(&files);
+		trust_files_free(&files);
 		return rc;
 	}
-	certificates_reloads(n)->has_revoked =
-		tls_files_revoked(&files) != NULL;
+	cert_reloads(n)->has_revoked = trust_files_revoked(&files) != NULL;
 	hold(n, &files);
 	outbound_use_tls(n->out, &files,
 			 member->insecure && s->require_tls == 0);
@@ -441,7 +440,7 @@ secure_open(struct node *n, const struct rk_member *member,
 static void
 note_error(struct node *n, const struct rk_error *err)
 {
-	struct reloads *r = certificates_reloads(n);
+	struct reloads *r = cert_reloads(n);
 	size_t len = strlen(n->settings.tls);
 	const char *text = err->text;
 
@@ -469,7 +468,7 @@ replace_trust(struct node *n, struct trust *trust, struct tls_files *files)
 }
 
 void
-secure_load(const struct node *n, struct trust_load *l)
+cert_reload_load(const struct node *n, struct trust_load *l)
 {
 	const struct node_settings *s = &n->settings;
 	struct rk_error err;
@@ -486,14 +485,14 @@ secure_load(const struct node *n, struct trust_load *l)
 		l->error = err;
 	if (l->lists == NULL)
 		return;
-	rc = tls_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
-			    false, &l->files, &err);
+	rc = trust_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
+			      false, &l->files, &err);
 	assert(!rc); /* The member has started with these settings. */
 	l->trust = trust_with(l->old, l->lists);
 }
 
 void
-secure_use(struct node *n, struct trust_load *l)
+cert_reload_use(struct node *n, struct trust_load *l)
 {
 	const bool was_read = l->reads_files && !l->error.code;
 
@@ -501,9 +500,9 @@ secure_use(struct node *n, struct trust_load *l)
 	if (l->error.code)
 		note_error(n, &l->error);
 	if (was_read) {
-		certificates_reloads(n)->error[0] = '\0';
-		certificates_reloads(n)->has_revoked =
-			tls_files_revoked(&l->files) != NULL;
+		cert_reloads(n)->error[0] = '\0';
+		cert_reloads(n)->has_revoked =
+			trust_files_revoked(&l->files) != NULL;
 	}
 	if (l->trust != NULL)
 		replace_trust(n, l->trust, &l->files);
@@ -513,17 +512,16 @@ secure_use(struct node *n, struct trust_load *l)
 }
 
 enum rk_code
-secure_reload(struct node *n, struct rk_error *err)
+cert_reload_now(struct node *n, struct rk_error *err)
 {
 	struct trust_load l = {.old = n->trust,
-			       .has_revoked =
-				       certificates_reloads(n)->has_revoked,
+			       .has_revoked = cert_reloads(n)->has_revoked,
 			       .reads_files = true};
 
 	if (n->trust == NULL)
 		return RK_OK;
-	secure_load(n, &l);
-	secure_use(n, &l);
+	cert_reload_load(n, &l);
+	cert_reload_use(n, &l);
 	if (l.error.code)
 		*err = l.error;
 	return l.error.code;

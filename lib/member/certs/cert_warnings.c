@@ -50,13 +50,13 @@ struct certificates {
 };
 
 void
-certificates_open(struct node *n)
+cert_warnings_open(struct node *n)
 {
 	n->certificates = mem_alloc(1, sizeof *n->certificates);
 }
 
 void
-certificates_close(struct node *n)
+cert_warnings_close(struct node *n)
 {
 	mem_free(n->certificates->last.issued.certs);
 	mem_free(n->certificates->used);
@@ -93,7 +93,7 @@ check_address(struct node *n)
 	if (!url_is_valid(n->url))
 		return;
 	url_copy_host(n->url, host);
-	if (trust_covers(n->trust, host, names))
+	if (names_cover(n->trust, host, names))
 		return;
 	snprintf(c->name_fault, sizeof c->name_fault,
 		 "certificate is for %s, not for %.100s", names, host);
@@ -162,43 +162,43 @@ take_look(struct node *n, void *job, struct rk_error *err)
 }
 
 void
-certificates_look_soon(struct node *n)
+cert_warnings_look_soon(struct node *n)
 {
 	n->certificates->look_ms = 0;
 }
 
 bool
-certificates_can_sign(const struct node *n)
+cert_can_sign(const struct node *n)
 {
 	return n->certificates->can_sign;
 }
 
 uint64_t
-certificates_issued_ns(const struct node *n)
+cert_issued_ns(const struct node *n)
 {
 	return n->certificates->last.issued_ns;
 }
 
 bool
-certificates_last_id(struct node *n, rk_id *id)
+cert_last_id(struct node *n, rk_id *id)
 {
 	const struct look *last = &n->certificates->last;
 
 	*id = last->issued.last_id;
 	if (last->issued_ns == cert_dir_issued_ns(n->settings.tls))
 		return true;
-	certificates_look_soon(n);
+	cert_warnings_look_soon(n);
 	return false;
 }
 
 struct reloads *
-certificates_reloads(const struct node *n)
+cert_reloads(const struct node *n)
 {
 	return &n->certificates->reloads;
 }
 
 void
-certificates_tick(struct node *n)
+cert_warnings_tick(struct node *n)
 {
 	struct certificates *c = n->certificates;
 	struct look l = {.dir = n->settings.tls};
@@ -234,7 +234,7 @@ is_in_use(const struct node *n, const struct used_cert *u)
 }
 
 void
-certificates_note_renewed(struct node *n, const char *name, int64_t until_s)
+cert_warnings_note_renewed(struct node *n, const char *name, int64_t until_s)
 {
 	struct certificates *c = n->certificates;
 	size_t i;
@@ -280,7 +280,7 @@ find_used(struct node *n, const char *name, struct validity v)
 }
 
 void
-certificates_note(struct node *n, const struct inbound_request *r)
+cert_warnings_note(struct node *n, const struct inbound_request *r)
 {
 	struct validity v;
 	const char *name = inbound_certified(r, &v);
@@ -288,7 +288,7 @@ certificates_note(struct node *n, const struct inbound_request *r)
 
 	if (name == NULL)
 		return;
-	certificates_note_renewed(n, name, v.until_s - 1);
+	cert_warnings_note_renewed(n, name, v.until_s - 1);
 	if (!ends_soon(v, now_s()) || (u = find_used(n, name, v)) == NULL)
 		return;
 	/* A request that was on its way does not count. */
@@ -323,7 +323,7 @@ add_ending(struct ending_clients *e, const struct newest_cert *cert)
 }
 
 void
-certificates_ending(const struct node *n, struct ending_clients *out)
+cert_ending(const struct node *n, struct ending_clients *out)
 {
 	const struct certificates *c = n->certificates;
 	const int64_t at_s = now_s();
@@ -364,7 +364,7 @@ warn_of_clients(const struct node *n, struct bytes *out)
 	struct ending_clients e;
 	size_t i;
 
-	certificates_ending(n, &e);
+	cert_ending(n, &e);
 	/* Leave room for the longest name, and for the end. */
 	for (i = 0; i < e.count && out->len + 120 < CERTIFICATES_TEXT_BYTES;
 	     i++)
@@ -380,7 +380,7 @@ warn_of_clients(const struct node *n, struct bytes *out)
 }
 
 const char *
-certificates_fault(const struct node *n)
+cert_fault(const struct node *n)
 {
 	const struct certificates *c = n->certificates;
 
@@ -390,7 +390,7 @@ certificates_fault(const struct node *n)
 }
 
 bool
-certificates_warning(const struct node *n, char text[CERTIFICATES_TEXT_BYTES])
+cert_warning(const struct node *n, char text[CERTIFICATES_TEXT_BYTES])
 {
 	struct bytes out = {0};
 

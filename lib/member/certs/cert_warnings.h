@@ -10,29 +10,29 @@
 
 #include "member/node/node.h"
 
-void certificates_open(struct node *n);
-void certificates_close(struct node *n);
-void certificates_tick(struct node *n);
+void cert_warnings_open(struct node *n);
+void cert_warnings_close(struct node *n);
+void cert_warnings_tick(struct node *n);
 
 /* The directory of certificates has changed. */
-void certificates_look_soon(struct node *n);
+void cert_warnings_look_soon(struct node *n);
 
 /* Call this for each request. */
-void certificates_note(struct node *n, const struct inbound_request *r);
+void cert_warnings_note(struct node *n, const struct inbound_request *r);
 /* The certificate of `name` that ends at `until_s` has a successor. */
-void certificates_note_renewed(struct node *n, const char *name,
-			       int64_t until_s);
+void cert_warnings_note_renewed(struct node *n, const char *name,
+				int64_t until_s);
 
 /* Whether this member had a usable key of the authority a few seconds ago. */
-bool certificates_can_sign(const struct node *n);
+bool cert_can_sign(const struct node *n);
 
 /* The cert_dir_issued_ns() of the last look; 0: this member cannot sign, or is
  * about to look again. */
-uint64_t certificates_issued_ns(const struct node *n);
+uint64_t cert_issued_ns(const struct node *n);
 
 /* The highest id of a member that has got a certificate here. False: that is
  * not known until the directory has been read again, which takes time. */
-bool certificates_last_id(struct node *n, rk_id *id);
+bool cert_last_id(struct node *n, rk_id *id);
 
 /* The clients whose certificates end soon, the earliest first. */
 #define ENDING_MOST 100
@@ -44,16 +44,15 @@ struct ending_clients {
 	size_t count;
 	bool has_more;
 };
-void certificates_ending(const struct node *n, struct ending_clients *out);
+void cert_ending(const struct node *n, struct ending_clients *out);
 
 /* A message if the certificate lacks this member's address, or the authority's
  * files cannot be used; otherwise NULL. */
-const char *certificates_fault(const struct node *n);
+const char *cert_fault(const struct node *n);
 
 /* Write which certificates expire soon; false if none does. */
 #define CERTIFICATES_TEXT_BYTES 256
-bool certificates_warning(const struct node *n,
-			  char text[CERTIFICATES_TEXT_BYTES]);
+bool cert_warning(const struct node *n, char text[CERTIFICATES_TEXT_BYTES]);
 
 /* How n->trust has followed its files. */
 struct reloads {
@@ -62,6 +61,6 @@ struct reloads {
 	char error[160];  /* Why n->trust is older than its files; or "". */
 };
 
-struct reloads *certificates_reloads(const struct node *n);
+struct reloads *cert_reloads(const struct node *n);
 
 #endif /* MEMBER_CERTS_CERT_WARNINGS_H */

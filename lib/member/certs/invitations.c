@@ -150,7 +150,7 @@ last_reserved(const struct node *n)
 enum rk_code
 invitations_free_id(struct node *n, rk_id *id, struct rk_error *err)
 {
-	if (!certificates_last_id(n, id))
+	if (!cert_last_id(n, id))
 		return error_set(err, RK_REJECTED,
 				 "the issued certificates are not read yet; "
 				 "see raft-status");
@@ -169,7 +169,7 @@ invitations_reserve_id(struct node *n, rk_id id)
 	struct rk_error err;
 	rk_id next;
 
-	(void)certificates_last_id(n, &next);
+	(void)cert_last_id(n, &next);
 	next = next_id(
 		n, higher(higher(next, last_reserved(n)), id > 0 ? id - 1 : 0));
 	if (next != id)

@@ -36,7 +36,7 @@ read_file(const struct node *n, const char *name, size_t max,
 	  struct bytes *text, struct rk_error *err)
 {
 	char *path = file_path(n->settings.tls, name);
-	enum rk_code rc = tls_file_read(path, max, text, err);
+	enum rk_code rc = trust_file_read(path, max, text, err);
 
 	mem_free(path);
 	return rc;
@@ -68,7 +68,7 @@ accept_request(struct node *n, struct inbound_request *r)
 	else if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body,
 			   &err))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
-	bytes_wipe(&key);
+	authority_wipe(&key);
 	return body;
 }
 
@@ -99,7 +99,7 @@ read_client(const json_t *body, struct who *who, struct rk_error *err)
 	if (json_get_text(body, "client", &name, err) ||
 	    json_get_text(body, "scope", &scope, err))
 		return err->code;
-	if (!who_name_is_valid(name) || !scope_read(scope, &who->scope))
+	if (!who_name_is_valid(name) || !who_scope_read(scope, &who->scope))
 		return error_set(err, RK_USAGE,
 				 "not the name and the scope of a client");
 	snprintf(who->name, sizeof who->name, "%s", name);
@@ -147,7 +147,7 @@ own_pin(const struct node *n, struct bytes *pin)
 	struct bytes cert = {0};
 	struct rk_error ignored;
 	bool ok = read_file(n, TLS_CERT, PEM_BYTES, &cert, &ignored) == RK_OK &&
-		  cert_pin((struct slice){cert.data, cert.len}, pin);
+		  authority_cert_pin((struct slice){cert.data, cert.len}, pin);
 
 	bytes_close(&cert);
 	return ok;
@@ -230,7 +230,7 @@ add_file(const struct node *n, struct bytes *out, const char *key,
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s is not UTF-8, so the new member does not get it",
 			   name);
-	bytes_wipe(&text);
+	authority_wipe(&text);
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
@@ -324,7 +324,7 @@ sign(struct node *n, struct inbound_request *r, struct slice request,
 		if (is_new && a->is_for_member &&
 		    cert_dir_has_file(n->settings.tls, TLS_SHARE_KEY))
 			json_put_bool(&a->body, "shares_key", true);
-		certificates_look_soon(n);
+		cert_warnings_look_soon(n);
 	}
 	if (is_new && !a->error.code) {
 		if (has_long_lists(n) && parser_submit(n, &a->job))
@@ -403,7 +403,7 @@ read_old_id(const struct node *n, const struct invitation *i, struct slice old,
 	struct cert_info facts;
 
 	if (!cert_dir_has_issued(n->settings.tls, old, &facts) ||
-	    facts.who.member == 0 || !request_matches(request, old))
+	    facts.who.member == 0 || !authority_request_matches(request, old))
 		return error_set(err, RK_REJECTED,
 				 "that is no member of this cluster");
 	if (revocations_refuse(trust_revocations(n->trust), old))
@@ -425,7 +425,7 @@ may_give_key(const struct node *n, const struct inbound_request *r,
 {
 	return json_is_true(json_object_get(body, "signer")) &&
 	       i->guest.scope == SCOPE_MEMBER && i->asker == n->self.id &&
-	       !node_is_witness(n, id) && inbound_is_encrypted(r) &&
+	       !witness_is_self(n, id) && inbound_is_encrypted(r) &&
 	       cert_dir_has_file(n->settings.tls, TLS_SHARE_KEY) &&
 	       /* The first use of the invitation decides. */
 	       (i->cert.len == 0 || i->gives_key);
@@ -508,7 +508,7 @@ join(struct node *n, struct inbound_request *r, rk_id reserved)
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
 	} else if ((i = invitations_find(n, secret)) == NULL ||
 		   (i->cert.len > 0 &&
-		    !request_matches(
+		    !authority_request_matches(
 			    slice_of_text(request),
 			    (struct slice){i->cert.data, i->cert.len}))) {
 		reply_problem(n, r, PROBLEM_FORBIDDEN,

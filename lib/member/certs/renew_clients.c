@@ -47,7 +47,8 @@ struct time_call {
 static void
 succeed(struct renewing *w, const char *cert, size_t len)
 {
-	certificates_note_renewed(w->node, w->facts.who.name, w->facts.until_s);
+	cert_warnings_note_renewed(w->node, w->facts.who.name,
+				   w->facts.until_s);
 	reply_json(w->node, w->request, json_pack("{s:s%}", "cert", cert, len));
 	w->request = NULL;
 }
@@ -93,7 +94,7 @@ send_signed(struct job *job)
 	if (!w->error.code && w->is_new) {
 		trace_line(w->node->trace, TRACE_INFO,
 			   "renewed the certificate of %s", w->facts.who.name);
-		certificates_look_soon(w->node);
+		cert_warnings_look_soon(w->node);
 	}
 	if (--w->waiting == 0)
 		finish(w);
@@ -265,7 +266,7 @@ renew_clients_handle(struct node *n, struct inbound_request *r)
 							 : NULL};
 	if (read_request(w, &err)) {
 		w->error = err;
-	} else if (certificates_can_sign(n)) {
+	} else if (cert_can_sign(n)) {
 		ask_for_times(w);
 	} else {
 		error_set(&w->error, RK_DENIED, NO_SIGNER);

@@ -77,7 +77,7 @@ on_stored(struct node *n, void *job, struct rk_error *err)
 {
 	struct copy_job *j = job;
 
-	certificates_look_soon(n);
+	cert_warnings_look_soon(n);
 	end_asking(j->source, err->code != RK_OK);
 	bytes_close(&j->text);
 }
@@ -137,7 +137,7 @@ on_listed(struct node *n, void *job, struct rk_error *err)
 void
 signers_tick(struct node *n)
 {
-	const uint64_t issued_ns = certificates_issued_ns(n);
+	const uint64_t issued_ns = cert_issued_ns(n);
 	size_t i;
 
 	for (i = 0; issued_ns != 0 && i < n->addresses.count; i++) {
@@ -200,7 +200,7 @@ signers_handle(struct node *n, struct inbound_request *r)
 			     .request = r,
 			     .asker = inbound_member(r)};
 
-	if (!certificates_can_sign(n)) {
+	if (!cert_can_sign(n)) {
 		reply_problem(n, r, PROBLEM_FORBIDDEN, NULL,
 			      "member %" PRIu64 " has no key of the authority",
 			      n->self.id);

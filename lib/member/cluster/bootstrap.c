@@ -174,7 +174,7 @@ bootstrap_trouble(const struct node *n)
 {
 	if (!bootstrap_is_pending(n))
 		return NULL;
-	if (members_standing(n) == STANDING_MEMBER && roles_trouble(n) != NULL)
+	if (standing_of(n) == STANDING_MEMBER && roles_trouble(n) != NULL)
 		return roles_trouble(n);
 	if (!n->members->founding.is_told)
 		return NULL;

@@ -141,7 +141,7 @@ contact_has_voter(const struct node *n)
 
 	for (i = 0; i < voters->count; i++) {
 		if (voters->ids[i] != n->self.id &&
-		    !node_is_witness(n, voters->ids[i]) &&
+		    !witness_is_self(n, voters->ids[i]) &&
 		    !id_set_contains(&n->down, voters->ids[i]))
 			return true;
 	}

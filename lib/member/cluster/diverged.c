@@ -214,13 +214,13 @@ holds_another(struct node *n, const struct message *m)
 }
 
 bool
-members_have_another_entry(struct node *n, const struct peer_message *pm)
+diverged_have_another_entry(struct node *n, const struct peer_message *pm)
 {
 	return holds_another(n, &pm->message) || first_other(n, pm) != 0;
 }
 
 void
-members_note_other_entry(struct node *n, const struct peer_message *pm)
+diverged_note_other_entry(struct node *n, const struct peer_message *pm)
 {
 	const struct message *m = &pm->message;
 	rk_index first = holds_another(n, m) ? 0 : first_other(n, pm);
@@ -231,11 +231,11 @@ members_note_other_entry(struct node *n, const struct peer_message *pm)
 	if ((first != 0 ? first : m->held.index) <= core_commit(n->core) &&
 	    (leader == 0 || leader == m->from))
 		diverged_note(n, first);
-	members_reject_leader(n, pm->incarnation);
+	diverged_reject_leader(n, pm->incarnation);
 }
 
 const char *
-members_survivor_trouble(const struct node *n)
+diverged_survivor_trouble(const struct node *n)
 {
 	const struct id_set *voters =
 		&core_configuration(n->core)->configuration.voters;
@@ -248,7 +248,7 @@ members_survivor_trouble(const struct node *n)
 		if (id_set_contains(&n->members->wiped, voters->ids[i]))
 			lost++;
 		else if (voters->ids[i] != n->self.id)
-			copies += !node_is_witness(n, voters->ids[i]);
+			copies += !witness_is_self(n, voters->ids[i]);
 	}
 	if (lost != 0 && copies == 0 &&
 	    voters->count - lost > voters->count / 2)
@@ -274,7 +274,7 @@ has_voted_for_itself(const struct node *n)
  * is one exception: this member lost the election to another one, which was
  * removed since and leads until the term ends. */
 bool
-members_is_sole_voter(const struct node *n)
+diverged_is_sole_voter(const struct node *n)
 {
 	const struct configuration *c =
 		&core_configuration(n->core)->configuration;
@@ -285,7 +285,7 @@ members_is_sole_voter(const struct node *n)
 }
 
 void
-members_reject_leader(struct node *n, const char *leader)
+diverged_reject_leader(struct node *n, const char *leader)
 {
 	struct members *m = n->members;
 
@@ -299,7 +299,7 @@ members_reject_leader(struct node *n, const char *leader)
 }
 
 bool
-members_refused_another(const struct node *n, const char *leader)
+diverged_refused_another(const struct node *n, const char *leader)
 {
 	const char *refused = n->members->foreign_leader;
 
@@ -307,7 +307,7 @@ members_refused_another(const struct node *n, const char *leader)
 }
 
 bool
-members_take_misled(struct node *n)
+diverged_take_misled(struct node *n)
 {
 	bool misled = n->members->misled;
 
@@ -319,7 +319,7 @@ members_take_misled(struct node *n)
  * lost its directory and began again. So it keeps its log and warns the
  * operator. */
 const char *
-members_foreign_leader_trouble(const struct node *n)
+diverged_foreign_leader_trouble(const struct node *n)
 {
 	const struct members *m = n->members;
 	uint64_t silent_ms = n->now_ms - core_contact_ms(n->core);

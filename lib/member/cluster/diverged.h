@@ -11,37 +11,38 @@
 
 /* A warning for a member without a leader, if most voters lost their
  * directories, so that it may have the only copy of its entries; else NULL. */
-const char *members_survivor_trouble(const struct node *n);
+const char *diverged_survivor_trouble(const struct node *n);
 
 /* Whether entry `index` has another time here. False if either is not known. */
 bool diverged_has_other_time(struct node *n, rk_index index, uint64_t time_ms);
 
 /* Whether this log and that of the leader have different entries at the same
  * index. */
-bool members_have_another_entry(struct node *n, const struct peer_message *pm);
+bool diverged_have_another_entry(struct node *n, const struct peer_message *pm);
 
 /* The leader with this incarnation has another log: do not follow it any
  * more. */
-void members_reject_leader(struct node *n, const char *leader);
+void diverged_reject_leader(struct node *n, const char *leader);
 
-/* Like members_reject_leader(), for the sender of `pm`, which has another
+/* Like diverged_reject_leader(), for the sender of `pm`, which has another
  * entry. If the entry is committed here, the divergence is recorded: see
  * diverged_note(). */
-void members_note_other_entry(struct node *n, const struct peer_message *pm);
+void diverged_note_other_entry(struct node *n, const struct peer_message *pm);
 
-/* Whether members_reject_leader() has rejected a leader since the last call. */
-bool members_take_misled(struct node *n);
+/* Whether diverged_reject_leader() has rejected a leader since the last call.
+ */
+bool diverged_take_misled(struct node *n);
 
 /* Whether a leader was refused for its log since the start, and the last such
  * one is not `leader`. */
-bool members_refused_another(const struct node *n, const char *leader);
+bool diverged_refused_another(const struct node *n, const char *leader);
 
 /* A warning while a leader with another log sends messages to this member; else
  * NULL. */
-const char *members_foreign_leader_trouble(const struct node *n);
+const char *diverged_foreign_leader_trouble(const struct node *n);
 
 /* Whether, by this member's log, no other member can be the leader. */
-bool members_is_sole_voter(const struct node *n);
+bool diverged_is_sole_voter(const struct node *n);
 
 /* ---- committed entries that this member has, and its leader lacks ---- */
 

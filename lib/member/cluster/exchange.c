@@ -67,7 +67,7 @@ exchange_begin(struct node *n, struct exchange *x,
 		m.type == MESSAGE_SNAPSHOT
 			? "Content-Type: application/octet-stream"
 			: "Content-Type: application/json"};
-	struct peer_identity self = members_identity(n, m.to);
+	struct peer_identity self = incarnations_identity(n, m.to);
 	struct outbound_request out = {
 		.method = "POST",
 		.url = members_url(n, m.to),
@@ -92,11 +92,11 @@ exchange_begin(struct node *n, struct exchange *x,
 	if (m.held.index != 0)
 		m.held.time_ms = node_entry_time_ms(n, m.held.index);
 	if (m.type == MESSAGE_HEARTBEAT ||
-	    (m.type == MESSAGE_APPEND && node_is_witness(n, m.to)))
+	    (m.type == MESSAGE_APPEND && witness_is_self(n, m.to)))
 		self.everywhere = witness_everywhere(n);
 	if (m.type == MESSAGE_HEARTBEAT && node_has_committed(n) &&
 	    (m.as.heartbeat.commit < core_commit(n->core) ||
-	     node_is_witness(n, m.to)))
+	     witness_is_self(n, m.to)))
 		self.committed = core_commit(n->core);
 	self.contacts = reach_contacts(n, m.type);
 	self.prev_time_ms = rollback_prev_time_ms(n, &m);
@@ -210,7 +210,7 @@ exchange_end(struct node *n, const struct exchange *x,
 		exchange_note_moved(n, x, n->now_ms);
 	if (m->takes_zstd)
 		allow_zstd(n, x->to);
-	if (members_accept_reply(n, m))
+	if (incarnations_accept_reply(n, m))
 		return RK_OK;
 	peer_message_close(m);
 	return error_set(err, RK_DENIED,

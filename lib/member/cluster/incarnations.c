@@ -46,7 +46,7 @@ is_recorded(const struct node *n)
 }
 
 bool
-members_lists_other_directory(const struct node *n)
+incarnations_lists_other_directory(const struct node *n)
 {
 	const struct configuration_at *at = core_configuration(n->core);
 	const char *known = recorded(n, n->self.id);
@@ -63,7 +63,7 @@ members_lists_other_directory(const struct node *n)
 }
 
 struct peer_identity
-members_identity(const struct node *n, rk_id to)
+incarnations_identity(const struct node *n, rk_id to)
 {
 	struct peer_identity self = n->self;
 
@@ -72,7 +72,7 @@ members_identity(const struct node *n, rk_id to)
 }
 
 void
-members_record_seen(const struct node *n, struct addresses *a)
+incarnations_record_seen(const struct node *n, struct addresses *a)
 {
 	const struct member_address *seen;
 	size_t i;
@@ -94,7 +94,7 @@ members_record_seen(const struct node *n, struct addresses *a)
 }
 
 bool
-members_accept_reply(struct node *n, const struct peer_message *pm)
+incarnations_accept_reply(struct node *n, const struct peer_message *pm)
 {
 	rk_id from = pm->message.from;
 	const char *known = recorded(n, from);
@@ -112,7 +112,7 @@ members_accept_reply(struct node *n, const struct peer_message *pm)
 		known = seen->incarnation;
 	/* A directory that a witness has used lacks the history. */
 	if ((known != NULL && strcmp(known, pm->incarnation) != 0) ||
-	    (!pm->is_witness && known != NULL && node_is_witness(n, from))) {
+	    (!pm->is_witness && known != NULL && witness_is_self(n, from))) {
 		id_set_add(&m->wiped, from);
 		return false;
 	}
@@ -145,7 +145,7 @@ is_ahead(const struct node *n, struct log_end theirs)
 }
 
 void
-members_note_vote(struct node *n)
+incarnations_note_vote(struct node *n)
 {
 	n->members->has_voted = true;
 }
@@ -165,7 +165,7 @@ is_blank(const struct node *n)
 }
 
 bool
-members_may_step_reply(const struct node *n, const struct message *reply)
+incarnations_may_step_reply(const struct node *n, const struct message *reply)
 {
 	return reply->type != MESSAGE_VOTE_REPLY ||
 	       reply->as.vote_reply.granted || !is_blank(n);
@@ -185,7 +185,7 @@ was_removed(const struct node *n, rk_id id)
 }
 
 bool
-members_lead_alone(const struct node *n)
+incarnations_lead_alone(const struct node *n)
 {
 	const struct configuration *c =
 		&core_configuration(n->core)->configuration;
@@ -208,7 +208,7 @@ has_more_committed(const struct node *n, const struct message *m)
 }
 
 const char *
-members_leader(const struct node *n)
+incarnations_leader(const struct node *n)
 {
 	return n->members->leader;
 }
@@ -224,7 +224,7 @@ confirm(struct node *n)
 		return;
 	m->replaced = m->told_removed = false;
 	m->known_as[0] = '\0';
-	members_trace_standing(n);
+	standing_trace(n);
 }
 
 /* ---- whether to accept a request ---- */
@@ -232,7 +232,7 @@ confirm(struct node *n)
 /* The table only decides. The functions after it collect the facts, and act on
  * the result. */
 
-const struct request_rule request_rules[] = {
+const struct request_rule incarnations_rules[] = {
 	/* A leader expects another directory here, so this one was replaced.
 	 * But the request may be late, from a time before this directory was
 	 * added. */
@@ -283,12 +283,12 @@ const struct request_rule request_rules[] = {
 
 	{0, 0, VERDICT_ACCEPT, 0},
 };
-const size_t request_rule_count = LEN(request_rules);
+const size_t incarnations_rule_count = LEN(incarnations_rules);
 
 const struct request_rule *
-request_rule_for(unsigned int facts)
+incarnations_rule_for(unsigned int facts)
 {
-	const struct request_rule *rule = request_rules;
+	const struct request_rule *rule = incarnations_rules;
 
 	while ((facts & rule->all) != rule->all || (facts & rule->none) != 0)
 		rule++;
@@ -316,13 +316,13 @@ leader_facts(struct node *n, const struct peer_message *pm)
 	add_fact(&facts, FACT_NEWER_TERM, m->term > core_term(n->core));
 	add_fact(&facts, FACT_HAS_MORE_COMMITTED, has_more_committed(n, m));
 	add_fact(&facts, FACT_OTHER_ENTRY,
-		 leads && members_have_another_entry(n, pm));
+		 leads && diverged_have_another_entry(n, pm));
 	add_fact(&facts, FACT_HAS_FOREIGN_LOG,
 		 foreign_leader[0] != '\0' &&
 			 strcmp(foreign_leader, pm->incarnation) == 0);
 	add_fact(&facts, FACT_RECORDED, is_recorded(n));
-	add_fact(&facts, FACT_LEADS_ALONE, members_lead_alone(n));
-	add_fact(&facts, FACT_SOLE_VOTER, members_is_sole_voter(n));
+	add_fact(&facts, FACT_LEADS_ALONE, incarnations_lead_alone(n));
+	add_fact(&facts, FACT_SOLE_VOTER, diverged_is_sole_voter(n));
 	return facts;
 }
 
@@ -370,7 +370,7 @@ apply_findings(struct node *n, const struct peer_message *pm,
 	struct members *m = n->members;
 
 	if ((rule->findings & FINDING_FOREIGN_LOG) != 0)
-		members_note_other_entry(n, pm);
+		diverged_note_other_entry(n, pm);
 	if (rule->verdict == VERDICT_OTHER_LOG) {
 		m->foreign_ms = n->now_ms;
 		/* Earlier messages of this leader may have been accepted. If it
@@ -384,7 +384,7 @@ apply_findings(struct node *n, const struct peer_message *pm,
 		m->replaced = true;
 		if (rule->verdict == VERDICT_MISDIRECTED)
 			memcpy(m->known_as, pm->expects, sizeof m->known_as);
-		members_trace_standing(n);
+		standing_trace(n);
 	}
 	if ((rule->findings & FINDING_LEADER) != 0) {
 		m->led_term = pm->message.term;
@@ -450,10 +450,11 @@ explain(const struct node *n, const struct peer_message *pm,
 }
 
 bool
-members_accept_request(struct node *n, const struct peer_message *pm,
-		       enum problem_kind *kind, char why[256])
+incarnations_accept_request(struct node *n, const struct peer_message *pm,
+			    enum problem_kind *kind, char why[256])
 {
-	const struct request_rule *rule = request_rule_for(facts_of(n, pm));
+	const struct request_rule *rule =
+		incarnations_rule_for(facts_of(n, pm));
 	struct members *m = n->members;
 
 	apply_findings(n, pm, rule);
@@ -472,8 +473,8 @@ members_accept_request(struct node *n, const struct peer_message *pm,
 }
 
 void
-members_note_refusal(struct node *n, rk_id by, struct slice problem,
-		     const char *why)
+incarnations_note_refusal(struct node *n, rk_id by, struct slice problem,
+			  const char *why)
 {
 	struct members *m = n->members;
 
@@ -490,22 +491,22 @@ members_note_refusal(struct node *n, rk_id by, struct slice problem,
 	else
 		return;
 	trace_line(n->trace, TRACE_DEBUG, "refused by a peer: %s", why);
-	members_trace_standing(n);
+	standing_trace(n);
 }
 
 void
-members_elected(struct node *n)
+incarnations_elected(struct node *n)
 {
-	if (!members_lead_alone(n))
+	if (!incarnations_lead_alone(n))
 		confirm(n);
 }
 
 bool
-members_try_campaign(struct node *n)
+incarnations_try_campaign(struct node *n)
 {
 	struct members *m = n->members;
 
-	if (members_standing(n) == STANDING_MEMBER)
+	if (standing_of(n) == STANDING_MEMBER)
 		return true;
 	/* All requests of one campaign are sent in the same step. */
 	if (n->now_ms >= m->ask_ms) {

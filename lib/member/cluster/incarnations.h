@@ -8,43 +8,44 @@
 
 /* This member's identity and the incarnation that it expects at `to`, for
  * peer_encode(). */
-struct peer_identity members_identity(const struct node *n, rk_id to);
+struct peer_identity incarnations_identity(const struct node *n, rk_id to);
 
 /* Whether to accept a request of another member; if not, `*kind` and `why` have
  * the reason. In both cases this member may learn which member leads, or that
  * it was replaced. */
-bool members_accept_request(struct node *n, const struct peer_message *m,
-			    enum problem_kind *kind, char why[256]);
+bool incarnations_accept_request(struct node *n, const struct peer_message *m,
+				 enum problem_kind *kind, char why[256]);
 /* Whether a reply is from the data directory that this member knows. */
-bool members_accept_reply(struct node *n, const struct peer_message *m);
+bool incarnations_accept_reply(struct node *n, const struct peer_message *m);
 /* Whether the core may get this reply. A member with a blank directory ignores
  * refused votes: their term would change its state, so that it would not look
  * blank any more. */
-bool members_may_step_reply(const struct node *n, const struct message *reply);
+bool incarnations_may_step_reply(const struct node *n,
+				 const struct message *reply);
 /* This member has voted, so its directory is not blank. */
-void members_note_vote(struct node *n);
+void incarnations_note_vote(struct node *n);
 /* Another member has refused a message from this one. */
-void members_note_refusal(struct node *n, rk_id by, struct slice problem,
-			  const char *why);
+void incarnations_note_refusal(struct node *n, rk_id by, struct slice problem,
+			       const char *why);
 /* This member was elected. If others voted for it, it was not removed or
  * replaced, although a message said so. */
-void members_elected(struct node *n);
+void incarnations_elected(struct node *n);
 
 /* The incarnation of the last leader whose message was accepted. */
-const char *members_leader(const struct node *n);
+const char *incarnations_leader(const struct node *n);
 /* Whether the current configuration has another directory for this member's id:
  * an older one, which this directory has replaced. */
-bool members_lists_other_directory(const struct node *n);
+bool incarnations_lists_other_directory(const struct node *n);
 /* Whether this member leads and is the only voter. */
-bool members_lead_alone(const struct node *n);
+bool incarnations_lead_alone(const struct node *n);
 /* Whether this member may send requests for votes now. If it is not a member of
  * the cluster, it only does so from time to time. */
-bool members_try_campaign(struct node *n);
+bool incarnations_try_campaign(struct node *n);
 /* Add the incarnations and versions of all members that have answered to `a`,
  * for a new configuration. If another directory later gets the id of one of
  * them, this entry shows that it is not that member; and it shows the right
  * directory that it may become a candidate. */
-void members_record_seen(const struct node *n, struct addresses *a);
+void incarnations_record_seen(const struct node *n, struct addresses *a);
 
 /* ---- the table by which a request is accepted or refused ---- */
 
@@ -106,9 +107,9 @@ struct request_rule {
 };
 
 /* The first matching row applies. The last row always matches. */
-extern const struct request_rule request_rules[];
-extern const size_t request_rule_count;
+extern const struct request_rule incarnations_rules[];
+extern const size_t incarnations_rule_count;
 
-const struct request_rule *request_rule_for(unsigned int facts);
+const struct request_rule *incarnations_rule_for(unsigned int facts);
 
 #endif /* MEMBER_CLUSTER_INCARNATIONS_H */

@@ -121,7 +121,7 @@ read_reply(struct slice text, struct membership *m, char cluster[17],
 	if (rc)
 		return error_wrap(err, "--join");
 	rc = json_get_text(root, "cluster", &id, err);
-	if (!rc && !incarnation_is_valid(id))
+	if (!rc && !members_incarnation_is_valid(id))
 		rc = error_set(err, RK_USAGE, "no cluster id");
 	if (!rc)
 		rc = json_get_u64(root, "index", LIMIT_NUMBER, known, err);
@@ -269,7 +269,7 @@ leave_out(struct membership *m, rk_id id, const char *url)
 	id_set_remove(&m->sets.learners, id);
 	if (m->sets.voters.count == 0)
 		use_placeholder(m, id, url);
-	membership_trim(m);
+	member_change_trim(m);
 }
 
 enum rk_code
@@ -362,7 +362,7 @@ on_answer(void *user, struct outbound_call *call,
 	if (reply->outcome != OUTBOUND_OK) {
 		error_set(&err, RK_UNREACHABLE, "%s", reply->why);
 	} else if (problem_is(reply->body, PROBLEM_WAS_REMOVED)) {
-		members_abandon_join(n);
+		standing_abandon_join(n);
 		return;
 	} else {
 		problem_decode(reply->status, reply->body, &err, NULL);
@@ -427,13 +427,13 @@ join_tick(struct node *n)
 
 	if (j == NULL || j->asking || j->is_clone)
 		return;
-	members_note_joined(n);
+	standing_note_joined(n);
 	if (n->url[0] == '\0' || n->now_ms < j->next_ms)
 		return;
 	/* Ask to be added; or, if the address has changed, report the new
 	 * one. */
-	if (members_is_joining(n) || (members_standing(n) == STANDING_MEMBER &&
-				      !j->was_answered && members_moved(n)))
+	if (standing_is_joining(n) || (standing_of(n) == STANDING_MEMBER &&
+				       !j->was_answered && members_moved(n)))
 		ask(n);
 }
 
@@ -442,7 +442,7 @@ join_deadline_ms(const struct node *n)
 {
 	const struct join *j = n->join;
 
-	if (j == NULL || j->asking || j->is_clone || !members_is_joining(n))
+	if (j == NULL || j->asking || j->is_clone || !standing_is_joining(n))
 		return 0;
 	return j->next_ms != 0 ? j->next_ms : n->now_ms;
 }

@@ -8,13 +8,13 @@
 #include "member/cluster/member_change.h"
 
 size_t
-quorum_of(const struct id_set *voters)
+member_change_quorum(const struct id_set *voters)
 {
 	return voters->count / 2 + 1;
 }
 
 enum member_kind
-membership_kind(const struct membership *m, rk_id id)
+member_change_kind(const struct membership *m, rk_id id)
 {
 	if (id_set_contains(&m->sets.voters, id))
 		return MEMBER_VOTER;
@@ -25,7 +25,7 @@ membership_kind(const struct membership *m, rk_id id)
 }
 
 void
-membership_trim(struct membership *m)
+member_change_trim(struct membership *m)
 {
 	struct addresses *a = &m->addresses;
 	size_t i = 0;
@@ -130,7 +130,7 @@ add_again(struct membership *m, const struct change_spec *w,
 		addresses_set_witness(&m->addresses, w->id, true);
 	/* A member's own request, which has its incarnation, never changes its
 	 * kind. It may not know yet that it was added as a learner. */
-	if (w->incarnation[0] == '\0' && w->kind > membership_kind(m, w->id))
+	if (w->incarnation[0] == '\0' && w->kind > member_change_kind(m, w->id))
 		assign(m, w->id, w->kind);
 	return RK_OK;
 }
@@ -139,7 +139,7 @@ static enum rk_code
 assign_one(struct membership *m, const struct change_spec *w,
 	   struct rk_error *err)
 {
-	if (membership_kind(m, w->id) == MEMBER_NONE)
+	if (member_change_kind(m, w->id) == MEMBER_NONE)
 		return error_set(err, RK_ABSENT, "there is no member %" PRIu64,
 				 w->id);
 	if (w->url[0] != '\0' && set_url(m, w->id, w->url, err))
@@ -169,7 +169,7 @@ remove_one(struct membership *m, const struct change_spec *w,
 	}
 	id_set_remove(&m->sets.voters, w->id);
 	id_set_remove(&m->sets.learners, w->id);
-	membership_trim(m);
+	member_change_trim(m);
 	return check_voters(m, err);
 }
 
@@ -260,7 +260,7 @@ member_change(const struct membership *now, const struct change_spec *w,
 	then->sets.old.count = 0;
 	switch (w->type) {
 	case CHANGE_ADD:
-		rc = membership_kind(now, w->id) == MEMBER_NONE
+		rc = member_change_kind(now, w->id) == MEMBER_NONE
 			     ? add_new(then, w, err)
 			     : add_again(then, w, err);
 		break;
@@ -311,7 +311,7 @@ enum rk_code
 member_change_check(const struct membership *then, const struct id_set *up,
 		    struct rk_error *err)
 {
-	size_t needed = quorum_of(&then->sets.voters);
+	size_t needed = member_change_quorum(&then->sets.voters);
 	size_t count = 0, i;
 
 	for (i = 0; i < then->sets.voters.count; i++)
@@ -327,8 +327,8 @@ member_change_check(const struct membership *then, const struct id_set *up,
 }
 
 size_t
-membership_data_voters(const struct membership *m,
-		       const struct id_set *witnesses)
+member_change_data_voters(const struct membership *m,
+			  const struct id_set *witnesses)
 {
 	size_t count = 0, i;
 
@@ -359,11 +359,12 @@ check_new_witness(const struct membership *then, rk_id id,
 
 	for (i = 0; i < witnesses->count; i++) {
 		other = witnesses->ids[i];
-		if (other != id && membership_kind(then, other) != MEMBER_NONE)
+		if (other != id &&
+		    member_change_kind(then, other) != MEMBER_NONE)
 			return member_change_second_witness(other, err);
 	}
-	if (membership_kind(then, id) != MEMBER_VOTER ||
-	    membership_data_voters(then, witnesses) >= 2)
+	if (member_change_kind(then, id) != MEMBER_VOTER ||
+	    member_change_data_voters(then, witnesses) >= 2)
 		return RK_OK;
 	error_set(err, RK_REJECTED,
 		  "member %" PRIu64 " is a witness, and needs two data members "
@@ -382,13 +383,13 @@ member_change_check_witness(const struct membership *now,
 	size_t i;
 
 	for (i = 0; i < witnesses->count; i++) {
-		was = membership_kind(now, witnesses->ids[i]);
-		is = membership_kind(then, witnesses->ids[i]);
+		was = member_change_kind(now, witnesses->ids[i]);
+		is = member_change_kind(then, witnesses->ids[i]);
 		if (is > was && (was == MEMBER_NONE || is == MEMBER_VOTER) &&
 		    check_new_witness(then, witnesses->ids[i], witnesses, err))
 			return err->code;
 	}
-	if (membership_data_voters(then, witnesses) != 0)
+	if (member_change_data_voters(then, witnesses) != 0)
 		return RK_OK;
 	error_set(err, RK_REJECTED,
 		  "only a witness would have a vote, and it keeps no history");

@@ -57,10 +57,10 @@ struct change_spec {
 };
 
 /* The kind of `id` in `m`. In a joint configuration, the new voters count. */
-enum member_kind membership_kind(const struct membership *m, rk_id id);
+enum member_kind member_change_kind(const struct membership *m, rk_id id);
 
 /* Drop the addresses of members that are not in the sets. */
-void membership_trim(struct membership *m);
+void member_change_trim(struct membership *m);
 
 /* Apply `change` to `now`. The result is `*then`; `*changed` tells whether it
  * differs. RK_ABSENT if there is no such member, RK_REJECTED if the change does
@@ -71,7 +71,7 @@ RK_CHECKED enum rk_code member_change(const struct membership *now,
 				      struct rk_error *err);
 
 /* How many votes of `voters` are a majority. */
-size_t quorum_of(const struct id_set *voters);
+size_t member_change_quorum(const struct id_set *voters);
 
 /* RK_REJECTED if fewer voters of `then` are in `up` than a majority. */
 RK_CHECKED enum rk_code member_change_check(const struct membership *then,
@@ -79,8 +79,8 @@ RK_CHECKED enum rk_code member_change_check(const struct membership *then,
 					    struct rk_error *err);
 
 /* How many voters of `m` are not in `witnesses`. */
-size_t membership_data_voters(const struct membership *m,
-			      const struct id_set *witnesses);
+size_t member_change_data_voters(const struct membership *m,
+				 const struct id_set *witnesses);
 
 /* Refuse another witness than `first`. */
 enum rk_code member_change_second_witness(rk_id first, struct rk_error *err);

@@ -270,7 +270,7 @@ members_follow(struct node *n)
 		members_truncate(n, at->index + 1);
 	if (top(m)->index != at->index)
 		push_entry(n, at->index);
-	members_trace_standing(n);
+	standing_trace(n);
 }
 
 void
@@ -327,8 +327,8 @@ members_encode_own(const struct node *n, const struct configuration *c,
 	struct membership m = {
 		.sets = *c, .addresses = next != NULL ? *next : n->addresses};
 
-	membership_trim(&m);
-	members_record_seen(n, &m.addresses);
+	member_change_trim(&m);
+	incarnations_record_seen(n, &m.addresses);
 	versions_allow_authors(n, &m.addresses);
 	fencing_record(n, &m.addresses);
 	members_encode(out, c, &m.addresses);

@@ -180,7 +180,7 @@ receive(struct node *n, const struct peer_call *c, struct peer_message *m)
 	}
 	rollback_compare(n, m);
 	if (!bootstrap_hold_vote(n, &m->message) &&
-	    members_may_step_reply(n, &m->message) &&
+	    incarnations_may_step_reply(n, &m->message) &&
 	    !witness_discards(n, &m->message))
 		rc = node_step(n, &ev, NULL);
 	if (rc == CORE_INVALID)
@@ -270,8 +270,8 @@ on_reply(void *user, struct outbound_call *call,
 		peer_call_failed(n, c->sent.to, c->stream, c->number);
 	} else {
 		if (reply->outcome == OUTBOUND_OK && reply->status != 200)
-			members_note_refusal(n, c->sent.to, reply->body,
-					     err.text);
+			incarnations_note_refusal(n, c->sent.to, reply->body,
+						  err.text);
 		note_failure(n, c, reply->outcome, err.text);
 		peer_call_failed(n, c->sent.to, c->stream, c->number);
 	}
@@ -349,7 +349,7 @@ peer_call(struct node *n, const struct effect_send *send)
 	struct rk_error err;
 
 	if (members_url(n, m->to) == NULL ||
-	    (m->type == MESSAGE_VOTE && !members_try_campaign(n))) {
+	    (m->type == MESSAGE_VOTE && !incarnations_try_campaign(n))) {
 		peer_call_failed(n, m->to, m->stream, m->request);
 		return;
 	}

@@ -274,7 +274,7 @@ note_applied(struct node *n)
 static bool
 is_alone_and_current(const struct node *n)
 {
-	return members_lead_alone(n) && node_has_committed(n) &&
+	return incarnations_lead_alone(n) && node_has_committed(n) &&
 	       machine_applied(n->machine) >= core_commit(n->core);
 }
 
@@ -314,7 +314,7 @@ refresh(struct node *n)
 	struct confirms *c = n->confirms;
 	const bool needs_round = node_is_leader(n) || c->is_unanswered;
 
-	if (members_lead_alone(n) || n->now_ms < c->refresh_ms)
+	if (incarnations_lead_alone(n) || n->now_ms < c->refresh_ms)
 		return;
 	if (c->is_unanswered)
 		reach_doubt_leader(n);
@@ -351,5 +351,6 @@ read_index_deadline_ms(const struct node *n)
 	if (!c->is_running && is_wanted(n) && members_leader_url(n) != NULL)
 		return c->retry_ms > n->now_ms ? c->retry_ms : n->now_ms;
 	/* The others are woken by heartbeats. */
-	return node_is_leader(n) && !members_lead_alone(n) ? c->refresh_ms : 0;
+	return node_is_leader(n) && !incarnations_lead_alone(n) ? c->refresh_ms
+								: 0;
 }

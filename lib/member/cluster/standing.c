@@ -11,18 +11,18 @@
 #include "member/cluster/standing.h"
 
 void
-members_set_joining(struct node *n, bool joining)
+standing_set_joining(struct node *n, bool joining)
 {
 	n->members->joining = joining;
 	n->members->traced = joining ? STANDING_JOINING : STANDING_MEMBER;
 }
 
 void
-members_abandon_join(struct node *n)
+standing_abandon_join(struct node *n)
 {
 	n->members->joining = false;
 	n->members->told_removed = true;
-	members_trace_standing(n);
+	standing_trace(n);
 }
 
 static bool
@@ -36,7 +36,7 @@ is_committed(const struct node *n)
 }
 
 bool
-members_is_joining(const struct node *n)
+standing_is_joining(const struct node *n)
 {
 	const struct members *m = n->members;
 
@@ -44,14 +44,14 @@ members_is_joining(const struct node *n)
 }
 
 void
-members_note_joined(struct node *n)
+standing_note_joined(struct node *n)
 {
 	if (n->members->joining && is_committed(n))
 		n->members->joining = false;
 }
 
 enum standing
-members_standing(const struct node *n)
+standing_of(const struct node *n)
 {
 	const struct configuration_at *at = core_configuration(n->core);
 	const struct members *m = n->members;
@@ -88,7 +88,7 @@ explain_replacement(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 	rk_index last = core_last(n->core).index;
 	rk_id id = n->self.id;
 
-	if (members_is_sole_voter(n))
+	if (diverged_is_sole_voter(n))
 		snprintf(
 			text, MEMBERS_TROUBLE_BYTES,
 			"keep this directory: the cluster has another log than "
@@ -121,18 +121,18 @@ explain_replacement(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 }
 
 const char *
-members_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
+standing_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 {
 	char word[LIMIT_URL_BYTES + 2];
-	const char *claimed = members_foreign_leader_trouble(n);
+	const char *claimed = diverged_foreign_leader_trouble(n);
 
-	if (diverged_last(n) != 0 && members_standing(n) == STANDING_MEMBER)
+	if (diverged_last(n) != 0 && standing_of(n) == STANDING_MEMBER)
 		return diverged_trouble(n, text);
 	if (!n->members->replaced && claimed != NULL)
 		return claimed;
-	switch (members_standing(n)) {
+	switch (standing_of(n)) {
 	case STANDING_MEMBER:
-		return members_survivor_trouble(n);
+		return diverged_survivor_trouble(n);
 	case STANDING_JOINING:
 		return "asking to be added to the cluster";
 	case STANDING_REMOVED:
@@ -162,14 +162,14 @@ trace_standing(const struct node *n, enum standing standing)
 		trace_line(n->trace,
 			   standing == STANDING_JOINING ? TRACE_INFO
 							: TRACE_WARNING,
-			   "%s", members_trouble(n, text));
+			   "%s", standing_trouble(n, text));
 }
 
 /* Tell the operator why a member does nothing. */
 void
-members_trace_standing(struct node *n)
+standing_trace(struct node *n)
 {
-	enum standing standing = members_standing(n);
+	enum standing standing = standing_of(n);
 
 	if (standing == n->members->traced)
 		return;
@@ -201,7 +201,7 @@ is_unsure(const struct node *n)
 
 	return n->now_ms >= core_contact_ms(n->core) + timeout_ms(n) &&
 	       id_set_contains(&c->learners, n->self.id) &&
-	       members_standing(n) == STANDING_MEMBER && !members_is_joining(n);
+	       standing_of(n) == STANDING_MEMBER && !standing_is_joining(n);
 }
 
 /* Whether an answer has a committed configuration that is newer than any that
@@ -256,11 +256,11 @@ on_answer(void *user, struct outbound_call *call,
 		m->replaced = true;
 		memcpy(m->known_as, self->incarnation, sizeof m->known_as);
 	}
-	members_trace_standing(n);
+	standing_trace(n);
 }
 
 void
-unsure_tick(struct node *n)
+standing_tick_unsure(struct node *n)
 {
 	struct unsure *u = &n->members->unsure;
 	const struct addresses *a = &n->addresses;
@@ -291,11 +291,12 @@ unsure_tick(struct node *n)
 /* A member that lost its disk and bootstrapped a new cluster leads that cluster
  * alone, until the members of the old cluster find it. */
 bool
-members_is_outside(const struct node *n)
+standing_is_outside(const struct node *n)
 {
-	enum standing standing = members_standing(n);
+	enum standing standing = standing_of(n);
 
 	if (node_is_leader(n))
-		return standing == STANDING_REPLACED && members_lead_alone(n);
+		return standing == STANDING_REPLACED &&
+		       incarnations_lead_alone(n);
 	return standing == STANDING_REMOVED || standing == STANDING_REPLACED;
 }

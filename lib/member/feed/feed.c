@@ -362,7 +362,7 @@ save_tick(struct node *n)
 }
 
 void
-save_mark_suspect(struct node *n)
+feed_mark_suspect(struct node *n)
 {
 	struct rk_error err;
 
@@ -422,7 +422,7 @@ feed_may_forget(struct node *n, rk_index first, bool *may_come,
 #define LATE_MS 100
 
 bool
-skips_parse_key(struct slice key, rk_index *index)
+feed_skips_parse_key(struct slice key, rk_index *index)
 {
 	size_t len = strlen(PREFIX);
 
@@ -432,7 +432,7 @@ skips_parse_key(struct slice key, rk_index *index)
 }
 
 bool
-skips_contain(const struct skips *s, rk_index index)
+feed_skips_contain(const struct skips *s, rk_index index)
 {
 	size_t i;
 
@@ -480,9 +480,9 @@ scan_skips(struct node *n, const struct keys *keys)
 
 	for (i = 0; i < keys_rows(keys); i++) {
 		if (!keys_row(keys, i, &key, &entry) ||
-		    !skips_parse_key(key, &index))
+		    !feed_skips_parse_key(key, &index))
 			continue;
-		is_new = !skips_contain(s, index);
+		is_new = !feed_skips_contain(s, index);
 		if (is_new) {
 			s->items = mem_grow(s->items, &s->cap, s->count + 1,
 					    sizeof *s->items);

@@ -176,7 +176,7 @@ update_peers(struct node *n)
 		rk_id id = n->addresses.members[i].id;
 		struct feed_peer *r = &f->peers[f->peer_count];
 
-		if (id == n->self.id || node_is_witness(n, id) ||
+		if (id == n->self.id || witness_is_self(n, id) ||
 		    f->peer_count == LIMIT_MEMBERS)
 			continue;
 		for (k = 0; k < count && old[k].id != id; k++)
@@ -233,7 +233,7 @@ set_diverged(struct node *n, rk_index first, bool is_exact, rk_id tied_with)
 		 "the machine differs from entry %" PRIu64 "%s on; %s", first,
 		 is_exact ? "" : " or an earlier one", advice);
 	if (is_new)
-		save_mark_suspect(n);
+		feed_mark_suspect(n);
 	if (is_new || is_exact)
 		trace_line(n->trace, TRACE_ERROR, "%s", f->diverged_text);
 }

@@ -50,10 +50,11 @@ read_entries(struct feed_job *j)
 		if (!line_scan_next(j->lines.data + at, j->lines.len - at, true,
 				    &line))
 			break;
-		if (skips_parse_key(line.key, &skipped))
+		if (feed_skips_parse_key(line.key, &skipped))
 			j->has_skip = true;
 		if (line.type != RK_ENTRY_DATA || line.repeat != 0 ||
-		    line.key.len != 0 || skips_contain(&j->skips, line.index))
+		    line.key.len != 0 ||
+		    feed_skips_contain(&j->skips, line.index))
 			continue;
 		make_room(j);
 		j->indexes[j->count] = line.index;

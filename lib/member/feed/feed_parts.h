@@ -118,11 +118,11 @@ struct feed {
 void feed_restored(struct node *n, bool has_state);
 
 /* Whether the key marks an entry to skip, and which one. */
-bool skips_parse_key(struct slice key, rk_index *index);
-bool skips_contain(const struct skips *s, rk_index index);
+bool feed_skips_parse_key(struct slice key, rk_index *index);
+bool feed_skips_contain(const struct skips *s, rk_index index);
 
 /* The saved state may be wrong: use it only if no other member has one. */
-void save_mark_suspect(struct node *n);
+void feed_mark_suspect(struct node *n);
 
 /* ---- feed_job.c: jobs on the machine's thread ---- */
 

@@ -8,7 +8,7 @@
 #define AHEAD_BYTES (64U << 10)
 
 void
-line_cursor_close(struct line_cursor *c)
+cursor_close(struct line_cursor *c)
 {
 	bytes_close(&c->lines);
 	*c = (struct line_cursor){.at = 0};
@@ -30,9 +30,8 @@ fill(struct line_cursor *c, struct node *n, rk_index index, bool ahead,
 }
 
 enum rk_code
-line_cursor_read(struct line_cursor *c, struct node *n, rk_index index,
-		 bool ahead, struct line *line, const uint8_t **text,
-		 struct rk_error *err)
+cursor_read(struct line_cursor *c, struct node *n, rk_index index, bool ahead,
+	    struct line *line, const uint8_t **text, struct rk_error *err)
 {
 	struct line skipped = {0};
 
@@ -57,17 +56,17 @@ line_cursor_read(struct line_cursor *c, struct node *n, rk_index index,
 }
 
 enum rk_code
-line_read_data(struct node *n, rk_index index, struct bytes *out,
-	       struct rk_error *err)
+cursor_read_data(struct node *n, rk_index index, struct bytes *out,
+		 struct rk_error *err)
 {
 	struct line_cursor cursor = {.at = 0};
 	const uint8_t *ignored;
 	struct line line;
 	enum rk_code rc;
 
-	rc = line_cursor_read(&cursor, n, index, false, &line, &ignored, err);
+	rc = cursor_read(&cursor, n, index, false, &line, &ignored, err);
 	if (!rc && line.type == RK_ENTRY_DATA)
 		line_decode_data(&line, out);
-	line_cursor_close(&cursor);
+	cursor_close(&cursor);
 	return rc;
 }

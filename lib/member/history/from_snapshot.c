@@ -3,9 +3,8 @@
 #include "member/history/from_snapshot.h"
 
 enum rk_code
-machine_from_snapshot(const char *dir, const struct snapshot_header *h,
-		      struct sums *sums, struct machine **m,
-		      struct rk_error *err)
+from_snapshot_open(const char *dir, const struct snapshot_header *h,
+		   struct sums *sums, struct machine **m, struct rk_error *err)
 {
 	struct slice text = {h->sessions.data, h->sessions.len};
 	bool has_sums = sums != NULL && h->meta.last.index != 0;
@@ -42,8 +41,8 @@ machine_from_snapshot(const char *dir, const struct snapshot_header *h,
 }
 
 void
-machine_save_sums(const char *dir, const struct snapshot_header *h,
-		  struct machine *m)
+from_snapshot_save_sums(const char *dir, const struct snapshot_header *h,
+			struct machine *m)
 {
 	struct sums sums = {0};
 	struct rk_error ignored;

@@ -9,15 +9,13 @@
 /* `h` is the newest snapshot that is not damaged, or has the index 0: then the
  * machine is empty. `sums` are those of its payload, and are taken over; NULL:
  * they are not known. Slow; may be called on any thread. */
-RK_CHECKED enum rk_code machine_from_snapshot(const char *dir,
-					      const struct snapshot_header *h,
-					      struct sums *sums,
-					      struct machine **m,
-					      struct rk_error *err);
+RK_CHECKED enum rk_code
+from_snapshot_open(const char *dir, const struct snapshot_header *h,
+		   struct sums *sums, struct machine **m, struct rk_error *err);
 
 /* Save the checksums of the snapshot `h`, from which `m` was opened. If that
  * fails, the next start reads the payload. Slow; any thread. */
-void machine_save_sums(const char *dir, const struct snapshot_header *h,
-		       struct machine *m);
+void from_snapshot_save_sums(const char *dir, const struct snapshot_header *h,
+			     struct machine *m);
 
 #endif /* MEMBER_HISTORY_FROM_SNAPSHOT_H */

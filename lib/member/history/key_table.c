@@ -377,7 +377,7 @@ catch_up(struct node *n, struct portion portion, struct rk_error *err)
 		else if (rc == RK_CORRUPT && skip_lost(n))
 			rc = RK_OK;
 		t->bytes += piece.len;
-		if (portion_is_over(portion))
+		if (budget_portion_is_over(portion))
 			break;
 	}
 	bytes_close(&piece);
@@ -408,7 +408,7 @@ key_table_tick(struct node *n)
 	}
 	portion = budget_portion(&n->budget);
 	while (key_load(n)) {
-		if (portion_is_over(portion))
+		if (budget_portion_is_over(portion))
 			return;
 	}
 	t->retry_ms = 0;

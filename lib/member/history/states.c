@@ -40,7 +40,7 @@ find(const struct node *n, rk_id id)
 
 	if (id == n->self.id)
 		return (struct saved_state){id, true, n->self.saved};
-	if (node_is_witness(n, id))
+	if (witness_is_self(n, id))
 		return (struct saved_state){id, true, LIMIT_NUMBER};
 	for (i = 0; i < s->count && s->term == core_term(n->core); i++) {
 		if (s->items[i].id == id)

@@ -136,7 +136,7 @@ changes_now(const struct node *n, struct membership *now)
 {
 	now->sets = core_configuration(n->core)->configuration;
 	now->addresses = n->addresses;
-	membership_trim(now);
+	member_change_trim(now);
 }
 
 /* ---- whether it can be done ---- */
@@ -177,9 +177,9 @@ check_caught_up(const struct node *n, const struct change *c,
 	core_status(n->core, &s);
 	for (i = 0; i < s.stream_count; i++) {
 		const struct core_stream_status *t = &s.streams[i];
-		enum member_kind was = membership_kind(&c->before, t->peer);
+		enum member_kind was = member_change_kind(&c->before, t->peer);
 
-		if (membership_kind(&c->after, t->peer) != MEMBER_VOTER ||
+		if (member_change_kind(&c->after, t->peer) != MEMBER_VOTER ||
 		    (was != MEMBER_LEARNER && was != MEMBER_JOINING))
 			continue;
 		if (t->state == STREAM_LINE_RATE && changes_is_reachable(n, t))
@@ -212,11 +212,11 @@ find_unknown_voter(const struct node *n, const struct change *c)
 	struct addresses then = c->after.addresses;
 	size_t i;
 
-	members_record_seen(n, &then);
+	incarnations_record_seen(n, &then);
 	for (i = 0; i < voters->count; i++) {
 		rk_id id = voters->ids[i];
 
-		if (membership_kind(&c->before, id) != MEMBER_VOTER &&
+		if (member_change_kind(&c->before, id) != MEMBER_VOTER &&
 		    addresses_member(&then, id)->incarnation[0] == '\0')
 			return id;
 	}
@@ -307,7 +307,7 @@ check_quorum(const struct node *n, struct change *c, struct rk_error *err)
 		return RK_OK;
 	core_status(n->core, &s);
 	for (t = s.streams; t < s.streams + s.stream_count; t++) {
-		if (membership_kind(&c->after, t->peer) != MEMBER_VOTER ||
+		if (member_change_kind(&c->after, t->peer) != MEMBER_VOTER ||
 		    !id_set_contains(&up, t->peer) ||
 		    (succession_is_available(n, t) && keeps_up(n, t)))
 			continue;
@@ -445,7 +445,7 @@ must_catch_up(const struct node *n, const struct change *c)
 {
 	return (c->spec.type == CHANGE_FORGET ||
 		c->spec.type == CHANGE_ERASE) &&
-	       (!leader_is_up_to_date(n) ||
+	       (!service_is_up_to_date(n) ||
 		core_configuration(n->core)->index >
 			machine_applied(n->machine) ||
 		erase_is_due(n));
@@ -507,9 +507,9 @@ find_successor(const struct node *n, const struct change *c)
 		const struct core_stream_status *t = &s.streams[i];
 
 		if (!succession_works(n, t) || t->match <= match ||
-		    node_is_witness(n, t->peer) ||
-		    membership_kind(&c->before, t->peer) != MEMBER_VOTER ||
-		    membership_kind(&c->after, t->peer) != MEMBER_VOTER)
+		    witness_is_self(n, t->peer) ||
+		    member_change_kind(&c->before, t->peer) != MEMBER_VOTER ||
+		    member_change_kind(&c->after, t->peer) != MEMBER_VOTER)
 			continue;
 		best = t->peer;
 		match = t->match;
@@ -518,12 +518,12 @@ find_successor(const struct node *n, const struct change *c)
 }
 
 bool
-handover_to_stay(struct node *n, struct change *c)
+changes_handover_to_stay(struct node *n, struct change *c)
 {
 	struct event ev = {.type = EVENT_TRANSFER};
 
 	if (c->has_handed_over ||
-	    membership_kind(&c->after, n->self.id) == MEMBER_VOTER)
+	    member_change_kind(&c->after, n->self.id) == MEMBER_VOTER)
 		return false;
 	c->has_handed_over = true;
 	ev.as.transfer_to = find_successor(n, c);
@@ -568,7 +568,7 @@ advance(struct node *n, struct change *c)
 		change_free(pop(n));
 		return true;
 	}
-	if (!node_is_leader(n) || members_is_outside(n)) {
+	if (!node_is_leader(n) || standing_is_outside(n)) {
 		change_forward(n, pop(n));
 		return true;
 	}
@@ -579,7 +579,7 @@ advance(struct node *n, struct change *c)
 		const struct portion portion = budget_portion(&n->budget);
 
 		if (plan(n, c, &err)) {
-			c->is_working = portion_is_over(portion);
+			c->is_working = budget_portion_is_over(portion);
 			if (may_succeed_later(n, c, &err))
 				return false;
 			refuse(n, pop(n), &err);
@@ -592,7 +592,7 @@ advance(struct node *n, struct change *c)
 			change_answer(n, pop(n));
 			return true;
 		}
-		if (handover_to_stay(n, c))
+		if (changes_handover_to_stay(n, c))
 			return false;
 		rc = has_space(n, c) ? propose(n, c) : CORE_FULL;
 	}

@@ -57,7 +57,7 @@ struct change {
 	/* A new voter is a learner until it has answered. */
 	bool is_introducing;
 	/* The leader has handed over leadership, or tried to: see
-	 * handover_to_stay(). */
+	 * changes_handover_to_stay(). */
 	bool has_handed_over;
 	uint64_t since_ms; /* When its request came. */
 	uint64_t until_ms;
@@ -119,7 +119,7 @@ void changes_stop(struct node *n);
  * leadership, and the change, to a voter that stays. Returns false if the
  * leader can make the change itself: it stays a voter, or nobody can take
  * over. */
-bool handover_to_stay(struct node *n, struct change *c);
+bool changes_handover_to_stay(struct node *n, struct change *c);
 
 /* A change without a request. Its outcome is only traced, unless the caller
  * sets another owner. */

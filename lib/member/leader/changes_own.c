@@ -61,7 +61,7 @@ some_unrecorded(const struct node *n)
 		knows = versions_reported(n, a->id);
 		if (a->incarnation[0] == '\0' ||
 		    (knows != 0 && knows != a->knows) ||
-		    (!a->witness && node_is_witness(n, a->id)))
+		    (!a->witness && witness_is_self(n, a->id)))
 			return true;
 	}
 	return false;
@@ -91,7 +91,7 @@ record_heard(struct node *n, uint64_t led_ms)
 	struct change *c;
 	size_t i;
 
-	members_record_seen(n, &heard);
+	incarnations_record_seen(n, &heard);
 	for (i = 0; i < heard.count; i++) {
 		const struct member_address *a = &n->addresses.members[i];
 		const struct member_address *h = &heard.members[i];
@@ -121,7 +121,7 @@ promote(struct node *n)
 	changes_now(n, &now);
 	core_status(n->core, &s);
 	for (i = 0; i < s.stream_count; i++) {
-		if (membership_kind(&now, s.streams[i].peer) !=
+		if (member_change_kind(&now, s.streams[i].peer) !=
 			    MEMBER_JOINING ||
 		    s.streams[i].state != STREAM_LINE_RATE ||
 		    !changes_is_reachable(n, &s.streams[i]) ||
@@ -187,7 +187,7 @@ static bool
 is_free(const struct node *n)
 {
 	if (changes_are_queued(n) || !node_is_leader(n) ||
-	    members_is_outside(n) || n->ending.is_stopping)
+	    standing_is_outside(n) || n->ending.is_stopping)
 		return false;
 	/* A new leader must not change the members before it has committed. */
 	return !changes_is_busy(n) && node_has_committed(n);

@@ -14,7 +14,7 @@ static bool
 has_one_copy(const struct membership *m, const struct id_set *witnesses)
 {
 	return m->sets.voters.count == 2 &&
-	       membership_data_voters(m, witnesses) == 1;
+	       member_change_data_voters(m, witnesses) == 1;
 }
 
 /* The member `id` is to lose its vote. It may have failed a moment ago, so it
@@ -97,7 +97,7 @@ changes_needs_member(const struct node *n, rk_id id)
 
 	roles_witnesses(n, &witnesses);
 	changes_now(n, &then);
-	if (membership_kind(&then, id) != MEMBER_VOTER)
+	if (member_change_kind(&then, id) != MEMBER_VOTER)
 		return false;
 	id_set_remove(&then.sets.voters, id);
 	return has_one_copy(&then, &witnesses);

@@ -17,7 +17,7 @@ slot_of(struct slice key)
 }
 
 void
-claims_close(struct claims *c)
+keys_in_flight_close(struct claims *c)
 {
 	mem_free(c->counts);
 	mem_free(c->wanted);
@@ -34,7 +34,8 @@ take(struct claims *c, struct slice key, struct claim *claim)
 }
 
 void
-claims_take(struct claims *c, const struct append_body *b, struct claim *claim)
+keys_in_flight_take(struct claims *c, const struct append_body *b,
+		    struct claim *claim)
 {
 	struct later later;
 	struct slice key;
@@ -59,7 +60,7 @@ claims_take(struct claims *c, const struct append_body *b, struct claim *claim)
 }
 
 void
-claims_release(struct claims *c, struct claim *claim)
+keys_in_flight_release(struct claims *c, struct claim *claim)
 {
 	uint64_t i;
 
@@ -74,19 +75,19 @@ claims_release(struct claims *c, struct claim *claim)
 }
 
 bool
-claims_has(const struct claims *c, struct slice key)
+keys_in_flight_has(const struct claims *c, struct slice key)
 {
 	return c->entries != 0 && c->counts[slot_of(key)] != 0;
 }
 
 void
-claims_begin_round(struct claims *c)
+keys_in_flight_begin_round(struct claims *c)
 {
 	c->round++;
 }
 
 void
-claims_want(struct claims *c, struct slice key)
+keys_in_flight_want(struct claims *c, struct slice key)
 {
 	if (c->wanted == NULL)
 		c->wanted = mem_alloc(2 * CLAIMS, sizeof *c->wanted);
@@ -94,7 +95,7 @@ claims_want(struct claims *c, struct slice key)
 }
 
 bool
-claims_is_wanted(const struct claims *c, struct slice key)
+keys_in_flight_is_wanted(const struct claims *c, struct slice key)
 {
 	return c->wanted != NULL && c->wanted[slot_of(key)] == c->round;
 }

@@ -24,7 +24,7 @@ struct claims {
 	uint64_t leases;  /* Entries in flight that have a lease. */
 };
 
-void claims_close(struct claims *c);
+void keys_in_flight_close(struct claims *c);
 
 /* The claims of one request; all fields 0: none. */
 struct claim {
@@ -35,15 +35,15 @@ struct claim {
 
 /* Claim the keys of these entries; and release them, which works even after the
  * entries were freed. */
-void claims_take(struct claims *c, const struct append_body *b,
-		 struct claim *claim);
-void claims_release(struct claims *c, struct claim *claim);
-bool claims_has(const struct claims *c, struct slice key);
+void keys_in_flight_take(struct claims *c, const struct append_body *b,
+			 struct claim *claim);
+void keys_in_flight_release(struct claims *c, struct claim *claim);
+bool keys_in_flight_has(const struct claims *c, struct slice key);
 
 /* Requests are examined in order, in rounds. A request that has to wait marks
  * its keys as wanted, so that later ones cannot starve it. */
-void claims_begin_round(struct claims *c);
-void claims_want(struct claims *c, struct slice key);
-bool claims_is_wanted(const struct claims *c, struct slice key);
+void keys_in_flight_begin_round(struct claims *c);
+void keys_in_flight_want(struct claims *c, struct slice key);
+bool keys_in_flight_is_wanted(const struct claims *c, struct slice key);
 
 #endif /* MEMBER_LEADER_KEYS_IN_FLIGHT_H */

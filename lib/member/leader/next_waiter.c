@@ -16,13 +16,13 @@ struct loser {
 };
 
 void
-losers_open(struct node *n)
+next_waiter_open(struct node *n)
 {
 	n->losers = mem_alloc(BUCKETS, sizeof *n->losers);
 }
 
 void
-losers_close(struct node *n)
+next_waiter_close(struct node *n)
 {
 	mem_free(n->losers);
 }
@@ -41,7 +41,7 @@ loser_of(struct node *n, struct slice key)
 }
 
 void
-losers_note_loss(struct node *n, struct slice key, uint64_t ticket)
+next_waiter_note_loss(struct node *n, struct slice key, uint64_t ticket)
 {
 	const uint64_t hash = hash_bytes(key.data, key.len);
 	const struct loser *l = loser_of(n, key);
@@ -52,7 +52,7 @@ losers_note_loss(struct node *n, struct slice key, uint64_t ticket)
 }
 
 void
-losers_note_deletion(struct node *n, struct slice key)
+next_waiter_note_deletion(struct node *n, struct slice key)
 {
 	struct loser *l = loser_of(n, key);
 
@@ -61,7 +61,7 @@ losers_note_deletion(struct node *n, struct slice key)
 }
 
 uint64_t
-losers_defer_ms(struct node *n, struct slice key, uint64_t ticket)
+next_waiter_defer_ms(struct node *n, struct slice key, uint64_t ticket)
 {
 	struct loser *l = loser_of(n, key);
 

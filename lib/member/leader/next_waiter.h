@@ -15,17 +15,18 @@
 /* The ticket of a client that has not waited yet: `ticket=new`. */
 #define TICKET_NEW UINT64_MAX
 
-void losers_open(struct node *n);
-void losers_close(struct node *n);
+void next_waiter_open(struct node *n);
+void next_waiter_close(struct node *n);
 
 /* A write with this ticket has found the key taken. */
-void losers_note_loss(struct node *n, struct slice key, uint64_t ticket);
+void next_waiter_note_loss(struct node *n, struct slice key, uint64_t ticket);
 
 /* The key is about to become free. */
-void losers_note_deletion(struct node *n, struct slice key);
+void next_waiter_note_deletion(struct node *n, struct slice key);
 
 /* A write with this ticket finds the key free. Returns until when it must wait
  * for a lower one; 0: it may take the key. */
-uint64_t losers_defer_ms(struct node *n, struct slice key, uint64_t ticket);
+uint64_t next_waiter_defer_ms(struct node *n, struct slice key,
+			      uint64_t ticket);
 
 #endif /* MEMBER_LEADER_NEXT_WAITER_H */

@@ -51,7 +51,7 @@ struct proposals {
 	struct claims claims;
 	/* The lowest `source` of a copy that was not applied; 0: none. */
 	rk_index lost_source;
-	/* For leader_span(): the copies that were applied together. */
+	/* For service_span(): the copies that were applied together. */
 	struct applied_copies {
 		uint64_t bytes; /* Of their lines in the history. */
 		uint64_t end;   /* The history's length after them. */

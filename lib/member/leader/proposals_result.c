@@ -24,7 +24,7 @@ proposal_end(struct node *n, struct proposal *w)
 	a->lost_source = deadline_min(a->lost_source, w->source);
 	a->is_working |= a->awaits_first;
 	turn_leave(&a->turn, w->bytes, clock_now_us());
-	claims_release(&a->claims, &w->claim);
+	keys_in_flight_release(&a->claims, &w->claim);
 	proposal_free(n, w);
 }
 
@@ -213,8 +213,7 @@ originals_match(struct originals *o, struct node *n, rk_index index,
 	const uint8_t *text;
 	struct line line;
 
-	if (line_cursor_read(&o->cursor, n, index, true, &line, &text,
-			     &ignored))
+	if (cursor_read(&o->cursor, n, index, true, &line, &text, &ignored))
 		return true;
 	if (!has_key(&line, b, i) ||
 	    (line.type == RK_ENTRY_DELETE) !=
@@ -273,7 +272,7 @@ proposal_compare(struct node *n, struct proposal *w)
 		if (w->is_equal == NULL)
 			w->is_equal = mem_alloc(b->count, sizeof *w->is_equal);
 		w->is_equal[w->compared++] = true;
-		if (portion_is_over(portion))
+		if (budget_portion_is_over(portion))
 			return w->compared == b->count;
 	}
 	return true;
@@ -310,7 +309,7 @@ proposal_replay(struct node *n, struct proposal *w)
 	}
 	if (w->reused != 0) {
 		proposal_fail_reused(n, w);
-	} else if (w->too_old && leader_is_up_to_date(n)) {
+	} else if (w->too_old && service_is_up_to_date(n)) {
 		/* Before that, a session may be unknown only because its
 		 * entries are not applied yet. */
 		proposal_fail_too_old(n, w);

@@ -9,23 +9,23 @@
 #include "member/leader/proposals_parts.h"
 
 bool
-leader_is_up_to_date(const struct node *n)
+service_is_up_to_date(const struct node *n)
 {
 	return core_term_at(n->core, machine_applied(n->machine)) ==
 	       core_term(n->core);
 }
 
 bool
-leader_is_writing(const struct node *n, struct slice key)
+service_is_writing(const struct node *n, struct slice key)
 {
-	return claims_has(&n->proposals->claims, key);
+	return keys_in_flight_has(&n->proposals->claims, key);
 }
 
 bool
-leader_is_writing_any(const struct node *n,
-		      bool (*matches)(const struct node *n, struct slice key,
-				      const void *user),
-		      const void *user)
+service_is_writing_any(const struct node *n,
+		       bool (*matches)(const struct node *n, struct slice key,
+				       const void *user),
+		       const void *user)
 {
 	const struct proposals *a = n->proposals;
 	const struct proposal_list *const lists[] = {&a->large, &a->pending,
@@ -47,7 +47,7 @@ leader_is_writing_any(const struct node *n,
 }
 
 void
-leader_append(struct node *n, const struct own_entry *e)
+service_append(struct node *n, const struct own_entry *e)
 {
 	struct proposal *w = proposal_new(n);
 	struct append_body *b = &w->body;
@@ -73,8 +73,8 @@ leader_append(struct node *n, const struct own_entry *e)
 }
 
 enum rk_code
-leader_check_room(const struct node *n, const struct own_entry *e,
-		  struct rk_error *err)
+service_check_room(const struct node *n, const struct own_entry *e,
+		   struct rk_error *err)
 {
 	const struct claims *const claims = &n->proposals->claims;
 	struct keys *const keys = key_table(n);
@@ -95,14 +95,14 @@ leader_check_room(const struct node *n, const struct own_entry *e,
 }
 
 void
-leader_delete(struct node *n, struct slice key)
+service_delete(struct node *n, struct slice key)
 {
-	leader_append(n,
-		      &(struct own_entry){.key = key, .type = RK_ENTRY_DELETE});
+	service_append(
+		n, &(struct own_entry){.key = key, .type = RK_ENTRY_DELETE});
 }
 
 void
-leader_append_take(struct node *n, struct append_body *b, bool uses_reserve)
+service_append_take(struct node *n, struct append_body *b, bool uses_reserve)
 {
 	struct proposal *w = proposal_new(n);
 
@@ -128,7 +128,7 @@ count_copies(const struct proposal_list *list, size_t *count, size_t *bytes)
 }
 
 size_t
-leader_count_copies(const struct node *n, size_t *bytes)
+service_count_copies(const struct node *n, size_t *bytes)
 {
 	size_t count = 0;
 
@@ -139,7 +139,7 @@ leader_count_copies(const struct node *n, size_t *bytes)
 }
 
 uint64_t
-leader_span(const struct node *n, uint64_t size)
+service_span(const struct node *n, uint64_t size)
 {
 	uint64_t end = history_bytes(machine_history(n->machine));
 	const struct proposals *a = n->proposals;
@@ -151,13 +151,13 @@ leader_span(const struct node *n, uint64_t size)
 }
 
 void
-leader_restart_span(struct node *n)
+service_restart_span(struct node *n)
 {
 	n->proposals->copied_count = 0;
 }
 
 rk_index
-leader_take_lost(struct node *n)
+service_take_lost(struct node *n)
 {
 	const rk_index lost = n->proposals->lost_source;
 

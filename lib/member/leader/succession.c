@@ -173,7 +173,7 @@ find_heir(const struct node *n, const struct core_status *s)
 
 	for (p = s->streams; p < s->streams + s->stream_count; p++) {
 		if (id_set_contains(voters, p->peer) &&
-		    !node_is_witness(n, p->peer) &&
+		    !witness_is_self(n, p->peer) &&
 		    p->state != STREAM_SNAPSHOTTING &&
 		    could_lead(n, p->peer, &able) &&
 		    (best == NULL || p->match > best->match))

@@ -224,7 +224,7 @@ take_sample(struct node *n, const struct core_status *s)
 		/* This leader does not know its match index yet; and a witness
 		 * gets entries late on purpose. */
 		if (s->streams[i].match == 0 ||
-		    node_is_witness(n, s->streams[i].peer))
+		    witness_is_self(n, s->streams[i].peer))
 			continue;
 		sample->has_lag = true;
 		if (lag > sample->lag)

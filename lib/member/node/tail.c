@@ -7,7 +7,7 @@
 #include "member/node/tail.h"
 
 void
-chunk_unref(struct chunk *c)
+tail_chunk_unref(struct chunk *c)
 {
 	assert(c->refs > 0);
 	if (--c->refs != 0)
@@ -37,7 +37,7 @@ drop_newest(struct tail *t)
 
 	t->bytes -= c->lines.len;
 	t->count--;
-	chunk_unref(c);
+	tail_chunk_unref(c);
 }
 
 void
@@ -117,7 +117,7 @@ tail_trim(struct tail *t, rk_index safe, size_t max_bytes)
 	while (t->count != 0 && t->bytes > max_bytes &&
 	       at(t, 0)->first + at(t, 0)->count - 1 <= safe) {
 		t->bytes -= at(t, 0)->lines.len;
-		chunk_unref(at(t, 0));
+		tail_chunk_unref(at(t, 0));
 		t->head++;
 		t->count--;
 	}

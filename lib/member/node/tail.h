@@ -22,7 +22,7 @@ struct chunk {
 	struct slice lines; /* Points into the payload. */
 };
 
-void chunk_unref(struct chunk *c);
+void tail_chunk_unref(struct chunk *c);
 
 struct tail {
 	struct chunk **chunks; /* chunks[head] is the oldest. */

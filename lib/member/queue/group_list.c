@@ -79,7 +79,7 @@ group_list_selection(struct node *n, const struct group *g, struct selection *s,
 	enum rk_code rc = RK_OK;
 
 	if (g->selection.index != 0)
-		rc = line_read_data(n, g->selection.at, &text, err);
+		rc = cursor_read_data(n, g->selection.at, &text, err);
 	bytes_append_char(&text, '\0');
 	*is_known = selection_read(s, g->name, (char *)text.data);
 	bytes_close(&text);

@@ -257,7 +257,7 @@ keep_limit(struct node *n, const struct job_group *g, struct queue_batch *b,
 	if (!keys_find(key_table(n), key, &entry) ||
 	    entry.index < g->selection_index)
 		return RK_OK;
-	return line_read_data(n, entry.at, queue_batch_put(b, key), err);
+	return cursor_read_data(n, entry.at, queue_batch_put(b, key), err);
 }
 
 static bool

@@ -60,7 +60,8 @@ skip_far(struct job_source *s, rk_index *at, rk_index to, bool may_pause)
 
 	to = next_erased(s->node, *at, to);
 	while (search.count == 0 && search.at < to) {
-		if (may_pause && s->has_searched && portion_is_over(s->portion))
+		if (may_pause && s->has_searched &&
+		    budget_portion_is_over(s->portion))
 			return false;
 		s->has_searched |= may_pause;
 		if (backlog_search(&search, h, s->group->selection, to, 1,

@@ -362,7 +362,8 @@ load_keys(struct node *n, struct portion portion)
 	while (t->key_row < keys_rows(keys)) {
 		if (keys_row(keys, t->key_row++, &key, &entry))
 			note_key(n, key, 0, (struct slice){NULL, 0});
-		if (t->key_row % STEP_KEYS == 0 && portion_is_over(portion))
+		if (t->key_row % STEP_KEYS == 0 &&
+		    budget_portion_is_over(portion))
 			return;
 	}
 	t->is_loaded = true;
@@ -403,7 +404,8 @@ read_rows(struct node *n, struct job_group *g, rk_index *from, bool only_urgent,
 			job_rows_put(&g->rows, row);
 		}
 		*from = row.job + 1;
-		if (++count % (STEP_KEYS / 8) == 0 && portion_is_over(portion))
+		if (++count % (STEP_KEYS / 8) == 0 &&
+		    budget_portion_is_over(portion))
 			rc = error_set(err, RK_REJECTED,
 				       "this member is still reading its jobs");
 	}
@@ -419,7 +421,7 @@ read_text(struct node *n, rk_index at, struct slice *text, struct rk_error *err)
 	struct bytes *const b = &n->job_table->text;
 
 	b->len = 0;
-	if (line_read_data(n, at, b, err))
+	if (cursor_read_data(n, at, b, err))
 		return err->code;
 	*text = (struct slice){b->data, b->len};
 	return RK_OK;
@@ -558,7 +560,7 @@ visit_listed(struct node *n, struct portion portion)
 			list_group(t, g);
 		else if (is_empty(n, g))
 			free_group(t, g);
-		if (portion_is_over(portion))
+		if (budget_portion_is_over(portion))
 			break;
 	}
 	if (rc && rc != RK_REJECTED)

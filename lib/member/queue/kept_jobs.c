@@ -61,7 +61,7 @@ search(struct kept_jobs *k, struct node *n, const char *group,
 
 	while (is_valid && first > 1 &&
 	       !kept_copies_are_found(&k->copies, first)) {
-		if (bytes > 0 && portion_is_over(portion))
+		if (bytes > 0 && budget_portion_is_over(portion))
 			return error_set(err, RK_REJECTED,
 					 "still searching for kept jobs");
 		if (kept_copies_search(&k->copies, n, first, &wish, &bytes,
@@ -115,7 +115,7 @@ kept_jobs_add(struct kept_jobs *k, struct node *n, const struct job_group *g,
 
 	while (!rc && b->body.count < BATCH_ENTRIES &&
 	       b->body.decoded.len < BATCH_BYTES &&
-	       (b->body.count == 0 || !portion_is_over(portion)) &&
+	       (b->body.count == 0 || !budget_portion_is_over(portion)) &&
 	       kept_copies_peek(&k->copies, k->last + 1, &copy)) {
 		k->are_too_many = job_table_is_full(n);
 		if (k->are_too_many)

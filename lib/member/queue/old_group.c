@@ -246,8 +246,8 @@ read_success(struct job_source *s, struct queue_head *h)
 		       &note) ||
 	    note.index < s->group->selection_index)
 		return;
-	if (!line_cursor_read(&cursor, s->node, note.at, false, &line, &ignored,
-			      &s->error) &&
+	if (!cursor_read(&cursor, s->node, note.at, false, &line, &ignored,
+			 &s->error) &&
 	    line.type == RK_ENTRY_DATA)
 		line_decode_data(&line, &text);
 	if (text.len > 0 && bytes_parse_u64((const char *)text.data, text.len,
@@ -256,7 +256,7 @@ read_success(struct job_source *s, struct queue_head *h)
 		h->ok_began_ms = line.time_ms - ago_ms;
 	}
 	bytes_close(&text);
-	line_cursor_close(&cursor);
+	cursor_close(&cursor);
 }
 
 static void

@@ -65,7 +65,7 @@ queue_batch_send(struct node *n, struct queue_batch *b)
 		bytes_reserve(&body->decoded, 1); /* All may be deletions. */
 		body->keys.is_used = true;
 		append_body_point(body);
-		leader_append_take(n, body, b->uses_reserve);
+		service_append_take(n, body, b->uses_reserve);
 	}
 	queue_batch_close(b);
 }

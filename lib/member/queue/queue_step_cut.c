@@ -28,7 +28,7 @@ queue_step_move(const struct queue_cut *cut, rk_index first,
 
 /* The job may have been cancelled or erased since retention has found it. */
 void
-draft_move(struct draft *d)
+step_move(struct draft *d)
 {
 	const struct queue_view *const v = d->view;
 	struct queue_cut cut = d->in->cut;
@@ -44,7 +44,7 @@ draft_move(struct draft *d)
 /* ---- copying ---- */
 
 void
-draft_copy(struct draft *d, rk_index job)
+step_copy(struct draft *d, rk_index job)
 {
 	const struct queue_cut *const cut = &d->in->cut;
 	const struct job_row *const row = job_rows_find(d->view->rows, job);
@@ -63,7 +63,7 @@ draft_copy(struct draft *d, rk_index job)
 }
 
 void
-draft_copy_waiting(struct draft *d)
+step_copy_waiting(struct draft *d)
 {
 	const struct queue_cut *const cut = &d->in->cut;
 	rk_index from = cut->copy_from;
@@ -75,7 +75,7 @@ draft_copy_waiting(struct draft *d)
 		if (row == NULL)
 			return;
 		if (!draft_has_touched(d, row->job))
-			draft_copy(d, row->job);
+			step_copy(d, row->job);
 		from = row->job + 1;
 	}
 }

@@ -169,7 +169,7 @@ record_job(struct draft *d, const struct ending *e, rk_index job,
 	draft_record(d, WRITE_RECORD, job, record);
 	/* Otherwise failing jobs could put off a forced cut for ever. */
 	if (record.state == RECORD_WAITING)
-		draft_copy(d, job);
+		step_copy(d, job);
 }
 
 /* Only a success takes the keys of a waiting job that is claimed. So if they
@@ -247,7 +247,7 @@ end_jobs(struct draft *d, const struct ending *e)
 }
 
 void
-draft_free_lost_claims(struct draft *d)
+step_free_lost_claims(struct draft *d)
 {
 	static const struct queue_outcome lost = {.end = END_LOST};
 	const struct queue_head *const h = &d->plan.head;
@@ -336,7 +336,7 @@ restart_clock(struct draft *d, rk_index lease)
 }
 
 void
-draft_report(struct draft *d, const struct queue_take *take)
+step_report(struct draft *d, const struct queue_take *take)
 {
 	static const struct queue_outcome rest = {.last = UINT64_MAX,
 						  .end = END_RETURNED};

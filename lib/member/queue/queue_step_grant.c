@@ -506,7 +506,7 @@ skip_for_first(struct draft *d, const struct bid *bids, size_t count)
 }
 
 void
-draft_grant(struct draft *d)
+step_grant(struct draft *d)
 {
 	struct bid *const bids = mem_alloc(d->in->take_count, sizeof *bids);
 	const size_t count = d->view->is_paused ? 0 : collect_bids(d, bids);

@@ -77,20 +77,20 @@ bool draft_cancel(struct draft *d, rk_index job);
 /* ---- queue_step_cut.c ---- */
 
 /* Call this before anything else changes the head. */
-void draft_move(struct draft *d);
+void step_move(struct draft *d);
 
 /* Copy the data of a waiting job, if it has no copy, and the cut asks for one.
  */
-void draft_copy(struct draft *d, rk_index job);
-void draft_copy_waiting(struct draft *d);
+void step_copy(struct draft *d, rk_index job);
+void step_copy_waiting(struct draft *d);
 
 /* ---- queue_step_end.c ---- */
 
-void draft_free_lost_claims(struct draft *d);
-void draft_report(struct draft *d, const struct queue_take *take);
+void step_free_lost_claims(struct draft *d);
+void step_report(struct draft *d, const struct queue_take *take);
 
 /* ---- queue_step_grant.c ---- */
 
-void draft_grant(struct draft *d);
+void step_grant(struct draft *d);
 
 #endif /* MEMBER_QUEUE_QUEUE_STEP_PARTS_H */

@@ -66,8 +66,7 @@ read_data(struct node *n, struct work_record *r, size_t most, bool is_binary,
 	struct line line;
 	enum rk_code rc;
 
-	rc = line_cursor_read(&cursor, n, r->entry.at, false, &line, &ignored,
-			      err);
+	rc = cursor_read(&cursor, n, r->entry.at, false, &line, &ignored, err);
 	r->is_read = !rc;
 	if (!rc)
 		r->time_ms = line.time_ms;
@@ -79,7 +78,7 @@ read_data(struct node *n, struct work_record *r, size_t most, bool is_binary,
 		r->text = mem_strdup((char *)data.data);
 	}
 	bytes_close(&data);
-	line_cursor_close(&cursor);
+	cursor_close(&cursor);
 	return rc;
 }
 
@@ -264,7 +263,7 @@ begin(struct node *n)
 	w->version = history_tally(h)->version;
 	w->selections = keys_folder_version(key_table(n), KEY_SELECTIONS);
 	s->first = history_first(h);
-	listing_close(&w->listing);
+	list_close(&w->listing);
 	w->listing.stage = LISTING_FOLDER;
 	w->copied = w->folder = w->record = w->queue = 0;
 	w->progress = (struct queue_progress){.job = 0};
@@ -410,7 +409,7 @@ surveys_tick(struct node *n)
 	if (w->begun == w->done)
 		begin(n);
 	rc = step(n, &err);
-	while (!rc && w->begun > w->done && !portion_is_over(portion))
+	while (!rc && w->begun > w->done && !budget_portion_is_over(portion))
 		rc = step(n, &err);
 	if (!rc)
 		return;
@@ -453,7 +452,7 @@ surveys_open(struct node *n)
 void
 surveys_close(struct node *n)
 {
-	listing_close(&n->work->listing);
+	list_close(&n->work->listing);
 	survey_close(&n->work->survey);
 	bytes_close(&n->work->report);
 	mem_free(n->work);

@@ -38,7 +38,7 @@ count_new(const struct queue *q)
 }
 
 uint64_t
-queue_left(const struct queue *q)
+facts_left(const struct queue *q)
 {
 	if (!q->has_selection || q->head.next == 0)
 		return SURVEY_UNKNOWN;
@@ -53,7 +53,7 @@ first_ms(const struct queue *q, uint64_t rows_ms, bool has_copy)
 {
 	uint64_t time_ms = SURVEY_UNKNOWN;
 
-	if (queue_left(q) == SURVEY_UNKNOWN)
+	if (facts_left(q) == SURVEY_UNKNOWN)
 		return SURVEY_UNKNOWN;
 	if (q->claimed > 0)
 		time_ms = q->claimed_ms;
@@ -67,19 +67,19 @@ first_ms(const struct queue *q, uint64_t rows_ms, bool has_copy)
 }
 
 uint64_t
-queue_oldest_ms(const struct queue *q)
+facts_oldest_ms(const struct queue *q)
 {
 	return first_ms(q, q->sums.waiting_ms, true);
 }
 
 uint64_t
-queue_ready_ms(const struct queue *q)
+facts_ready_ms(const struct queue *q)
 {
 	return first_ms(q, q->sums.ready_ms, q->sums.is_copy_ready);
 }
 
 enum queue_loss
-queue_loss(const struct survey *s, const struct queue *q, bool has_workers)
+facts_loss(const struct survey *s, const struct queue *q, bool has_workers)
 {
 	const struct queue_head *const h = &q->head;
 	bool is_possible = h->next != 0 && h->next < s->first;
@@ -103,7 +103,7 @@ queue_loss(const struct survey *s, const struct queue *q, bool has_workers)
 /* ---- workers and their jobs ---- */
 
 bool
-queue_is_failing(const struct queue *q, const struct queue_lease *worker)
+facts_is_failing(const struct queue *q, const struct queue_lease *worker)
 {
 	return worker->is_old ? worker->is_failing
 			      : queue_view_is_failing(queue_head_team(
@@ -114,7 +114,7 @@ static bool
 are_all_failing(const struct queue *q)
 {
 	for (size_t i = 0; i < q->lease_count; i++) {
-		if (!queue_is_failing(q, &q->leases[i]))
+		if (!facts_is_failing(q, &q->leases[i]))
 			return false;
 	}
 	return q->lease_count > 0;
@@ -123,7 +123,7 @@ are_all_failing(const struct queue *q)
 /* A worker pauses before it repeats a job. But this member's clock may be
  * behind the leader's, so a first run counts at once. */
 bool
-queue_job_is_running(const struct queue_job *job, uint64_t now_ms)
+facts_job_is_running(const struct queue_job *job, uint64_t now_ms)
 {
 	return job->worker != NULL && job->since_ms != 0 &&
 	       (job->counts.failed == 0 || job->since_ms <= now_ms ||
@@ -131,14 +131,14 @@ queue_job_is_running(const struct queue_job *job, uint64_t now_ms)
 }
 
 bool
-queue_job_is_stuck(const struct queue_job *job)
+facts_job_is_stuck(const struct queue_job *job)
 {
 	return job->worker != NULL && job->is_kept &&
 	       job->counts.failed >= JUDGE_TRIES;
 }
 
 bool
-queue_job_describe(const struct queue_job *job, char text[FAILURE_TEXT_BYTES])
+facts_job_describe(const struct queue_job *job, char text[FAILURE_TEXT_BYTES])
 {
 	const struct queue_record *const r = &job->last;
 
@@ -172,11 +172,11 @@ static void
 add_job(struct queue_case *c, const struct queue_job *job, uint64_t now_ms)
 {
 	const struct job_counts counts = job->counts;
-	const bool is_long = queue_job_is_running(job, now_ms) &&
+	const bool is_long = facts_job_is_running(job, now_ms) &&
 			     age_ms(job->since_ms, now_ms) >= LONG_RUN_MS;
 	struct queue_facts *const f = &c->facts;
 
-	if (queue_job_is_stuck(job) && f->stuck++ == 0)
+	if (facts_job_is_stuck(job) && f->stuck++ == 0)
 		c->stuck = job;
 	if (is_long && (c->longest == NULL || job->since_ms < f->running_ms)) {
 		f->running_ms = job->since_ms;
@@ -216,7 +216,7 @@ static enum queue_blocker
 find_blocker(const struct survey *s, const struct queue *q)
 {
 	const bool has_new =
-		queue_left(q) != SURVEY_UNKNOWN && count_new(q) > 0;
+		facts_left(q) != SURVEY_UNKNOWN && count_new(q) > 0;
 
 	if (s->is_full && !q->head.is_old && has_new)
 		return BLOCKED_BY_KEYS;
@@ -228,26 +228,26 @@ find_blocker(const struct survey *s, const struct queue *q)
 }
 
 struct queue_case
-queue_examine(const struct survey *s, const struct queue *q, uint64_t now_ms)
+facts_examine(const struct survey *s, const struct queue *q, uint64_t now_ms)
 {
 	const bool has_workers = q->lease_count > 0;
 	const bool has_bad_selection =
 		q->selection_record.entry.index != 0 && !q->has_selection;
 	struct queue_case c = {
 		.old_member = s->old_member,
-		.facts = {.is_lost = queue_loss(s, q, has_workers) != LOSS_NONE,
+		.facts = {.is_lost = facts_loss(s, q, has_workers) != LOSS_NONE,
 			  .is_unreadable =
 				  q->head.next == 0 || has_bad_selection,
 			  .is_paused = q->is_paused,
 			  .created_ms = q->selection_record.time_ms,
-			  .left = or_zero(queue_left(q)),
+			  .left = or_zero(facts_left(q)),
 			  .failed = q->failed,
 			  .retried = q->sums.retried,
 			  .newly_retried = q->sums.newly_retried,
 			  .long_retried = q->sums.long_retried,
 			  .most_tries = q->sums.most_tries,
-			  .oldest_ms = or_zero(queue_oldest_ms(q)),
-			  .ready_ms = or_zero(queue_ready_ms(q)),
+			  .oldest_ms = or_zero(facts_oldest_ms(q)),
+			  .ready_ms = or_zero(facts_ready_ms(q)),
 			  .has_workers = has_workers,
 			  .are_all_failing = are_all_failing(q),
 			  .blocker = find_blocker(s, q),

@@ -328,7 +328,7 @@ survey_list(struct survey *s, struct listing *l, const struct keys *keys)
 }
 
 void
-listing_close(struct listing *l)
+list_close(struct listing *l)
 {
 	key_list_close(&l->newest);
 	folder_close(&l->folder);

@@ -151,7 +151,7 @@ struct listing {
 
 /* Do the next step. The survey must not be read until the stage is DONE. */
 void survey_list(struct survey *s, struct listing *l, const struct keys *keys);
-void listing_close(struct listing *l);
+void list_close(struct listing *l);
 void survey_close(struct survey *s);
 
 #define SURVEY_FOLDERS 2
@@ -180,12 +180,12 @@ const struct queue_lease *queue_worker(const struct queue *q, rk_index lease);
 /* ---- work_survey_facts.c ---- */
 
 /* The number of unfinished jobs; or SURVEY_UNKNOWN. */
-uint64_t queue_left(const struct queue *q);
+uint64_t facts_left(const struct queue *q);
 
 /* Since when the oldest of them waits; and since when one could have run. Both
  * are SURVEY_UNKNOWN if there is no such job. */
-uint64_t queue_oldest_ms(const struct queue *q);
-uint64_t queue_ready_ms(const struct queue *q);
+uint64_t facts_oldest_ms(const struct queue *q);
+uint64_t facts_ready_ms(const struct queue *q);
 
 enum queue_loss {
 	LOSS_NONE,
@@ -195,16 +195,16 @@ enum queue_loss {
 
 /* Whether jobs were forgotten. A worker has its claim in memory, so that counts
  * only without `has_workers`. */
-enum queue_loss queue_loss(const struct survey *s, const struct queue *q,
+enum queue_loss facts_loss(const struct survey *s, const struct queue *q,
 			   bool has_workers);
 
-bool queue_is_failing(const struct queue *q, const struct queue_lease *worker);
-bool queue_job_is_running(const struct queue_job *job, uint64_t now_ms);
-bool queue_job_is_stuck(const struct queue_job *job);
+bool facts_is_failing(const struct queue *q, const struct queue_lease *worker);
+bool facts_job_is_running(const struct queue_job *job, uint64_t now_ms);
+bool facts_job_is_stuck(const struct queue_job *job);
 
 /* Say how the job's last run ended, as in `failed with status 1`. False: that
  * is not known. */
-bool queue_job_describe(const struct queue_job *job,
+bool facts_job_describe(const struct queue_job *job,
 			char text[FAILURE_TEXT_BYTES]);
 
 /* What is known of a queue, and what follows from it. */
@@ -220,7 +220,7 @@ struct queue_case {
 	const struct queue_job *unstarted, *setback;
 };
 
-struct queue_case queue_examine(const struct survey *s, const struct queue *q,
+struct queue_case facts_examine(const struct survey *s, const struct queue *q,
 				uint64_t now_ms);
 
 /* ---- work_survey_problems.c ---- */

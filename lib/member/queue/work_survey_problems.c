@@ -275,7 +275,7 @@ say_setback(struct problem_text *t, const struct queue_job *job)
 	if (r->host.len > 0)
 		bytes_printf(&t->text, " on %.*s", (int)r->host.len,
 			     (const char *)r->host.data);
-	if (r->message.len == 0 && failed > 0 && queue_job_describe(job, end))
+	if (r->message.len == 0 && failed > 0 && facts_job_describe(job, end))
 		bytes_printf(&t->text, "; it %s", end);
 	take_message(t, r);
 }

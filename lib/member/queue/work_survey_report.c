@@ -184,10 +184,10 @@ put_job(const struct report *p, size_t i)
 static uint64_t
 due_ms(const struct report *p, const struct queue *q)
 {
-	const uint64_t ready_ms = queue_ready_ms(q);
+	const uint64_t ready_ms = facts_ready_ms(q);
 
 	return ready_ms == SURVEY_UNKNOWN &&
-			       queue_oldest_ms(q) != SURVEY_UNKNOWN
+			       facts_oldest_ms(q) != SURVEY_UNKNOWN
 		       ? p->now_ms
 		       : ready_ms;
 }
@@ -202,7 +202,7 @@ queue_state(const struct report *p, const struct queue *q)
 	};
 
 	return q->head.next != 0
-		       ? states[queue_loss(p->survey, q, q->lease_count > 0)]
+		       ? states[facts_loss(p->survey, q, q->lease_count > 0)]
 		       : "unknown";
 }
 
@@ -211,9 +211,9 @@ rank_queue(const struct report *p, size_t i)
 {
 	const struct queue *const q = &p->survey->queues[i];
 
-	if (queue_examine(p->survey, q, p->now_ms).findings.count > 0)
+	if (facts_examine(p->survey, q, p->now_ms).findings.count > 0)
 		return RANK_TROUBLE;
-	return queue_left(q) != 0 ? RANK_BUSY : RANK_QUIET;
+	return facts_left(q) != 0 ? RANK_BUSY : RANK_QUIET;
 }
 
 static void
@@ -226,7 +226,7 @@ put_workers(struct bytes *out, const struct queue *q)
 
 		json_put_open(out, NULL, '{');
 		put_worker(out, l);
-		json_put_bool(out, "failing", queue_is_failing(q, l));
+		json_put_bool(out, "failing", facts_is_failing(q, l));
 		bytes_append_char(out, '}');
 	}
 	bytes_append_char(out, ']');
@@ -258,7 +258,7 @@ put_running(const struct report *p, const struct queue *q)
 	for (size_t i = 0; i < q->job_count; i++) {
 		const struct queue_job *const job = &q->jobs[i];
 
-		if (!queue_job_is_running(job, p->now_ms))
+		if (!facts_job_is_running(job, p->now_ms))
 			continue;
 		json_put_open(p->out, NULL, '{');
 		json_put_u64(p->out, "index", job->index);
@@ -290,8 +290,8 @@ put_failure(const struct report *p, const struct queue_job *job)
 		json_put_null(p->out, "pid");
 	}
 	json_put_u64(p->out, "tries", job->counts.failed);
-	if (!queue_job_is_running(job, p->now_ms) &&
-	    queue_job_describe(job, end))
+	if (!facts_job_is_running(job, p->now_ms) &&
+	    facts_job_describe(job, end))
 		put_name(p->out, "end", end);
 	else
 		json_put_null(p->out, "end");
@@ -312,7 +312,7 @@ put_retrying(const struct report *p, const struct queue *q)
 			continue;
 		json_put_open(p->out, NULL, '{');
 		put_failure(p, job);
-		json_put_bool(p->out, "stuck", queue_job_is_stuck(job));
+		json_put_bool(p->out, "stuck", facts_job_is_stuck(job));
 		bytes_append_char(p->out, '}');
 	}
 	bytes_append_char(p->out, ']');
@@ -353,10 +353,10 @@ needs_of(const struct survey *s, const struct queue *q)
 	const rk_index job = q->rest.count > 0 ? q->rest.oldest : q->rest.to;
 	const rk_index first = queue_head_first(&q->head);
 
-	if (queue_left(q) == SURVEY_UNKNOWN)
+	if (facts_left(q) == SURVEY_UNKNOWN)
 		return SURVEY_UNKNOWN;
 	if (q->claimed > 0 || q->waiting > 0 ||
-	    queue_loss(s, q, false) != LOSS_NONE || job < first)
+	    facts_loss(s, q, false) != LOSS_NONE || job < first)
 		return first;
 	return job;
 }
@@ -365,7 +365,7 @@ static void
 put_queue(const struct report *p, size_t i)
 {
 	const struct queue *q = &p->survey->queues[i];
-	const struct queue_case c = queue_examine(p->survey, q, p->now_ms);
+	const struct queue_case c = facts_examine(p->survey, q, p->now_ms);
 	struct bytes *out = p->out;
 	struct rk_data pattern;
 
@@ -380,11 +380,11 @@ put_queue(const struct report *p, size_t i)
 	survey_put_number(out, "position",
 			  q->head.next != 0 ? queue_head_first(&q->head)
 					    : SURVEY_UNKNOWN);
-	survey_put_number(out, "left", queue_left(q));
+	survey_put_number(out, "left", facts_left(q));
 	survey_put_number(out, "failed", q->failed);
 	put_known_time(out, "last_failure",
 		       q->failed > 0 ? q->failed_key.time_ms : 0);
-	survey_put_time(out, "oldest", queue_oldest_ms(q));
+	survey_put_time(out, "oldest", facts_oldest_ms(q));
 	put_known_time(out, "moved", q->position.time_ms);
 	json_put_bool(out, "paused", q->is_paused);
 	put_workers(out, q);

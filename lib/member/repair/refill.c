@@ -40,7 +40,7 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 
 	(void)call;
 	if (d->head != NULL) {
-		d->has_head = bare_collect(d->head, piece);
+		d->has_head = witness_snapshot_collect(d->head, piece);
 		return !d->has_head;
 	}
 	if (file_write(d->fd, piece.data, piece.len, d->offset, &d->err))
@@ -217,7 +217,7 @@ store_snapshot(struct node *n, const char *path, int fd, rk_index base,
 	if (!rc)
 		rc = note_erased(n, &s->header, err);
 	if (!rc)
-		rc = saved_take(s, n->dir, &s->header, err);
+		rc = restore_take_saved(s, n->dir, &s->header, err);
 	if (!rc)
 		trace_line(n->trace, TRACE_INFO,
 			   "took over its snapshot at %" PRIu64 ", %" PRIu64
@@ -239,7 +239,7 @@ refill_bare(struct node *n, const char *url, rk_index base,
 
 	*err = d.err;
 	if (!rc)
-		rc = bare_decode(n, &head, &h, err);
+		rc = witness_snapshot_decode(n, &head, &h, err);
 	if (!rc && h.meta.last.index < base)
 		rc = error_set(err, RK_ABSENT, "its snapshot ends at %" PRIu64,
 			       h.meta.last.index);

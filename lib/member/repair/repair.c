@@ -96,7 +96,7 @@ owe(struct node *n, struct log_end owed, struct rk_error *err)
 	struct log_salvaged s = log_salvage_state(n->repair->salvage);
 	bool is_damaged = s.missing_to != 0 || s.ending == LOG_ENDING_LOST;
 
-	if (vote_may_grant(owed, s.whole))
+	if (quorum_may_grant_vote(owed, s.whole))
 		return RK_OK;
 	return put_back_owe(n, owed, is_damaged ? DEBT_DAMAGED : DEBT_TORN,
 			    err);
@@ -398,7 +398,7 @@ update_members(struct node *n, const struct log_salvaged *s)
 		return;
 	for (i = 0; i < found->count; i++) {
 		if (find_end(n, &found->members[i], &end) &&
-		    !vote_may_grant(end, s->whole))
+		    !quorum_may_grant_vote(end, s->whole))
 			add_voters_of(n->repair, &found->members[i]);
 	}
 }
@@ -515,7 +515,7 @@ lacks_only_uncommitted(const struct node *n, const struct log_salvaged *s,
 	return !s->may_lack_committed && s->seen <= s->whole.index &&
 	       c->voters.count > 1 && c->old.count == 0 &&
 	       v->silent.count == 0 && v->impaired == 0 &&
-	       vote_may_grant(v->newest, s->whole);
+	       quorum_may_grant_vote(v->newest, s->whole);
 }
 
 /* Whether the member knows up to which entry it owes, and a member runs that
@@ -539,14 +539,16 @@ find_debt(const struct node *n, const struct log_salvaged *s,
 	/* The term in `had` may be too low for the entries of the history. */
 	return (has_heard_enough(n, s, v) || gives_up(n, s, v)) &&
 	       v->running.index >= s->applied &&
-	       (s->missing_to == 0 || vote_may_grant(s->had, v->running));
+	       (s->missing_to == 0 ||
+		quorum_may_grant_vote(s->had, v->running));
 }
 
 /* Whether a log that ends at `whole` would lose entries that may be needed. */
 static bool
 would_drop(const struct log_salvaged *s, struct log_end owed)
 {
-	return s->seen > s->whole.index && !vote_may_grant(owed, s->whole);
+	return s->seen > s->whole.index &&
+	       !quorum_may_grant_vote(owed, s->whole);
 }
 
 /* The others have other entries at indexes that are committed here, so neither
@@ -580,7 +582,7 @@ has_newer_log(const struct node *n, const struct log_salvaged *s,
 	return !has_diverged(n) && repair_may_use(n, m) &&
 	       find_end(n, m, &end) && strcmp(m->role, "repairing") != 0 &&
 	       has_committed(s, m, end) &&
-	       (is_leader(s, m) || vote_may_grant(owed, end));
+	       (is_leader(s, m) || quorum_may_grant_vote(owed, end));
 }
 
 /* Fetch a newer log as far as this one reaches, and use it instead. False if no

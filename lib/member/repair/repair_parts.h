@@ -66,7 +66,7 @@ struct repair {
 static inline struct log_end
 newer(struct log_end one, struct log_end other)
 {
-	return vote_may_grant(one, other) ? other : one;
+	return quorum_may_grant_vote(one, other) ? other : one;
 }
 
 /* The reply to GET /v1/status. */

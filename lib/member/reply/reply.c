@@ -8,7 +8,7 @@
 #include "member/reply/reply.h"
 
 const char *
-request_parameter(const struct inbound_request *r)
+reply_request_parameter(const struct inbound_request *r)
 {
 	const char *slash = strchr(inbound_path(r) + strlen("/v1/"), '/');
 

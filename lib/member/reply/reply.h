@@ -66,7 +66,7 @@ void reply_ask_another(struct node *n, struct inbound_request *r,
 void reply_json(struct node *n, struct inbound_request *r, json_t *root);
 
 /* The parameter in a path below /v1/, such as `7` in `/v1/log/7`; or NULL. */
-const char *request_parameter(const struct inbound_request *r);
+const char *reply_request_parameter(const struct inbound_request *r);
 
 /* Whether the method is GET or HEAD. */
 static inline bool

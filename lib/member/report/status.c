@@ -144,11 +144,12 @@ status_disk(const struct node *n, const struct core_status *s)
 static const char *
 role_of(const struct node *n, const struct core_status *s)
 {
-	enum standing standing = members_standing(n);
+	enum standing standing = standing_of(n);
 
 	if (standing != STANDING_MEMBER)
 		return standing_name(standing);
-	return n->settings.witness != 0 ? "witness" : role_name(s->role);
+	return n->settings.witness != 0 ? "witness"
+					: election_role_name(s->role);
 }
 
 /* Add the witnesses, if there are any; and what a witness keeps. */
@@ -283,9 +284,9 @@ add_certificates(json_t *o, const struct node *n)
 		return;
 	put(o, "certificate_until", time_text(trust_until_ms(n->trust)));
 	reserve(o, STATUS_CERTIFICATE_WARNING);
-	put(o, "can_sign", json_boolean(certificates_can_sign(n)));
+	put(o, "can_sign", json_boolean(cert_can_sign(n)));
 	put(o, "raft_setup", json_boolean(n->is_by_setup));
-	certificates_ending(n, &e);
+	cert_ending(n, &e);
 	clients = json_object();
 	for (i = 0; i < e.count; i++)
 		put(clients, e.clients[i].name,
@@ -464,7 +465,7 @@ put_verdict(json_t *o, const json_t *members)
 	}
 	for (i = 0; i < s->count; i++)
 		status_decode_stream(leader, &s->members[i]);
-	status_judge(s);
+	verdict_judge(s);
 	put_text(o, "verdict", rk_verdict_name(s->verdict));
 	put_text(o, "reason", s->reason[0] != '\0' ? s->reason : NULL);
 	put_text(o, "copies", copies_note(s, note) ? note : NULL);
@@ -557,7 +558,7 @@ ask(struct survey *s, rk_id id, bool voter)
 	put(member, "id", number(id));
 	put_text(member, "address", request.url);
 	put(member, "voter", json_boolean(voter));
-	if (node_is_witness(n, id))
+	if (witness_is_self(n, id))
 		put(member, "witness", json_true());
 	json_array_append_new(s->members, member);
 	if (id == n->self.id) {
@@ -623,7 +624,7 @@ event_object(const struct recent_event *e, uint64_t now_ms, uint64_t wall_ms)
 }
 
 json_t *
-recent_object(const struct node *n)
+status_recent_object(const struct node *n)
 {
 	json_t *samples = json_array(), *events = json_array();
 	const struct recent *recent = n->recent;

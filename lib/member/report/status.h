@@ -10,7 +10,7 @@
  * it. */
 json_t *status_object(struct node *n);
 json_t *status_of_leader(const struct node *n); /* A leader must be known. */
-json_t *recent_object(const struct node *n);
+json_t *status_recent_object(const struct node *n);
 
 /* Append the status of this member as text. */
 void status_write(struct node *n, struct bytes *out);
@@ -43,9 +43,9 @@ const char *status_disk(const struct node *n, const struct core_status *s);
 void metrics_write(struct node *n, struct bytes *out);
 
 /* Write samples. `labels` is like `peer="2"`, or "" for none. */
-void exposition_seconds(struct bytes *out, const char *name, const char *labels,
-			uint64_t microseconds);
-void exposition_histogram(struct bytes *out, const char *name,
-			  const char *labels, const struct histogram *h);
+void metrics_put_seconds(struct bytes *out, const char *name,
+			 const char *labels, uint64_t microseconds);
+void metrics_put_histogram(struct bytes *out, const char *name,
+			   const char *labels, const struct histogram *h);
 
 #endif /* MEMBER_REPORT_STATUS_H */

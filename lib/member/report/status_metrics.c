@@ -61,8 +61,8 @@ put_seconds(struct bytes *out, uint64_t us)
 }
 
 void
-exposition_seconds(struct bytes *out, const char *name, const char *labels,
-		   uint64_t microseconds)
+metrics_put_seconds(struct bytes *out, const char *name, const char *labels,
+		    uint64_t microseconds)
 {
 	put_name(out, name, labels);
 	put_seconds(out, microseconds);
@@ -79,8 +79,8 @@ put_value(struct bytes *out, const struct histogram *h, uint64_t value)
 }
 
 void
-exposition_histogram(struct bytes *out, const char *name, const char *labels,
-		     const struct histogram *h)
+metrics_put_histogram(struct bytes *out, const char *name, const char *labels,
+		      const struct histogram *h)
 {
 	const char *comma = *labels != '\0' ? "," : "";
 	const char *left = *labels != '\0' ? "{" : "";
@@ -145,7 +145,7 @@ sample(struct view *v, uint64_t value)
 static void
 sample_ms(struct view *v, uint64_t ms)
 {
-	exposition_seconds(v->out, v->name, v->labels, ms * 1000);
+	metrics_put_seconds(v->out, v->name, v->labels, ms * 1000);
 }
 
 static void
@@ -167,7 +167,7 @@ histogram(struct view *v, const char *name, const struct histogram *h,
 	  const char *help)
 {
 	family(v, name, HISTOGRAM, help);
-	exposition_histogram(v->out, name, "", h);
+	metrics_put_histogram(v->out, name, "", h);
 }
 
 /* ---- the state of Raft ---- */
@@ -188,7 +188,7 @@ print_self(struct view *v)
 	family(v, "raftkit_role", GAUGE,
 	       "1 for the role that this member has.");
 	for (role = ROLE_LEARNER; role <= ROLE_SHUTDOWN; role++) {
-		label(v, "role=\"%s\"", role_name((enum role)role));
+		label(v, "role=\"%s\"", election_role_name((enum role)role));
 		sample(v, v->core.role == (enum role)role);
 	}
 }
@@ -400,8 +400,8 @@ print_peers(struct view *v)
 	for (i = 0; i < m->peer_count; i++)
 		for (kind = 0; kind < METER_KINDS; kind++) {
 			kind_label(v, m->peers[i], kind);
-			exposition_histogram(v->out, v->name, v->labels,
-					     &m->peers[i]->round_trip[kind]);
+			metrics_put_histogram(v->out, v->name, v->labels,
+					      &m->peers[i]->round_trip[kind]);
 		}
 }
 
@@ -433,7 +433,7 @@ print_ending_clients(struct view *v, int64_t now_s)
 	struct ending_clients e;
 	size_t i;
 
-	certificates_ending(v->node, &e);
+	cert_ending(v->node, &e);
 	family(v, "raftkit_client_certificate_lasts_seconds", GAUGE,
 	       "Time until a client's certificate expires, if that is soon.");
 	for (i = 0; i < e.count; i++) {
@@ -461,7 +461,7 @@ print_certificate(struct view *v)
 	      health_trust_error(v->node) != NULL,
 	      "1 if the files with certificates, revocations and tokens could "
 	      "not be read again, or others refuse the certificate.");
-	gauge(v, "raftkit_can_sign", certificates_can_sign(v->node),
+	gauge(v, "raftkit_can_sign", cert_can_sign(v->node),
 	      "1 if this member can issue and renew certificates.");
 	print_ending_clients(v, (int64_t)(now_ms / 1000));
 }

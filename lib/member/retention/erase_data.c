@@ -128,7 +128,7 @@ describe_some(struct node *n, struct change *c, struct erase_plan *p,
 		if (describe(machine_history(n->machine),
 			     found->items[p->described].index, &p->list, err))
 			return err->code;
-		is_over = portion_is_over(portion);
+		is_over = budget_portion_is_over(portion);
 	}
 	return RK_OK;
 }
@@ -309,6 +309,6 @@ erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 	}
 	p = resume(n, c->detail);
 	rc = advance(n, c, p, err);
-	p->is_working = rc && c->needs_time && portion_is_over(portion);
+	p->is_working = rc && c->needs_time && budget_portion_is_over(portion);
 	return rc;
 }

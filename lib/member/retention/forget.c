@@ -115,7 +115,7 @@ find_first(struct node *n, struct change *c, rk_index *first,
 	/* The copies of unfinished attempts would take the place of the entries
 	 * that these were to keep, and be copied again. */
 	return keep_limits_find_cut(
-		n, c->request != NULL ? leader_span(n, w->limit) : w->limit,
+		n, c->request != NULL ? service_span(n, w->limit) : w->limit,
 		first, err);
 }
 
@@ -343,7 +343,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	before = c->spec.kept.index != 0 ? c->spec.kept.index : 1;
 	if (attempts->before != before) {
 		*attempts = (struct attempts){.before = before};
-		leader_restart_span(n);
+		service_restart_span(n);
 	}
 	if (forget_spec_of(c)->asked.value == 0)
 		note_asked(n, c);

@@ -8,13 +8,13 @@
 #define PIECE_BYTES (64U << 10)
 
 bool
-timeline_refutes(const struct timeline *t, uint64_t time_ms)
+forget_timeline_refutes(const struct timeline *t, uint64_t time_ms)
 {
 	return time_ms + CLOCKS_SLACK_MS < t->latest_ms;
 }
 
 void
-timeline_add(struct timeline *t, const struct line *line)
+forget_timeline_add(struct timeline *t, const struct line *line)
 {
 	t->last = line->index;
 	if (t->latest_ms < line->time_ms)
@@ -38,7 +38,7 @@ pass(struct age_search *s, const struct line *line)
 {
 	bool is_of_client = line->type != RK_ENTRY_NOOP &&
 			    line->type != RK_ENTRY_CONFIGURATION;
-	bool is_backdated = timeline_refutes(&s->old, line->time_ms);
+	bool is_backdated = forget_timeline_refutes(&s->old, line->time_ms);
 
 	if (line->time_ms >= s->limit_ms && line->time_ms <= s->horizon_ms) {
 		s->doubtful = 0;
@@ -48,7 +48,7 @@ pass(struct age_search *s, const struct line *line)
 	if (line->was != 0)
 		return true; /* A copy may have the time of its original. */
 	if (line->time_ms < s->limit_ms && !is_backdated) {
-		timeline_add(&s->old, line);
+		forget_timeline_add(&s->old, line);
 		s->doubtful = 0;
 		s->has_backdated = false;
 	} else if (is_of_client) {
@@ -114,7 +114,7 @@ age_search_run(struct age_search *s, struct history *h, struct portion portion,
 			rc = error_set(err, RK_REJECTED,
 				       "still looking for the first entry to "
 				       "keep");
-		is_over = portion_is_over(portion);
+		is_over = budget_portion_is_over(portion);
 	} while (!rc && pass_all(s, &piece));
 	bytes_close(&piece);
 	/* The entry that refutes the times of later ones stays with them. */

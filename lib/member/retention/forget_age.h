@@ -34,10 +34,10 @@ struct age_search {
 };
 
 /* Whether the time of an entry is earlier than the timeline allows. */
-bool timeline_refutes(const struct timeline *t, uint64_t time_ms);
+bool forget_timeline_refutes(const struct timeline *t, uint64_t time_ms);
 
 /* Add an entry whose time is not doubtful. */
-void timeline_add(struct timeline *t, const struct line *line);
+void forget_timeline_add(struct timeline *t, const struct line *line);
 
 void age_search_begin(struct age_search *s, const struct node *n,
 		      uint64_t limit_ms);

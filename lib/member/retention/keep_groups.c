@@ -154,7 +154,7 @@ next_group(struct groups_pass *p)
 		if (!group_list_is_done(&p->list))
 			p->is_under_way = (p->is_first_round ||
 					   p->step_groups >= CHANGED_GROUPS) &&
-					  portion_is_over(p->portion);
+					  budget_portion_is_over(p->portion);
 		else if (!next_round(p))
 			break;
 	}
@@ -226,7 +226,7 @@ find_job(const struct visit *v, rk_index *job, bool *is_found,
 			is_done = from >= p->horizon;
 		}
 		is_late = !is_done && b.count == 0 && b.oldest > began &&
-			  portion_is_over(p->portion);
+			  budget_portion_is_over(p->portion);
 	}
 	if (is_late && b.oldest < p->purpose.end) {
 		p->searched = b.oldest;
@@ -549,7 +549,7 @@ read_groups(struct groups_pass *p, struct change *c, struct rk_error *err)
 	}
 	/* A group that is being created begins at the present first entry. */
 	p->must_wait |= p->is_last && !p->is_under_way &&
-			leader_is_writing_any(p->node, is_selection, NULL);
+			service_is_writing_any(p->node, is_selection, NULL);
 	if (p->is_under_way || p->must_wait)
 		return postpone(p, c, err);
 	if (p->hold.why[0] != '\0')

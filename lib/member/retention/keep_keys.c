@@ -51,15 +51,15 @@ copy(struct node *n, const struct line *line, struct slice key,
 	struct bytes data = {0};
 
 	line_decode_data(line, &data);
-	leader_append(n, &(struct own_entry){.key = key,
-					     .data = {data.data, data.len},
-					     .type = line->type,
-					     .by = line->by,
-					     .was = entry->index,
-					     .time_ms = line->time_ms,
-					     .ttl_ms = entry->ttl_ms,
-					     .is_copy = true,
-					     .uses_reserve = uses_reserve});
+	service_append(n, &(struct own_entry){.key = key,
+					      .data = {data.data, data.len},
+					      .type = line->type,
+					      .by = line->by,
+					      .was = entry->index,
+					      .time_ms = line->time_ms,
+					      .ttl_ms = entry->ttl_ms,
+					      .is_copy = true,
+					      .uses_reserve = uses_reserve});
 	bytes_close(&data);
 	forgetting_count_copy(n->forgetting, line->len);
 }
@@ -102,7 +102,7 @@ copy_some(struct node *n, const struct keys *keys, bool is_requested,
 	const uint8_t *text;
 	struct slice key;
 	struct line line;
-	size_t bytes, rows, copies = leader_count_copies(n, &bytes);
+	size_t bytes, rows, copies = service_count_copies(n, &bytes);
 	char why[256];
 	bool is_short = space_refuses(n, why);
 
@@ -112,20 +112,19 @@ copy_some(struct node *n, const struct keys *keys, bool is_requested,
 		       copies < COPIES_MOST && bytes < COPIES_BYTES;
 	     rows++, k->row++) {
 		if (rows % STEP_ROWS == STEP_ROWS - 1 &&
-		    portion_is_over(portion))
+		    budget_portion_is_over(portion))
 			break;
 		if (!keys_row(keys, k->row, &key, &entry) ||
 		    entry.at >= k->first)
 			continue;
-		if (leader_is_writing(n, key)) {
+		if (service_is_writing(n, key)) {
 			k->is_found = true;
 			continue; /* It gets a newer entry. */
 		}
 		if (lost_keys_gives_up(n, entry.at))
 			continue;
 		k->is_found = true;
-		rc = line_cursor_read(&cursor, n, entry.at, true, &line, &text,
-				      err);
+		rc = cursor_read(&cursor, n, entry.at, true, &line, &text, err);
 		if (!rc && is_short && is_requested) {
 			rc = charge_copy(n, keys, &line, why, err);
 			*may_come = !rc || copies > 0;
@@ -135,7 +134,7 @@ copy_some(struct node *n, const struct keys *keys, bool is_requested,
 		copies++;
 		bytes += line.len;
 	}
-	line_cursor_close(&cursor);
+	cursor_close(&cursor);
 	return rc;
 }
 
@@ -152,7 +151,7 @@ keep_keys(struct node *n, struct change *c, rk_index first,
 	if (keep_keys_until(n) != first)
 		*k = (struct keeping){.first = first,
 				      .rebuilds = n->table.rebuilds};
-	if (keys != NULL && leader_is_up_to_date(n) &&
+	if (keys != NULL && service_is_up_to_date(n) &&
 	    copy_some(n, keys, c->request != NULL, &c->needs_time, err)) {
 		if (!c->needs_time)
 			*k = (struct keeping){.first = 0};

@@ -49,7 +49,7 @@ struct walk {
 static void
 walk_close(struct walk *w)
 {
-	line_cursor_close(&w->cursor);
+	cursor_close(&w->cursor);
 	bytes_close(&w->data);
 }
 
@@ -85,7 +85,7 @@ walk_to(struct node *n, struct walk *w, rk_index index, struct rk_error *err)
 {
 	const uint8_t *text;
 
-	if (line_cursor_read(&w->cursor, n, index, true, &w->line, &text, err))
+	if (cursor_read(&w->cursor, n, index, true, &w->line, &text, err))
 		return err->code;
 	w->bytes += w->line.len;
 	w->data.len = 0;
@@ -196,7 +196,7 @@ survey(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 	if (s->first != first || has_passed(n, s->again_ms))
 		*s = (struct older_survey){.first = first, .next = first};
 	while (s->next < end && !has_passed(n, s->due_ms) &&
-	       (w.bytes == 0 || !portion_is_over(portion)) &&
+	       (w.bytes == 0 || !budget_portion_is_over(portion)) &&
 	       (rc = walk_to(n, &w, s->next, err)) == RK_OK) {
 		note_expiry(n, keys, &w);
 		s->next++;
@@ -298,7 +298,7 @@ append_kept(struct node *n, const struct bytes *data,
 		e.was = original->index;
 		e.by = original->by;
 	}
-	leader_append(n, &e);
+	service_append(n, &e);
 }
 
 /* The newest entry of a key stays for ever, so that must not be a copy. Readers
@@ -361,8 +361,8 @@ check_time(struct node *n, struct change *c, const struct walk *w,
 	if (!is_of_client(&w->line) || w->line.was != 0 ||
 	    w->line.time_ms > clocks_now_ms(n) + CLOCKS_SLACK_MS)
 		return RK_OK;
-	if (!timeline_refutes(t, w->line.time_ms)) {
-		timeline_add(t, &w->line);
+	if (!forget_timeline_refutes(t, w->line.time_ms)) {
+		forget_timeline_add(t, &w->line);
 		return RK_OK;
 	}
 	if (!goes_only_by_its_time(n, w, t->latest_ms))
@@ -423,10 +423,10 @@ await_copies(struct node *n, struct change *c, struct rk_error *err)
 	rk_index lost;
 	size_t bytes;
 
-	if (o->is_copying && leader_count_copies(n, &bytes) != 0)
+	if (o->is_copying && service_count_copies(n, &bytes) != 0)
 		return go_on(n, c, err);
 	o->is_copying = false;
-	lost = leader_take_lost(n);
+	lost = service_take_lost(n);
 	if (lost == 0)
 		return RK_OK;
 	if (lost < o->next)
@@ -524,7 +524,8 @@ keep_older_count(struct node *n, struct change *c, rk_index first,
 		s->next = begin;
 	if (s->next < first && !keep_limits_have_rules(n))
 		s->next = first;
-	while (s->next < first && (w.bytes == 0 || !portion_is_over(portion)) &&
+	while (s->next < first &&
+	       (w.bytes == 0 || !budget_portion_is_over(portion)) &&
 	       (rc = walk_to(n, &w, s->next, err)) == RK_OK) {
 		/* An unfinished attempt has copied entries that are in place.
 		 */

@@ -117,7 +117,7 @@ load(struct node *n)
 	if (entry.index == p->index)
 		return true;
 	past_rules_close(n);
-	if (line_read_data(n, entry.at, &text, &ignored) == RK_OK) {
+	if (cursor_read_data(n, entry.at, &text, &ignored) == RK_OK) {
 		p->index = entry.index;
 		p->record = decode_record((struct slice){text.data, text.len});
 	}
@@ -250,7 +250,7 @@ write_record(struct node *n, bool is_requested)
 	char why[256];
 	bool has_room;
 
-	if (leader_is_writing(n, e.key))
+	if (service_is_writing(n, e.key))
 		return true;
 	e.uses_reserve = space_refuses(n, why);
 	if (e.uses_reserve && !is_requested)
@@ -259,7 +259,7 @@ write_record(struct node *n, bool is_requested)
 	e.data = (struct slice){text.data, text.len};
 	has_room = !e.uses_reserve || forgetting_use_reserve(n, 2 * text.len);
 	if (has_room)
-		leader_append(n, &e);
+		service_append(n, &e);
 	bytes_close(&text);
 	return has_room;
 }
@@ -286,7 +286,7 @@ past_rules_tick(struct node *n)
 {
 	struct rk_error ignored;
 
-	if (node_is_leader(n) && is_outdated(n) && leader_is_up_to_date(n) &&
+	if (node_is_leader(n) && is_outdated(n) && service_is_up_to_date(n) &&
 	    !changes_are_queued(n) &&
 	    (!changes_is_young(n) || states_are_known(n)) &&
 	    keep_compare_all(n, &ignored) == RK_OK &&

@@ -75,8 +75,8 @@ reload_if_asked(struct rk_server *s)
 	pthread_mutex_unlock(&s->lock);
 	if (asked == s->reloads_done)
 		return;
-	err.code = secure_reload(n, &err);
-	renew_check_soon(n); /* It may expire sooner. */
+	err.code = cert_reload_now(n, &err);
+	cert_renewal_check_soon(n); /* It may expire sooner. */
 	pthread_mutex_lock(&s->lock);
 	s->reloads_done = asked;
 	s->reload_error = err;

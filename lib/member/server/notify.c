@@ -169,7 +169,7 @@ work(void *arg)
 }
 
 struct more_time *
-more_time_begin(const char *dir, uint64_t every_ms)
+notify_more_time_begin(const char *dir, uint64_t every_ms)
 {
 	struct more_time *m;
 	pthread_condattr_t monotonic;
@@ -200,7 +200,7 @@ more_time_begin(const char *dir, uint64_t every_ms)
 }
 
 void
-more_time_end(struct more_time *m)
+notify_more_time_end(struct more_time *m)
 {
 	if (m == NULL)
 		return;

@@ -21,7 +21,7 @@ struct more_time;
  * process reads or writes. For a stop, `dir` is NULL: ask for up to ten
  * minutes, as the progress of a sync cannot be seen. Returns NULL if there is
  * no service manager. */
-struct more_time *more_time_begin(const char *dir, uint64_t every_ms);
-void more_time_end(struct more_time *m); /* `m` may be NULL. */
+struct more_time *notify_more_time_begin(const char *dir, uint64_t every_ms);
+void notify_more_time_end(struct more_time *m); /* `m` may be NULL. */
 
 #endif /* MEMBER_SERVER_NOTIFY_H */

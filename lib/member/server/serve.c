@@ -123,8 +123,8 @@ take_signals(struct reactor *r)
 	}
 	/* Once a pass: the next signal may come before this has ended. */
 	if (reloads) {
-		secure_reload(n, &traced);
-		renew_check_soon(n); /* It may expire sooner. */
+		cert_reload_now(n, &traced);
+		cert_renewal_check_soon(n); /* It may expire sooner. */
 		settings_lines_warn(s->file, &s->trace);
 	}
 }
@@ -173,7 +173,7 @@ describe_progress(const struct node *n, char *text, size_t size)
 			 offset / MB, bytes / MB);
 		return true;
 	}
-	if (members_standing(n) == STANDING_JOINING) {
+	if (standing_of(n) == STANDING_JOINING) {
 		snprintf(text, size, "Waiting to be added to the cluster");
 		return true;
 	}
@@ -265,11 +265,11 @@ static enum rk_code
 serve_once(struct service *s, bool *again, struct rk_error *err)
 {
 	struct reactor *r = &s->reactor;
-	struct more_time *more = more_time_begin(
+	struct more_time *more = notify_more_time_begin(
 		r->start.member->dir, s->trace.erases ? SHOW_MS : MORE_TIME_MS);
 	enum rk_code rc = reactor_open(r, err);
 
-	more_time_end(more);
+	notify_more_time_end(more);
 	more = NULL;
 	*again = false;
 	if (!rc) {
@@ -288,7 +288,7 @@ serve_once(struct service *s, bool *again, struct rk_error *err)
 		*again = reactor_restarts(r);
 		if (r->stop_ms == 0 && !*again)
 			notify_send("STOPPING=1\nSTATUS=Stopping");
-		more = more_time_begin(NULL, MORE_TIME_MS);
+		more = notify_more_time_begin(NULL, MORE_TIME_MS);
 		/* Closing waits for the disk, which may hang. From here on,
 		 * another signal ends the process at once. */
 		if (!*again)
@@ -296,7 +296,7 @@ serve_once(struct service *s, bool *again, struct rk_error *err)
 		rc = reactor_finish(r, err);
 	}
 	reactor_close(r);
-	more_time_end(more);
+	notify_more_time_end(more);
 	notify_send("STATUS=%s", rc ? err->text : "Stopped");
 	return rc;
 }

@@ -52,7 +52,7 @@ open_socket(struct node *n, const char *dir, const struct socket_owner *owner,
 		return err->code;
 	trace_line(n->trace, TRACE_INFO,
 		   "and on unix:%s, with local-users = %s", path,
-		   scope_name(others));
+		   who_scope_name(others));
 	return RK_OK;
 }
 

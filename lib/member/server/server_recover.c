@@ -561,7 +561,7 @@ start_core(struct node *n, struct recovery *r)
 	if (start.commit < start.snapshot.last.index)
 		start.commit = start.snapshot.last.index;
 	if (r->log.has_voted)
-		members_note_vote(n);
+		incarnations_note_vote(n);
 	n->settings.core.id = n->identity.node;
 	/* A recording can only have numbers up to LIMIT_NUMBER. */
 	n->settings.core.seed = prng_entropy() & LIMIT_NUMBER;
@@ -642,11 +642,11 @@ read_directory(struct node *n, struct recovery *r,
 	if (take_members(n, r, err) || read_configurations(n, r, err) ||
 	    erase_resume(n, &r->snapshot, err) || check_list(n, r, err) ||
 	    look_for_space(n, r->writer_log, err) ||
-	    machine_from_snapshot(n->dir, &r->snapshot, &r->sums, &n->machine,
-				  err))
+	    from_snapshot_open(n->dir, &r->snapshot, &r->sums, &n->machine,
+			       err))
 		return err->code;
 	if (r->has_new_sums)
-		machine_save_sums(n->dir, &r->snapshot, n->machine);
+		from_snapshot_save_sums(n->dir, &r->snapshot, n->machine);
 	if (writer_open(r->writer_log, how->event_fd, &n->writer, err))
 		return err->code;
 	r->writer_log = NULL; /* The writer owns it. */
@@ -655,8 +655,8 @@ read_directory(struct node *n, struct recovery *r,
 	/* The steps before took some time. */
 	n->now_ms = clock_now_ms();
 	start_core(n, r);
-	members_set_joining(n,
-			    r->member->join != NULL && !members_was_listed(n));
+	standing_set_joining(n,
+			     r->member->join != NULL && !members_was_listed(n));
 	return RK_OK;
 }
 
@@ -685,8 +685,8 @@ server_recover(struct node *n, const struct server_start *how,
 	enum rk_code rc;
 
 	n->dir = mem_strdup(member->dir);
-	if (node_settings_read(member->settings, &n->settings, err) ||
-	    secure_open(n, member, err) ||
+	if (settings_read_all(member->settings, &n->settings, err) ||
+	    cert_reload_open(n, member, err) ||
 	    identity_repair(n->dir, &is_repaired, err))
 		return err->code;
 	note_keep_values(n, member->settings);

@@ -48,7 +48,7 @@ static struct keys *
 deciding_table(const struct node *n)
 {
 	if (!node_is_leader(n) || n->addresses.version < VERSION_LATER ||
-	    n->ending.is_stopping || !leader_is_up_to_date(n) ||
+	    n->ending.is_stopping || !service_is_up_to_date(n) ||
 	    derived_must_wait(n))
 		return NULL;
 	return key_table(n);
@@ -62,7 +62,7 @@ delivery_deadline_ms(const struct node *n)
 	uint64_t wall_ms;
 
 	if (keys == NULL || keys_due(keys, UINT64_MAX, &first, 1) == 0 ||
-	    leader_is_writing(n, first.key))
+	    service_is_writing(n, first.key))
 		return 0;
 	wall_ms = clocks_now_ms(n);
 	if (first.due_ms > wall_ms)
@@ -102,18 +102,18 @@ read_batch(struct node *n, const struct key_due *due, size_t count,
 	for (i = 0; i < count && b->decoded.len < BATCH_BYTES; i++) {
 		is_near = i + 1 < count &&
 			  due[i + 1].entry.at - due[i].entry.at < NEAR_ENTRIES;
-		if (leader_is_writing(n, due[i].key) ||
-		    line_cursor_read(&cursor, n, due[i].entry.at, is_near,
-				     &line, &text, &ignored))
+		if (service_is_writing(n, due[i].key) ||
+		    cursor_read(&cursor, n, due[i].entry.at, is_near, &line,
+				&text, &ignored))
 			break;
 		if (line.type == RK_ENTRY_GONE)
-			leader_delete(n, due[i].key);
+			service_delete(n, due[i].key);
 		else
 			add_entry(b, due[i].key, &line);
-		if (portion_is_over(portion))
+		if (budget_portion_is_over(portion))
 			break;
 	}
-	line_cursor_close(&cursor);
+	cursor_close(&cursor);
 }
 
 static void
@@ -128,7 +128,7 @@ deliver(struct node *n, const struct key_due *due, size_t count)
 	read_batch(n, due, count, &b);
 	append_body_point(&b);
 	if (b.count != 0)
-		leader_append_take(n, &b, false);
+		service_append_take(n, &b, false);
 	append_body_close(&b);
 }
 

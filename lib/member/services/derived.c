@@ -103,7 +103,7 @@ struct view {
 static void
 view_close(struct view *v)
 {
-	line_cursor_close(&v->cursor);
+	cursor_close(&v->cursor);
 	bytes_close(&v->decoded);
 }
 
@@ -148,7 +148,7 @@ view_read(struct view *v, struct node *n, rk_index at, struct rk_error *err)
 	const uint8_t *ignored;
 	struct line line;
 
-	if (line_cursor_read(&v->cursor, n, at, false, &line, &ignored, err))
+	if (cursor_read(&v->cursor, n, at, false, &line, &ignored, err))
 		return err->code;
 	v->has_read = true;
 	view_take(v, &line);
@@ -260,7 +260,7 @@ search(struct node *n, struct rk_error *err)
 				  &piece, &end, err);
 		if (!rc)
 			rc = note_all(c, &piece, err);
-		if (portion_is_over(portion))
+		if (budget_portion_is_over(portion))
 			break;
 	}
 	bytes_close(&piece);
@@ -290,8 +290,7 @@ compare(const struct walk *w, rk_index source, bool *is_equal, bool *differs,
 
 	if (source < history_first(machine_history(w->node->machine)))
 		return RK_OK;
-	rc = line_cursor_read(&cursor, w->node, source, false, &line, &ignored,
-			      err);
+	rc = cursor_read(&cursor, w->node, source, false, &line, &ignored, err);
 	if (!rc && line.type == RK_ENTRY_DATA) {
 		line_decode_data(&line, &other);
 		*is_equal = other.len == data->len &&
@@ -300,7 +299,7 @@ compare(const struct walk *w, rk_index source, bool *is_equal, bool *differs,
 		*differs = !*is_equal;
 	}
 	bytes_close(&other);
-	line_cursor_close(&cursor);
+	cursor_close(&cursor);
 	return rc;
 }
 
@@ -445,7 +444,7 @@ follow_all(struct walk *w, struct derived_search *s, struct rk_error *err)
 			return rc;
 		s->followed = c->at;
 		is_over = (w->view.has_read || i % STEP_COPIES == 0) &&
-			  portion_is_over(portion);
+			  budget_portion_is_over(portion);
 	}
 	return RK_OK;
 }
@@ -491,8 +490,8 @@ is_in_flight(const struct node *n, const struct derived_set *found)
 {
 	size_t bytes;
 
-	return leader_count_copies(n, &bytes) != 0 ||
-	       leader_is_writing_any(n, is_from, found);
+	return service_count_copies(n, &bytes) != 0 ||
+	       service_is_writing_any(n, is_from, found);
 }
 
 enum rk_code

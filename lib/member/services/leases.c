@@ -59,7 +59,8 @@ leases_tick(struct node *n)
 	bool is_new, is_over = false;
 
 	s->next_ms = 0;
-	if (keys == NULL || !leader_is_up_to_date(n) || n->ending.is_stopping) {
+	if (keys == NULL || !service_is_up_to_date(n) ||
+	    n->ending.is_stopping) {
 		/* Nobody can renew a lease meanwhile. */
 		leases_restart(n);
 		return;
@@ -73,11 +74,11 @@ leases_tick(struct node *n)
 			l->due_ms = n->now_ms + l->ttl_ms;
 		if (n->now_ms >= l->due_ms && !is_over) {
 			key = keys_lease_key(keys, l, &entry);
-			if (!leader_is_writing(n, key))
-				leader_delete(n, key);
+			if (!service_is_writing(n, key))
+				service_delete(n, key);
 			l->due_ms = n->now_ms + RETRY_MS;
 			is_over = ++ended % STEP_KEYS == 0 &&
-				  portion_is_over(portion);
+				  budget_portion_is_over(portion);
 		}
 		s->next_ms = deadline_min(s->next_ms, l->due_ms);
 	}

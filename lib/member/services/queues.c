@@ -159,7 +159,7 @@ queues_has_batch(const struct node *n, const struct job_group *g)
 	const struct queue *const q = g->queue;
 
 	return q != NULL && q->last_key.len > 0 &&
-	       leader_is_writing(
+	       service_is_writing(
 		       n, (struct slice){q->last_key.data, q->last_key.len});
 }
 
@@ -212,7 +212,7 @@ queues_prepare_cut(struct node *n, struct job_group *g,
 static bool
 leads(const struct node *n)
 {
-	return node_serves(n) && !members_is_outside(n) &&
+	return witness_serves(n) && !standing_is_outside(n) &&
 	       !n->ending.is_stopping;
 }
 
@@ -292,7 +292,7 @@ queues_applied(struct node *n, struct slice lines, rk_index from,
 static bool
 can_decide(const struct node *n)
 {
-	return job_table_version(n) != 0 && leader_is_up_to_date(n) &&
+	return job_table_version(n) != 0 && service_is_up_to_date(n) &&
 	       !derived_must_wait(n) && !fencing_is_due(n);
 }
 
@@ -380,7 +380,7 @@ queues_tick(struct node *n)
 
 		s->ready = q->next_ready;
 		give_turn(n, q, may_decide);
-	} while (s->ready != NULL && !portion_is_over(portion));
+	} while (s->ready != NULL && !budget_portion_is_over(portion));
 }
 
 /* ---- a job that is about to be proposed ---- */

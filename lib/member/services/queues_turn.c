@@ -76,7 +76,8 @@ is_writing(const struct node *n, const struct job_group *g, const char *prefix,
 {
 	char key[JOB_KEY_BYTES];
 
-	return leader_is_writing(n, job_key_join(key, prefix, g->name, suffix));
+	return service_is_writing(n,
+				  job_key_join(key, prefix, g->name, suffix));
 }
 
 /* A batch counts until the group's turn has seen what has become of it. */
@@ -172,16 +173,16 @@ write_lease(const struct turn_state *t, struct queue_request *r)
 
 	if (keys_find(key_table(t->node), e.key, &ignored)) {
 		queue_request_end(r, QUEUE_DONE);
-	} else if (leader_is_writing(t->node, e.key)) {
+	} else if (service_is_writing(t->node, e.key)) {
 		t->queue->is_blocked = true;
 	} else if (check_space(t, &err)) {
 		lack_space(t, r, &err);
-	} else if (leader_check_room(t->node, &e, &err)) {
+	} else if (service_check_room(t->node, &e, &err)) {
 		refuse_by_code(r, &err);
 	} else {
 		queue_lease_format(&r->join->lease, &text);
 		e.data = (struct slice){text.data, text.len};
-		leader_append(t->node, &e);
+		service_append(t->node, &e);
 		bytes_close(&text);
 		t->queue->is_blocked = true;
 	}
@@ -268,7 +269,7 @@ admit(const struct turn_state *t, struct queue_request *r)
 	struct key_entry entry;
 	struct rk_error err;
 
-	if (leader_is_writing(t->node, key)) {
+	if (service_is_writing(t->node, key)) {
 		t->queue->is_blocked = true;
 		return;
 	}
@@ -571,7 +572,7 @@ let_go(struct turn_state *t, const struct queue_request *r)
 static bool
 plan_conversion(struct turn_state *t)
 {
-	if (leader_is_writing_any(t->node, is_of_group, t->group)) {
+	if (service_is_writing_any(t->node, is_of_group, t->group)) {
 		t->queue->is_blocked = true;
 		return old_group_worker(t->group) == NULL;
 	}
@@ -691,7 +692,7 @@ append_as_sequel(struct turn_state *t, const struct queue_head *head,
 	queue_head_format(head, &text);
 	e.key = job_key_join(key, KEY_POSITIONS, t->group->name, "");
 	e.data = (struct slice){text.data, text.len};
-	leader_append(t->node, &e);
+	service_append(t->node, &e);
 	bytes_close(&text);
 	t->queue->is_blocked = true;
 }

@@ -76,8 +76,8 @@ signing_close(struct node *n)
 {
 	struct signing *s = n->signing;
 
-	chain_head_close(&s->head);
-	chain_head_close(&s->draft);
+	signed_head_close(&s->head);
+	signed_head_close(&s->draft);
 	bytes_close(&s->walk.sum.scratch);
 	mem_free(s->erasures.items);
 	mem_free(s);
@@ -156,20 +156,20 @@ load(struct node *n, const struct key_entry *entry, struct rk_error *err)
 	struct rk_error why;
 	const uint8_t *text;
 	struct line line;
-	enum rk_code rc = line_cursor_read(&cursor, n, entry->at, false, &line,
-					   &text, err);
+	enum rk_code rc =
+		cursor_read(&cursor, n, entry->at, false, &line, &text, err);
 
 	if (!rc)
 		line_decode_data(&line, &data);
-	line_cursor_close(&cursor);
+	cursor_close(&cursor);
 	if (rc)
 		return rc;
 	s->index = entry->index;
 	s->erasures.count = 0;
 	secret_hash_bytes(data.data, data.len, s->hash);
-	chain_head_close(&s->head);
-	if (chain_head_decode((struct slice){data.data, data.len},
-			      (struct slice){NULL, 0}, &s->head, &why) ||
+	signed_head_close(&s->head);
+	if (signed_head_decode((struct slice){data.data, data.len},
+			       (struct slice){NULL, 0}, &s->head, &why) ||
 	    s->head.last >= s->index) {
 		/* In logs of early releases, a client may have written this
 		 * key. */
@@ -177,7 +177,7 @@ load(struct node *n, const struct key_entry *entry, struct rk_error *err)
 			   "entry %" PRIu64 " is not a valid head: the next "
 			   "one covers the whole history",
 			   s->index);
-		chain_head_close(&s->head);
+		signed_head_close(&s->head);
 	} else if (memcmp(s->hash, s->own, SECRET_HASH) == 0) {
 		note_verified(s);
 	} else {
@@ -200,16 +200,16 @@ load_erasure(struct node *n, rk_index index, struct rk_error *err)
 	struct line line;
 	enum rk_code rc;
 
-	if (e == NULL || chain_erasures_find(list, index) != NULL)
+	if (e == NULL || signed_erasures_find(list, index) != NULL)
 		return RK_OK;
 	/* A snapshot's header may have announced it. */
 	if (e->since > machine_applied(n->machine))
 		return error_set(err, RK_ABSENT,
 				 "entry %" PRIu64 " is not here yet", e->since);
-	rc = line_cursor_read(&cursor, n, e->since, false, &line, &text, err);
+	rc = cursor_read(&cursor, n, e->since, false, &line, &text, err);
 	if (!rc)
-		chain_erasures_note(list, &line);
-	line_cursor_close(&cursor);
+		signed_erasures_note(list, &line);
+	cursor_close(&cursor);
 	return rc;
 }
 
@@ -222,7 +222,7 @@ verify_line(struct node *n, struct slice text, const struct line *line,
 
 	if (line->type == RK_ENTRY_GONE && load_erasure(n, line->index, err))
 		return err->code;
-	if (chain_walk_step(&s->walk, text, line, &s->erasures, &why)) {
+	if (signed_walk_step(&s->walk, text, line, &s->erasures, &why)) {
 		snprintf(s->difference, sizeof s->difference,
 			 "the history differs from the head of member %" PRIu64
 			 ": %.160s",
@@ -241,7 +241,7 @@ verify_some(struct node *n, struct rk_error *err)
 	struct signing *s = n->signing;
 
 	if (s->next < first_entry(n))
-		s->next = chain_walk_begin(&s->walk, &s->head, first_entry(n));
+		s->next = signed_walk_begin(&s->walk, &s->head, first_entry(n));
 	if (s->next <= s->head.last)
 		return read_some(n, s->head.last, verify_line, err);
 	note_verified(s); /* The rest is forgotten. */
@@ -284,9 +284,9 @@ begin(struct node *n, struct rk_error *err)
 	char why[256];
 
 	/* An erasure in flight may lack hashes that this head would need. */
-	if (!leader_is_up_to_date(n) || !is_due(n) ||
+	if (!service_is_up_to_date(n) || !is_due(n) ||
 	    core_configuration(n->core)->index > applied ||
-	    leader_is_writing(n, HEAD_KEY))
+	    service_is_writing(n, HEAD_KEY))
 		return RK_OK;
 	if (n->addresses.version < VERSION_HEADS)
 		return raise_version(n, err);
@@ -294,7 +294,7 @@ begin(struct node *n, struct rk_error *err)
 		return error_set(err, RK_REJECTED, "%s", why);
 	s->next = s->head.last < first_entry(n) ? first_entry(n)
 						: s->head.last + 1;
-	chain_head_close(&s->draft);
+	signed_head_close(&s->draft);
 	s->draft.first = s->next;
 	s->draft.last = s->target = applied;
 	s->draft.time_ms = clock_wall_ms();
@@ -322,7 +322,7 @@ hash_line(struct node *n, struct slice text, const struct line *line,
 				     d->erased_count + 1, sizeof *d->erased);
 		d->erased[d->erased_count++] = line->index;
 	}
-	chain_sum_add(&s->walk.sum, text, line, NULL);
+	signed_sum_add(&s->walk.sum, text, line, NULL);
 	s->block_bytes += text.len;
 	if (s->block_bytes < BLOCK_BYTES && line->index < d->last)
 		return RK_OK;
@@ -343,13 +343,13 @@ append_head(struct node *n, struct rk_error *err)
 	struct signing *s = n->signing;
 	struct bytes data = {0};
 	const enum rk_code rc =
-		chain_head_encode(&s->draft, n->trust, &data, err);
+		signed_head_encode(&s->draft, n->trust, &data, err);
 
 	if (!rc) {
 		secret_hash_bytes(data.data, data.len, s->own);
 		s->is_behind = s->draft.last < s->target;
 		s->stage = IDLE;
-		leader_append(
+		service_append(
 			n, &(struct own_entry){.key = HEAD_KEY,
 					       .data = {data.data, data.len}});
 	}
@@ -367,7 +367,7 @@ hash_some(struct node *n, struct rk_error *err)
 		s->stage = IDLE;
 	else if (s->next <= s->draft.last)
 		return read_some(n, s->draft.last, hash_line, err);
-	else if (!leader_is_writing(n, HEAD_KEY))
+	else if (!service_is_writing(n, HEAD_KEY))
 		return append_head(n, err);
 	return RK_OK;
 }
@@ -438,7 +438,7 @@ hash_originals(struct node *n, const struct erased_list *list, rk_index covered,
 	rk_index end;
 
 	for (; i < list->count && list->items[i].index <= covered; i++) {
-		if (text.len > 0 && portion_is_over(portion)) {
+		if (text.len > 0 && budget_portion_is_over(portion)) {
 			error_set(err, RK_REJECTED,
 				  "still hashing the entries");
 			rc = error_hint(err, "try again soon");

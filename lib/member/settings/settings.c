@@ -215,7 +215,7 @@ static enum rk_code
 parse_scope(const char *text, uint64_t *n, struct rk_error *err)
 {
 	for (*n = SCOPE_NONE; *n <= SCOPE_APPEND; ++*n) {
-		if (strcasecmp(text, scope_name((enum who_scope)(*n))) == 0)
+		if (strcasecmp(text, who_scope_name((enum who_scope)(*n))) == 0)
 			return RK_OK;
 	}
 	return error_set(err, RK_USAGE, "'%.64s' is not none, read or append",
@@ -509,8 +509,8 @@ rk_settings_word(size_t i)
 }
 
 enum rk_code
-node_settings_read(const struct rk_settings *handle, struct node_settings *n,
-		   struct rk_error *err)
+settings_read_all(const struct rk_settings *handle, struct node_settings *n,
+		  struct rk_error *err)
 {
 	struct rk_settings *defaults = NULL;
 	const struct settings *s;

@@ -96,7 +96,7 @@ rk_settings_check(const struct rk_settings *settings,
 		warn(user, text);
 	}
 	/* The start reports settings that contradict each other. */
-	is_valid = node_settings_read(settings, n, &ignored) == RK_OK;
+	is_valid = settings_read_all(settings, n, &ignored) == RK_OK;
 	for (i = 0; is_valid && rk_settings_get(settings, i, &s); i++) {
 		why = why_useless(n, s.name);
 		if (why == NULL || strcmp(s.value, s.initial) == 0)

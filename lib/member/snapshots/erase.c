@@ -159,7 +159,7 @@ measure(struct node *n, bool *is_done, struct rk_error *err)
 		if (is_over)
 			return RK_OK;
 		rc = measure_one(n, e, err);
-		is_over = portion_is_over(portion);
+		is_over = budget_portion_is_over(portion);
 	}
 	*is_done = !rc;
 	return rc;

@@ -91,7 +91,7 @@ landmark_find(struct node *n)
 	if (commit != 0)
 		l.time_ms = node_entry_time_ms(n, commit);
 	l.is_disputed = diverged_last(n) > 0;
-	memcpy(l.leader, members_leader(n), sizeof l.leader);
+	memcpy(l.leader, incarnations_leader(n), sizeof l.leader);
 	return l;
 }
 
@@ -185,7 +185,7 @@ fail(struct node *n, struct message reply, struct rk_error *err)
 	}
 	if (err->code == RK_DENIED) {
 		diverged_note(n, 0);
-		members_reject_leader(n, n->installs->landmark.leader);
+		diverged_reject_leader(n, n->installs->landmark.leader);
 		install_forget(n);
 		peers_refuse(n, &reply, PROBLEM_CONFLICT, err->text);
 		return;
@@ -440,7 +440,7 @@ check_bare(struct node *n, struct log_end announced, struct rk_error *err)
 		return error_set(err, RK_CORRUPT,
 				 "not the snapshot that was announced");
 	/* No header can settle a dispute, so that binds only one leader. */
-	if (members_refused_another(n, i->landmark.leader))
+	if (diverged_refused_another(n, i->landmark.leader))
 		i->landmark.is_disputed = false;
 	if (i->landmark.is_disputed || last.term < i->landmark.at.term)
 		return error_set(err, RK_DENIED,
@@ -461,11 +461,12 @@ chunk_for_witness(struct node *n, const struct message *m, struct slice data)
 	if (!is_same(i, s))
 		i->head.len = 0;
 	i->what = *s;
-	if (s->offset != i->head.len || !bare_collect(&i->head, data)) {
+	if (s->offset != i->head.len ||
+	    !witness_snapshot_collect(&i->head, data)) {
 		reply_offset(n, reply, i->head.len);
 		return;
 	}
-	if (bare_decode(n, &i->head, &i->bare, &err) ||
+	if (witness_snapshot_decode(n, &i->head, &i->bare, &err) ||
 	    check_bare(n, s->meta.last, &err)) {
 		snapshot_header_close(&i->bare);
 		fail(n, reply, &err);
@@ -615,13 +616,13 @@ run_switch(void *job, const char *dir, struct rk_error *err)
 	snapshot_sums_load(dir, &sums);
 	has_sums = snapshot_has_sums(&s->header, &sums) &&
 		   sums.begin.offset == s->header.begin.offset;
-	rc = machine_from_snapshot(dir, &s->header, has_sums ? &sums : NULL,
-				   &s->machine, err);
+	rc = from_snapshot_open(dir, &s->header, has_sums ? &sums : NULL,
+				&s->machine, err);
 	sums_close(&sums);
 	if (rc)
 		return rc;
 	if (!has_sums)
-		machine_save_sums(dir, &s->header, s->machine);
+		from_snapshot_save_sums(dir, &s->header, s->machine);
 	snapshot_copy_header(dir, &s->header);
 	/* Ignore errors: old snapshots are also removed when the next is
 	 * taken. */

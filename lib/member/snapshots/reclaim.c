@@ -288,7 +288,7 @@ drop_log(struct node *n)
 		core_status(n->core, &s);
 		for (i = 0; i < s.stream_count && n->now_ms < r->until_ms; i++)
 			if (s.streams[i].match < to.index &&
-			    !node_is_witness(n, s.streams[i].peer) &&
+			    !witness_is_self(n, s.streams[i].peer) &&
 			    !id_set_contains(&n->down, s.streams[i].peer))
 				return;
 		to.term = core_term_at(n->core, to.index);

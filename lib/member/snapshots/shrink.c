@@ -92,7 +92,7 @@ has_lagging_member(const struct node *n)
 	core_status(n->core, &s);
 	for (p = s.streams; p < s.streams + s.stream_count; p++) {
 		if (p->match < n->shrink->upto &&
-		    !node_is_witness(n, p->peer) &&
+		    !witness_is_self(n, p->peer) &&
 		    !id_set_contains(&n->down, p->peer))
 			return true;
 	}

@@ -633,7 +633,7 @@ compact(struct node *n)
 void
 snapshot_handle(struct node *n, struct inbound_request *r)
 {
-	const char *id = request_parameter(r);
+	const char *id = reply_request_parameter(r);
 
 	if (id != NULL)
 		fetch_one(n, &n->snapshots->downloads, r, id);

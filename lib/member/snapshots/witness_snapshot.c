@@ -23,13 +23,13 @@ struct bare {
 };
 
 void
-bare_open(struct node *n)
+witness_snapshot_open(struct node *n)
 {
 	n->bare = mem_alloc(1, sizeof *n->bare);
 }
 
 void
-bare_close(struct node *n)
+witness_snapshot_close(struct node *n)
 {
 	mem_free(n->bare);
 }
@@ -37,7 +37,7 @@ bare_close(struct node *n)
 /* ---- headers of data members ---- */
 
 bool
-bare_collect(struct bytes *head, struct slice data)
+witness_snapshot_collect(struct bytes *head, struct slice data)
 {
 	const uint8_t *end =
 		data.len != 0 ? memchr(data.data, '\n', data.len) : NULL;
@@ -58,8 +58,8 @@ new_header(const struct node *n)
 }
 
 enum rk_code
-bare_decode(struct node *n, const struct bytes *head, struct snapshot_header *h,
-	    struct rk_error *err)
+witness_snapshot_decode(struct node *n, const struct bytes *head,
+			struct snapshot_header *h, struct rk_error *err)
 {
 	struct snapshot_header whole;
 
@@ -171,7 +171,7 @@ pass_over(struct node *n)
 }
 
 void
-bare_tick(struct node *n)
+witness_snapshot_tick(struct node *n)
 {
 	struct witness *w = &n->witness;
 	const struct erasing *e = n->erasing;
@@ -195,7 +195,7 @@ bare_tick(struct node *n)
 }
 
 uint64_t
-bare_deadline_ms(const struct node *n)
+witness_snapshot_deadline_ms(const struct node *n)
 {
 	if (n->apply.is_paused)
 		return 0;

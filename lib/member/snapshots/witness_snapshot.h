@@ -14,22 +14,23 @@
 
 #include "member/node/node.h"
 
-void bare_open(struct node *n);
-void bare_close(struct node *n);
+void witness_snapshot_open(struct node *n);
+void witness_snapshot_close(struct node *n);
 
 /* Pass over the committed entries, and drop those that are not needed. */
-void bare_tick(struct node *n);
-uint64_t bare_deadline_ms(const struct node *n);
+void witness_snapshot_tick(struct node *n);
+uint64_t witness_snapshot_deadline_ms(const struct node *n);
 
 /* Add `data`, the next bytes of a data member's snapshot, to `head`. True if
  * that is the whole header line now, or longer than any. */
-bool bare_collect(struct bytes *head, struct slice data);
+bool witness_snapshot_collect(struct bytes *head, struct slice data);
 
-/* Make the header of a witness from `head`, the line of bare_collect().
- * RK_CORRUPT if it is no header of this cluster. If entries were erased, the
- * log's files are removed soon. */
-RK_CHECKED enum rk_code bare_decode(struct node *n, const struct bytes *head,
-				    struct snapshot_header *h,
-				    struct rk_error *err);
+/* Make the header of a witness from `head`, the line of
+ * witness_snapshot_collect(). RK_CORRUPT if it is no header of this cluster. If
+ * entries were erased, the log's files are removed soon. */
+RK_CHECKED enum rk_code witness_snapshot_decode(struct node *n,
+						const struct bytes *head,
+						struct snapshot_header *h,
+						struct rk_error *err);
 
 #endif /* MEMBER_SNAPSHOTS_WITNESS_SNAPSHOT_H */

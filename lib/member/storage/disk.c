@@ -72,7 +72,7 @@ release(struct disk_queue *q)
 	size_t done = 0;
 
 	while (done < q->chunk_count && q->chunks[done].seq <= q->durable)
-		chunk_unref(q->chunks[done++].chunk);
+		tail_chunk_unref(q->chunks[done++].chunk);
 	if (done == 0)
 		return;
 	q->chunk_count -= done;
@@ -363,7 +363,7 @@ disk_close(struct node *n)
 	size_t i;
 
 	for (i = 0; i < n->disk.chunk_count; i++)
-		chunk_unref(n->disk.chunks[i].chunk);
+		tail_chunk_unref(n->disk.chunks[i].chunk);
 	mem_free(n->disk.chunks);
 	mem_free(n->disk.ops);
 	memset(&n->disk, 0, sizeof n->disk);

@@ -42,7 +42,7 @@ is_short(const struct node *n, char names[SPACE_NAMES_BYTES])
 	for (i = 0; i < members.count; i++) {
 		const rk_id id = members.ids[i];
 
-		if (node_is_witness(n, id) || id_set_contains(&n->down, id))
+		if (witness_is_self(n, id) || id_set_contains(&n->down, id))
 			continue;
 		reachable++;
 		if (has_reached(n, id))

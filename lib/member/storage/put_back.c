@@ -121,7 +121,7 @@ enum rk_code
 put_back_owe(struct node *n, struct log_end owed, enum debt debt,
 	     struct rk_error *err)
 {
-	if (vote_may_grant(owed, n->owed))
+	if (quorum_may_grant_vote(owed, n->owed))
 		owed = n->owed;
 	/* An earlier debt that never expires must not become one that does. */
 	n->debt = n->owed.index != 0 && n->debt != DEBT_TORN ? DEBT_DAMAGED

@@ -222,7 +222,7 @@ find_voter_with_space(const struct node *n)
 	match = s.commit;
 	for (i = 0; i < s.stream_count; i++) {
 		if (id_set_contains(voters, s.streams[i].peer) &&
-		    !node_is_witness(n, s.streams[i].peer) &&
+		    !witness_is_self(n, s.streams[i].peer) &&
 		    s.streams[i].match >= match &&
 		    space_is_available(n, s.streams[i].peer)) {
 			match = s.streams[i].match;

@@ -31,7 +31,7 @@ count_witnesses(const struct node *n, const struct id_set *set)
 	size_t count = 0, i;
 
 	for (i = 0; i < set->count; i++)
-		count += node_is_witness(n, set->ids[i]);
+		count += witness_is_self(n, set->ids[i]);
 	return count;
 }
 
@@ -42,7 +42,7 @@ witness_copied(const struct node *n, const struct id_set *voters)
 
 	for (i = 0; i < voters->count; i++) {
 		if (!id_set_contains(&n->witness.voters, voters->ids[i]) &&
-		    !node_is_witness(n, voters->ids[i]))
+		    !witness_is_self(n, voters->ids[i]))
 			return 0;
 	}
 	return n->witness.copied;
@@ -92,7 +92,7 @@ witness_everywhere(struct node *n)
 	/* A leader may commit entries that are not on its own disk. */
 	least = s.commit < s.stable ? s.commit : s.stable;
 	for (p = s.streams; p < s.streams + s.stream_count; p++) {
-		if (node_is_witness(n, p->peer) || (has_copy && !p->voter))
+		if (witness_is_self(n, p->peer) || (has_copy && !p->voter))
 			continue;
 		/* It may have confirmed nothing in this term. */
 		has = p->match != 0 ? p->match : n->witness.copied;
@@ -115,7 +115,7 @@ hear_candidate(struct node *n, const struct message_vote *vote)
 	if (vote->last.term != 0 &&
 	    core_term_at(n->core, vote->last.index) == vote->last.term)
 		w->stranded.count = 0;
-	if (vote_may_grant(core_last(n->core), vote->last)) {
+	if (quorum_may_grant_vote(core_last(n->core), vote->last)) {
 		w->needed_ms = 0;
 		if (!vote->pre)
 			w->voted_ms = n->now_ms;
@@ -210,7 +210,7 @@ witness_forget_leader(struct node *n, const char *leader)
 }
 
 bool
-node_serves(const struct node *n)
+witness_serves(const struct node *n)
 {
 	return node_is_leader(n) && n->settings.witness == 0;
 }

@@ -78,7 +78,7 @@ bool witness_discards(struct node *n, const struct message *reply);
 void witness_forget_leader(struct node *n, const char *leader);
 
 /* Whether this member leads and serves clients, which a witness never does. */
-bool node_serves(const struct node *n);
+bool witness_serves(const struct node *n);
 
 /* Whether this is a witness that must leave the election to the others. It
  * does not if `ev` tells it to take over. */

@@ -33,7 +33,7 @@ find_lone_witness(const struct node *n)
 		id = voters->ids[i];
 		if (id == n->self.id || id_set_contains(&n->down, id))
 			continue;
-		if (!node_is_witness(n, id))
+		if (!witness_is_self(n, id))
 			return 0;
 		witness = id;
 	}

@@ -66,7 +66,7 @@ roles_record(const struct node *n, struct addresses *a)
 }
 
 bool
-node_is_witness(const struct node *n, rk_id id)
+witness_is_self(const struct node *n, rk_id id)
 {
 	const struct member_address *a;
 
@@ -85,7 +85,7 @@ roles_witnesses(const struct node *n, struct id_set *witnesses)
 
 	witnesses->count = 0;
 	for (i = 0; i < n->addresses.count; i++) {
-		if (node_is_witness(n, n->addresses.members[i].id) &&
+		if (witness_is_self(n, n->addresses.members[i].id) &&
 		    witnesses->count < LIMIT_MEMBERS)
 			id_set_add(witnesses, n->addresses.members[i].id);
 	}
@@ -94,7 +94,7 @@ roles_witnesses(const struct node *n, struct id_set *witnesses)
 bool
 roles_witness_leads(const struct node *n)
 {
-	return node_is_witness(n, core_leader(n->core));
+	return witness_is_self(n, core_leader(n->core));
 }
 
 static size_t
@@ -105,7 +105,7 @@ voting_witnesses(const struct node *n)
 	size_t count = 0, i;
 
 	for (i = 0; i < voters->count; i++)
-		count += node_is_witness(n, voters->ids[i]);
+		count += witness_is_self(n, voters->ids[i]);
 	return count;
 }
 
@@ -140,7 +140,7 @@ roles_successor(const struct node *n)
 	core_status(n->core, &s);
 	for (t = s.streams; t < s.streams + s.stream_count; t++) {
 		if (!id_set_contains(voters, t->peer) ||
-		    node_is_witness(n, t->peer) ||
+		    witness_is_self(n, t->peer) ||
 		    id_set_contains(&n->down, t->peer))
 			continue;
 		is_responsive =

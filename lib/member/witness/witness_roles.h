@@ -43,7 +43,7 @@ void roles_record(const struct node *n, struct addresses *a);
 
 /* For this member its setting decides; for another one the configuration, or
  * what it has said. */
-bool node_is_witness(const struct node *n, rk_id id);
+bool witness_is_self(const struct node *n, rk_id id);
 
 /* The members of the current configuration that are witnesses. */
 void roles_witnesses(const struct node *n, struct id_set *witnesses);

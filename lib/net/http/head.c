@@ -346,7 +346,7 @@ head_decode(char *to, struct slice text, bool is_query)
 /* ---- the body ---- */
 
 const char *
-body_init(struct body *b, const struct head *h)
+head_body_init(struct body *b, const struct head *h)
 {
 	struct slice length = {NULL, 0}, encoding = {NULL, 0};
 	const size_t lengths = head_find(h, "Content-Length", &length);
@@ -375,7 +375,7 @@ body_init(struct body *b, const struct head *h)
 }
 
 bool
-body_limit(struct body *b, uint64_t most)
+head_body_limit(struct body *b, uint64_t most)
 {
 	assert(most <= LIMIT_NUMBER);
 	b->allowed = most;
@@ -442,8 +442,8 @@ read_chunk_line(struct body *b, struct slice *in, struct head_fault *fault)
 }
 
 enum head_result
-body_read(struct body *b, struct slice *in, struct slice *data,
-	  struct head_fault *fault)
+head_body_read(struct body *b, struct slice *in, struct slice *data,
+	       struct head_fault *fault)
 {
 	assert(b->stage != BODY_DONE);
 	*data = before(*in, 0);

@@ -108,15 +108,15 @@ struct body {
 };
 
 /* Find out how the body of a request is framed. Returns the fault, or NULL. */
-const char *body_init(struct body *b, const struct head *h);
+const char *head_body_init(struct body *b, const struct head *h);
 
 /* Limit the body to `most` bytes; false if it is known to be larger. */
-bool body_limit(struct body *b, uint64_t most);
+bool head_body_limit(struct body *b, uint64_t most);
 
 /* Take the next piece off `in`. `*data` gets the part of it that is content,
  * which may be empty. HEAD_WHOLE: a piece was taken; the body has ended if the
  * stage is BODY_DONE. */
-enum head_result body_read(struct body *b, struct slice *in, struct slice *data,
-			   struct head_fault *fault);
+enum head_result head_body_read(struct body *b, struct slice *in,
+				struct slice *data, struct head_fault *fault);
 
 #endif /* NET_HTTP_HEAD_H */

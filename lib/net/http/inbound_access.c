@@ -192,7 +192,7 @@ link_scope(const struct inbound_request *r)
 	while ((value = request_header(r, INBOUND_SCOPE, value)) != NULL) {
 		scope = SCOPE_MEMBER;
 		while (scope > SCOPE_NONE &&
-		       strcmp(value, scope_name(scope)) != 0)
+		       strcmp(value, who_scope_name(scope)) != 0)
 			scope--;
 		if (scope < least)
 			least = scope;
@@ -321,8 +321,8 @@ access_check(struct inbound_request *r)
 		snprintf(in->refusal, sizeof in->refusal,
 			 "a client of member %" PRIu64
 			 " has the scope %s, and this needs %s",
-			 who->member, scope_name(link_scope(r)),
-			 scope_name(wanted));
+			 who->member, who_scope_name(link_scope(r)),
+			 who_scope_name(wanted));
 		return fault;
 	}
 	if (has_token(r) && !find_bearer(r, &bearer)) {
@@ -349,12 +349,12 @@ access_check(struct inbound_request *r)
 	} else if (who->name[0] != '\0') {
 		snprintf(in->refusal, sizeof in->refusal,
 			 "%s has the scope %s, and this needs %s", who->name,
-			 scope_name(who->scope), scope_name(wanted));
+			 who_scope_name(who->scope), who_scope_name(wanted));
 	} else {
 		snprintf(in->refusal, sizeof in->refusal,
 			 "this needs a certificate or a token with the scope "
 			 "%s",
-			 scope_name(wanted));
+			 who_scope_name(wanted));
 		/* No token has the scope of a member. */
 		if (wanted != SCOPE_MEMBER)
 			fault.kind = PROBLEM_UNAUTHORIZED;
@@ -403,7 +403,7 @@ add_name(struct inbound_hosts *h, const void *name, size_t len)
 }
 
 void
-hosts_init(struct inbound_hosts *h, const char *host, const char *more)
+access_hosts_init(struct inbound_hosts *h, const char *host, const char *more)
 {
 	struct slice name;
 
@@ -485,7 +485,7 @@ is_allowed(const struct link *l, struct slice text)
 	}
 	return number_is_allowed(h, host) ||
 	       (l->conn.tls != NULL &&
-		trust_covers(l->in->trust, host, ignored));
+		names_cover(l->in->trust, host, ignored));
 }
 
 /* Only a usual name is quoted, as the text may become a page or a setting. */
@@ -533,8 +533,8 @@ is_for_other_site(const struct inbound_request *r, const struct head *h)
 }
 
 struct head_fault
-hosts_check(const struct inbound_request *r, const struct head *h,
-	    struct slice target_host)
+access_hosts_check(const struct inbound_request *r, const struct head *h,
+		   struct slice target_host)
 {
 	struct inbound *in = r->link->in;
 	struct slice host = {NULL, 0}, origin = {NULL, 0};

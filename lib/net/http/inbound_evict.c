@@ -51,7 +51,7 @@ evict_rank(struct link *l)
 	if (list == l->rank.list)
 		return;
 	l->since_ms = clock_now_ms();
-	list_move(&l->rank, list);
+	inbound_list_move(&l->rank, list);
 }
 
 /* The oldest link of a rank, if its grace period is over. */

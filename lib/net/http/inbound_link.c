@@ -13,7 +13,7 @@
  *   BODY      -> WAITING    request_read_body  the request is complete
  *   WAITING   -> STREAMING  inbound_stream
  *   WAITING   -> SENDING    inbound_reply; also from HEAD or BODY, to refuse
- *   STREAMING -> SENDING    streams_step       the source has ended
+ *   STREAMING -> SENDING    reply_streams_step       the source has ended
  *   SENDING   -> HEAD       end_reply          the client may ask for more
  *   SENDING   -> LINGERING  link_linger        it may not; also without a reply
  *   any       -> CLOSED     link_close
@@ -129,7 +129,7 @@ link_schedule(struct link *l)
 
 	if (l->queue.list == queue)
 		return;
-	list_move(&l->queue, queue);
+	inbound_list_move(&l->queue, queue);
 	if (l->state == LINK_HANDSHAKE)
 		suspend_deadline(l);
 }
@@ -211,7 +211,7 @@ link_close(struct link *l)
 	link_schedule(l);
 	if (l->stream != NULL)
 		l->charged_bytes = 0; /* It is freed in the link's next turn. */
-	account_update(l);
+	memory_update(l);
 	if (l->in->is_full)
 		l->in->accept_ms = 0;
 }
@@ -239,10 +239,10 @@ link_end(struct link *l)
 		in->settings.gone(in->settings.context, mark);
 	if (l->request != NULL)
 		return;
-	streams_free(l);
-	account_update(l);
-	list_move(&l->queue, NULL);
-	list_move(&l->rank, NULL);
+	reply_streams_free(l);
+	memory_update(l);
+	inbound_list_move(&l->queue, NULL);
+	inbound_list_move(&l->rank, NULL);
 	mem_free(l->refusal);
 	mem_free(l);
 }
@@ -291,7 +291,7 @@ static bool
 await_name(struct link *l)
 {
 	if (!users_name(l)) {
-		list_move(&l->queue, &l->in->unnamed);
+		inbound_list_move(&l->queue, &l->in->unnamed);
 		return false;
 	}
 	await_head(l);
@@ -399,7 +399,7 @@ step(struct link *l)
 		       request_receive_body(l, body_piece_bytes(l)) ||
 		       receive(l, body_piece_bytes(l));
 	case LINK_STREAMING:
-		return is_flushed && streams_step(l);
+		return is_flushed && reply_streams_step(l);
 	case LINK_SENDING:
 		return is_flushed && end_reply(l);
 	case LINK_LINGERING:
@@ -428,7 +428,7 @@ await_window(struct link *l)
 
 	if (in->held.count == 0 || l->conn.flow.due_ms < in->held_ms)
 		in->held_ms = l->conn.flow.due_ms;
-	list_move(&l->queue, &in->held);
+	inbound_list_move(&l->queue, &in->held);
 }
 
 void
@@ -445,8 +445,8 @@ link_drive(struct link *l, struct portion portion)
 	if (l->in->is_closing)
 		l->conn.is_paced = false;
 	while (step(l) && !joins_burst(l)) {
-		if (++steps < STEPS_MAX &&
-		    (l->state != LINK_STREAMING || !portion_is_over(portion)))
+		if (++steps < STEPS_MAX && (l->state != LINK_STREAMING ||
+					    !budget_portion_is_over(portion)))
 			continue;
 		link_schedule(l);
 		break;
@@ -454,9 +454,9 @@ link_drive(struct link *l, struct portion portion)
 	conn_release_input(&l->conn);
 	if (l->conn.is_broken)
 		link_close(l);
-	account_update(l);
+	memory_update(l);
 	if (l->queue.list == &l->in->answered && !joins_burst(l))
-		list_move(&l->queue, NULL); /* A step has sent it. */
+		inbound_list_move(&l->queue, NULL); /* A step has sent it. */
 	renew_deadline(l);
 	if (l->conn.is_held && l->queue.list == NULL)
 		await_window(l);
@@ -470,5 +470,5 @@ link_flush(struct link *l)
 	access_verify_again(l);
 	if (l->state != LINK_SENDING || !conn_flush(&l->conn) || end_reply(l))
 		link_schedule(l);
-	account_update(l);
+	memory_update(l);
 }

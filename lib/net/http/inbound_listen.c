@@ -173,7 +173,7 @@ inbound_open_door(struct inbound *in, const char *host, uint16_t port,
 		     : listen_at_port(host, port, listener, bound, err);
 	if (rc)
 		return rc;
-	/* From here on listeners_close() closes it. */
+	/* From here on listen_close() closes it. */
 	if (!poller_add(in->pool.poller, listener->fd, POLLER_IN | POLLER_EDGE,
 			in->listener_count++))
 		return error_set(err, RK_FAILED, "listen on %s: %s", host,
@@ -307,7 +307,7 @@ accept_next(struct inbound *in, struct inbound_listener *listener)
 }
 
 void
-listeners_run(struct inbound *in)
+listen_run(struct inbound *in)
 {
 	struct inbound_listener *listener;
 	bool has_slot;
@@ -356,7 +356,7 @@ stop_listening(int fd)
 }
 
 void
-listeners_close(struct inbound *in)
+listen_close(struct inbound *in)
 {
 	size_t i;
 

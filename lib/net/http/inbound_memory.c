@@ -41,7 +41,7 @@ holders_of(const struct link *l)
 }
 
 void
-account_update(struct link *l)
+memory_update(struct link *l)
 {
 	const size_t bytes =
 		bytes_of(l) > INBOUND_SMALL_BYTES ? bytes_of(l) : 0;
@@ -55,7 +55,7 @@ account_update(struct link *l)
 	list->bytes = list->bytes - l->held_bytes + bytes;
 	in->counts.held_bytes = in->counts.held_bytes - l->held_bytes + bytes;
 	if (bytes == 0 || l->held_bytes == 0)
-		list_move(&l->holder, bytes != 0 ? list : NULL);
+		inbound_list_move(&l->holder, bytes != 0 ? list : NULL);
 	l->held_bytes = bytes;
 }
 
@@ -142,16 +142,16 @@ make_room(const struct link *l, size_t more, size_t greedy_limit)
 }
 
 bool
-account_admits(struct link *l, size_t more)
+memory_admits(struct link *l, size_t more)
 {
 	if (l->is_member || bytes_of(l) + more <= INBOUND_SMALL_BYTES)
 		return true;
-	account_update(l);
+	memory_update(l);
 	return make_room(l, more, l->in->settings.max_held_bytes / 4 * 3);
 }
 
 void
-account_retry(struct inbound *in)
+memory_retry(struct inbound *in)
 {
 	in->starved_ms = clock_now_ms() + STARVED_STEP_MS;
 	if (in->starved.first != NULL)
@@ -159,15 +159,15 @@ account_retry(struct inbound *in)
 }
 
 bool
-account_admits_piece(struct link *l)
+memory_admits_piece(struct link *l)
 {
 	struct inbound *in = l->in;
 
-	account_update(l);
+	memory_update(l);
 	if (l->is_member || in->is_closing)
 		return true;
 	if (!make_room(l, 0, in->settings.max_held_bytes)) {
-		list_move(&l->queue, &in->starved);
+		inbound_list_move(&l->queue, &in->starved);
 		return false;
 	}
 	if (in->starved.count > 0)
@@ -178,11 +178,11 @@ account_admits_piece(struct link *l)
 bool
 inbound_charge(struct inbound_request *r, size_t bytes)
 {
-	if (!account_admits(r->link, bytes)) {
+	if (!memory_admits(r->link, bytes)) {
 		r->headers.len = 0;
 		return false;
 	}
 	r->link->charged_bytes += bytes;
-	account_update(r->link);
+	memory_update(r->link);
 	return true;
 }

@@ -210,13 +210,13 @@ struct inbound {
 };
 
 /* inbound_server.c: move a node to the end of a list; NULL: off its list. */
-void list_move(struct link_node *node, struct link_list *list);
+void inbound_list_move(struct link_node *node, struct link_list *list);
 /* Trace a warning, but at most one a second, and fewer if they go on. */
 void inbound_warn(struct inbound *in, const char *what, const char *why);
 
 /* inbound_listen.c: accept the clients that are waiting, or some of them. */
-void listeners_run(struct inbound *in);
-void listeners_close(struct inbound *in);
+void listen_run(struct inbound *in);
+void listen_close(struct inbound *in);
 
 /* inbound_evict.c: give the link the rank that fits its state. */
 void evict_rank(struct link *l);
@@ -224,14 +224,14 @@ void evict_rank(struct link *l);
 struct link *evict_victim(struct inbound *in, size_t waiting);
 
 /* inbound_memory.c: note what the link holds now. */
-void account_update(struct link *l);
+void memory_update(struct link *l);
 /* Whether the link's request may hold `more`. This may evict other links. */
-bool account_admits(struct link *l, size_t more);
+bool memory_admits(struct link *l, size_t more);
 /* Whether there is memory for a stream's next piece. This may evict other
  * links. If there is none, the link is scheduled later. */
-bool account_admits_piece(struct link *l);
+bool memory_admits_piece(struct link *l);
 /* Schedule a stream that waits for memory; call this at in->starved_ms. */
-void account_retry(struct inbound *in);
+void memory_retry(struct inbound *in);
 
 /* inbound_owner.c: open a descriptor for asking the kernel, and try it on a
  * listening TCP socket. -1: see errno. */
@@ -296,8 +296,8 @@ const char *request_header(const struct inbound_request *r, const char *name,
 			   const char *last);
 
 /* inbound_reply.c: send a stream's next piece; false if there is none. */
-bool streams_step(struct link *l);
-void streams_free(struct link *l);
+bool reply_streams_step(struct link *l);
+void reply_streams_free(struct link *l);
 
 /* inbound_access.c: make the client anonymous, with this scope. */
 void access_set_scope(struct link *l, enum who_scope scope);
@@ -311,10 +311,12 @@ void access_verify_again(struct link *l);
 /* Why the request is denied. If it is allowed, the link becomes known. */
 struct head_fault access_check(struct inbound_request *r);
 
-void hosts_init(struct inbound_hosts *h, const char *host, const char *more);
+void access_hosts_init(struct inbound_hosts *h, const char *host,
+		       const char *more);
 /* Check the Host, the host in the target (data NULL: none), and the web page
  * that has sent the request. */
-struct head_fault hosts_check(const struct inbound_request *r,
-			      const struct head *h, struct slice target_host);
+struct head_fault access_hosts_check(const struct inbound_request *r,
+				     const struct head *h,
+				     struct slice target_host);
 
 #endif /* NET_HTTP_INBOUND_PARTS_H */

@@ -338,7 +338,7 @@ accept_head(struct link *l, const struct head *h)
 	const char *why = head_check_path(
 		(struct slice){(const uint8_t *)r->url, strlen(r->url)});
 	const bool has_method = find_method(h->method, &r->method);
-	const struct head_fault fault = hosts_check(r, h, host);
+	const struct head_fault fault = access_hosts_check(r, h, host);
 	size_t max;
 
 	if (l->conn.tls == NULL && l->who->scope == SCOPE_NONE && !l->is_user)
@@ -349,7 +349,7 @@ accept_head(struct link *l, const struct head *h)
 	if (!has_method && !accept_options(r, h->method))
 		return (struct head_fault){PROBLEM_METHOD, "unknown method"};
 	if (why == NULL)
-		why = body_init(&r->framing, h);
+		why = head_body_init(&r->framing, h);
 	if (why == NULL && is_of_peer(r) && r->method == INBOUND_POST &&
 	    inbound_header(r, "Content-Length") == NULL)
 		why = "Content-Length is missing";
@@ -363,7 +363,7 @@ accept_head(struct link *l, const struct head *h)
 	r->route = s->route(s->context, r->method, r->path);
 	max = r->route.body_limit;
 	r->drops_body = max == 0;
-	if (!body_limit(&r->framing, r->drops_body ? DROPPED_BYTES : max))
+	if (!head_body_limit(&r->framing, r->drops_body ? DROPPED_BYTES : max))
 		return (struct head_fault){PROBLEM_TOO_LARGE,
 					   HEAD_BODY_TOO_LARGE};
 	return access_check(r);
@@ -452,7 +452,7 @@ request_receive_body(struct link *l, size_t most)
 		return false;
 	to = r->body.data + r->body.len;
 	got = (struct slice){to, conn_receive_into(&l->conn, to, most)};
-	if (body_read(&r->framing, &got, &data, &fault) != HEAD_WHOLE)
+	if (head_body_read(&r->framing, &got, &data, &fault) != HEAD_WHOLE)
 		return false;
 	r->body.len += data.len;
 	return true;
@@ -487,14 +487,14 @@ request_read_body(struct link *l)
 	struct head_fault fault;
 
 	while (r->framing.stage != BODY_DONE && result == HEAD_WHOLE) {
-		result = body_read(&r->framing, &rest, &data, &fault);
+		result = head_body_read(&r->framing, &rest, &data, &fault);
 		if (!r->drops_body)
 			append_body(r, data);
 	}
 	conn_consume(&l->conn, input.len - rest.len);
 	if (result == HEAD_BAD) {
 		request_refuse(l, fault.kind, fault.why);
-	} else if (r->body.cap > cap && !account_admits(l, 0)) {
+	} else if (r->body.cap > cap && !memory_admits(l, 0)) {
 		request_refuse(l, PROBLEM_BUSY, INBOUND_NO_MEMORY);
 	} else if (result == HEAD_SHORT) {
 		note_short_body(r);

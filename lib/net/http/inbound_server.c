@@ -40,7 +40,7 @@
 static const struct portion unlimited = {NEVER}, one_step = {0};
 
 void
-list_move(struct link_node *node, struct link_list *list)
+inbound_list_move(struct link_node *node, struct link_list *list)
 {
 	struct link_list *old = node->list;
 
@@ -140,11 +140,11 @@ inbound_open(const struct inbound_settings *settings, struct inbound **in,
 	assert(settings->local_users < SCOPE_ADMIN);
 	n->settings = *settings;
 	n->kernel = -1;
-	/* Only hosts_init() uses these two strings, which belong to the
+	/* Only access_hosts_init() uses these two strings, which belong to the
 	 * caller. */
 	n->settings.host = NULL;
 	n->settings.allowed_hosts = NULL;
-	hosts_init(&n->hosts, settings->host, settings->allowed_hosts);
+	access_hosts_init(&n->hosts, settings->host, settings->allowed_hosts);
 	n->reap_ms = n->accept_ms = NEVER;
 	n->verified_ms = clock_now_ms();
 	if (settings->trust != NULL)
@@ -177,7 +177,7 @@ schedule_verify(struct link *l)
 		return;
 	l->must_verify = true;
 	if (l->queue.list == NULL)
-		list_move(&l->queue, &l->in->unverified);
+		inbound_list_move(&l->queue, &l->in->unverified);
 }
 
 /* A token may have been revoked. If not, its client reconnects. */
@@ -263,7 +263,7 @@ drive_queue(struct inbound *in, struct link_list *queue, struct portion portion)
 
 	while (count-- > 0 && queue->first != NULL) {
 		l = queue->first->link;
-		list_move(&l->queue, NULL);
+		inbound_list_move(&l->queue, NULL);
 		link_drive(l, portion);
 		now_us = clock_now_us();
 		pace(in, now_us);
@@ -280,7 +280,7 @@ inbound_flush(struct inbound *in)
 
 	while (in->answered.first != NULL) {
 		l = in->answered.first->link;
-		list_move(&l->queue, NULL);
+		inbound_list_move(&l->queue, NULL);
 		link_flush(l);
 	}
 	in->burst_us = 0;
@@ -342,13 +342,13 @@ run_timers(struct inbound *in)
 	const uint64_t now_ms = clock_now_ms();
 
 	if (now_ms >= in->accept_ms)
-		listeners_run(in);
+		listen_run(in);
 	if (in->unnamed.count > 0 && now_ms >= in->unnamed_ms) {
 		in->unnamed_ms = now_ms + UNNAMED_STEP_MS;
 		drive_queue(in, &in->unnamed, unlimited);
 	}
 	if (in->starved.count > 0 && now_ms >= in->starved_ms)
-		account_retry(in);
+		memory_retry(in);
 	if (in->held.count > 0 && now_ms >= in->held_ms)
 		schedule_held(in, now_ms);
 	if (now_ms >= in->reap_ms) {
@@ -383,7 +383,7 @@ inbound_run(struct inbound *in)
 		drive_queue(in, &in->urgent, unlimited);
 		drive_queue(in, &in->ready, requests);
 	} while ((in->writes > writes || in->ready.count > 0) &&
-		 !portion_is_over(moment));
+		 !budget_portion_is_over(moment));
 	if (in->streams.count > 0)
 		drive_queue(in, &in->streams, budget_portion(&budget));
 	drive_queue(in, &in->handshakes, moment);
@@ -437,9 +437,9 @@ inbound_close(struct inbound *in)
 		drive_queue(in, &in->ready, unlimited);
 		drive_queue(in, &in->streams, unlimited);
 		drive_queue(in, &in->handshakes, one_step);
-		listeners_run(in);
+		listen_run(in);
 	}
-	listeners_close(in);
+	listen_close(in);
 	for_each_link(in, link_close);
 	for_each_link(in, drive_to_end);
 	assert(in->counts.open == 0);

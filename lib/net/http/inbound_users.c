@@ -268,7 +268,7 @@ void
 users_explain(struct link *l, enum who_scope wanted)
 {
 	struct inbound *const in = l->in;
-	const char *scope = scope_name(wanted);
+	const char *scope = who_scope_name(wanted);
 	char certificate[128] = "", setting[128] = "";
 
 	if (in->trust != NULL && wanted < SCOPE_ADMIN)
@@ -286,7 +286,7 @@ users_explain(struct link *l, enum who_scope wanted)
 	snprintf(in->refusal, sizeof in->refusal,
 		 "the local user %.90s has the scope %s, and this needs %s; "
 		 "try sudo",
-		 l->who->name, scope_name(l->who->scope), scope);
+		 l->who->name, who_scope_name(l->who->scope), scope);
 	snprintf(in->hint, sizeof in->hint,
 		 "%s%sor join the group " ADMIN_GROUP
 		 " (usermod -aG " ADMIN_GROUP " USER), which is an admin",

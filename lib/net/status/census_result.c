@@ -490,7 +490,7 @@ census_result(struct census *s, struct rk_cluster_status **out,
 		 status_cluster(source->root));
 	fill_members(s, source, &status);
 	add_foreign(s, &status);
-	status_judge(&status);
+	verdict_judge(&status);
 	show_old_voters(source, &status);
 	*out = with_causes(s, &status);
 	return RK_OK;

@@ -36,7 +36,7 @@ find_leader(const struct rk_cluster_status *s)
 }
 
 bool
-status_has_error(const struct rk_member_status *m, const char *kind)
+verdict_has_error(const struct rk_member_status *m, const char *kind)
 {
 	char found[32];
 
@@ -122,7 +122,7 @@ add_down(struct rk_cluster_status *s, const struct rk_member_status *named)
 }
 
 bool
-status_are_absent_down(const struct rk_cluster_status *s)
+verdict_are_absent_down(const struct rk_cluster_status *s)
 {
 	const struct rk_member_status *m;
 
@@ -153,7 +153,7 @@ add_apart(struct rk_cluster_status *s, const struct rk_member_status *named,
 		return;
 	}
 	for (; m < s->members + s->count; m++) {
-		if (m != named && status_has_error(m, "unreachable")) {
+		if (m != named && verdict_has_error(m, "unreachable")) {
 			add_problem(s, m, m->error);
 			return;
 		}
@@ -171,7 +171,7 @@ find_troubled(const struct rk_cluster_status *s,
 	for (m = s->members; m < s->members + s->count; m++) {
 		const char *what = find_problem(m, leader);
 
-		if (what == m->error && status_has_error(m, "unreachable"))
+		if (what == m->error && verdict_has_error(m, "unreachable"))
 			reporter = reporter != NULL ? reporter : m;
 		else if (what != NULL)
 			return m;
@@ -194,7 +194,7 @@ explain_no_commit(struct rk_cluster_status *s,
 }
 
 void
-status_judge(struct rk_cluster_status *s)
+verdict_judge(struct rk_cluster_status *s)
 {
 	const struct rk_member_status *leader = find_leader(s), *m;
 	size_t followers = 0;
@@ -229,7 +229,7 @@ status_judge(struct rk_cluster_status *s)
 		add_down(s, NULL);
 		return;
 	}
-	if (status_has_error(leader, "no-commit")) {
+	if (verdict_has_error(leader, "no-commit")) {
 		explain_no_commit(s, leader);
 		return;
 	}

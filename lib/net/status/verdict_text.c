@@ -225,7 +225,7 @@ rk_cluster_tolerance_text(const struct rk_cluster_status *status, char *text,
 		voters += m->voter;
 		up += m->voter && m->reachable;
 		reliable += m->voter && is_reliable(m, status);
-		apart += m->voter && status_has_error(m, "unreachable");
+		apart += m->voter && verdict_has_error(m, "unreachable");
 	}
 	majority = voters / 2 + 1;
 	/* Voters that cannot reach some others still work with this leader. */

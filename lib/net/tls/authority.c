@@ -52,7 +52,7 @@ finish(int rc, const char *what, gnutls_datum_t *text, struct bytes *out,
 }
 
 void
-bytes_wipe(struct bytes *secret)
+authority_wipe(struct bytes *secret)
 {
 	if (secret->data != NULL)
 		explicit_bzero(secret->data, secret->cap);
@@ -60,8 +60,8 @@ bytes_wipe(struct bytes *secret)
 }
 
 int
-cert_import(struct slice text, gnutls_x509_crt_fmt_t format,
-	    gnutls_x509_crt_t *crt)
+authority_cert_import(struct slice text, gnutls_x509_crt_fmt_t format,
+		      gnutls_x509_crt_t *crt)
 {
 	const gnutls_datum_t data = datum(text);
 	const int rc = gnutls_x509_crt_init(crt);
@@ -83,7 +83,7 @@ key_import(const struct bytes *text, gnutls_x509_privkey_t *key)
 /* ---- keys ---- */
 
 enum rk_code
-key_make(struct bytes *key, struct rk_error *err)
+authority_make_key(struct bytes *key, struct rk_error *err)
 {
 	gnutls_datum_t text = {.data = NULL};
 	gnutls_x509_privkey_t k = NULL;
@@ -101,8 +101,8 @@ key_make(struct bytes *key, struct rk_error *err)
 }
 
 enum rk_code
-request_make(const struct bytes *key, struct bytes *request,
-	     struct rk_error *err)
+authority_make_request(const struct bytes *key, struct bytes *request,
+		       struct rk_error *err)
 {
 	gnutls_datum_t text = {.data = NULL};
 	gnutls_x509_privkey_t k = NULL;
@@ -224,13 +224,14 @@ is_signed_by(gnutls_x509_crt_t crt, gnutls_x509_crt_t authority)
 }
 
 bool
-cert_is_signed_by(struct slice cert, const struct bytes *authority)
+authority_cert_is_signed_by(struct slice cert, const struct bytes *authority)
 {
 	gnutls_x509_crt_t crt = NULL, signer = NULL;
 	const bool is_signed =
-		cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
-		cert_import((struct slice){authority->data, authority->len},
-			    GNUTLS_X509_FMT_PEM, &signer) >= 0 &&
+		authority_cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
+		authority_cert_import(
+			(struct slice){authority->data, authority->len},
+			GNUTLS_X509_FMT_PEM, &signer) >= 0 &&
 		is_signed_by(crt, signer);
 
 	gnutls_x509_crt_deinit(crt);
@@ -249,7 +250,8 @@ copy_hosts(gnutls_x509_crt_t crt, gnutls_x509_crt_t authority,
 	struct who owner;
 	char name[256];
 	size_t size;
-	int rc = cert_import(spec->like, GNUTLS_X509_FMT_PEM, &old), kind;
+	int rc = authority_cert_import(spec->like, GNUTLS_X509_FMT_PEM, &old),
+	    kind;
 
 	if (rc >= 0 &&
 	    (!is_signed_by(old, authority) || !trust_read_owner(old, &owner) ||
@@ -331,9 +333,10 @@ set_marks(gnutls_x509_crt_t crt, const struct cert_spec *spec)
 	if (spec->like.len == 0 && spec->after != NULL)
 		revocations_of(spec->after, spec->who.name, &marks);
 	else if (spec->like.len > 0 &&
-		 cert_import(spec->like, GNUTLS_X509_FMT_PEM, &old) >= 0)
-		cert_read_marks(old, &marks);
-	rc = cert_write_marks(crt, &marks);
+		 authority_cert_import(spec->like, GNUTLS_X509_FMT_PEM, &old) >=
+			 0)
+		revocations_read_marks(old, &marks);
+	rc = revocations_write_marks(crt, &marks);
 	gnutls_x509_crt_deinit(old);
 	bytes_close(&marks);
 	return rc;
@@ -354,8 +357,8 @@ signer_open(struct signer *s, const struct bytes *cert, const struct bytes *key)
 	int rc;
 
 	*s = (struct signer){.key_id_len = sizeof s->key_id};
-	rc = cert_import((struct slice){cert->data, cert->len},
-			 GNUTLS_X509_FMT_PEM, &s->crt);
+	rc = authority_cert_import((struct slice){cert->data, cert->len},
+				   GNUTLS_X509_FMT_PEM, &s->crt);
 	if (rc >= 0)
 		rc = gnutls_x509_crt_get_subject_key_id(s->crt, s->key_id,
 							&s->key_id_len, NULL);
@@ -397,13 +400,14 @@ begin_from_request(struct slice request, gnutls_x509_crt_t *crt)
 }
 
 bool
-request_matches(struct slice request, struct slice cert)
+authority_request_matches(struct slice request, struct slice cert)
 {
 	struct bytes asked = {.data = NULL}, own = {.data = NULL};
 	gnutls_x509_crt_t crt = NULL;
 	const bool matches = begin_from_request(request, &crt) >= 0 &&
-			     cert_write_pin(crt, &asked) &&
-			     cert_pin(cert, &own) && asked.len == own.len &&
+			     authority_cert_write_pin(crt, &asked) &&
+			     authority_cert_pin(cert, &own) &&
+			     asked.len == own.len &&
 			     memcmp(asked.data, own.data, own.len) == 0;
 
 	gnutls_x509_crt_deinit(crt);
@@ -420,7 +424,7 @@ expiry(const struct cert_spec *spec, gnutls_x509_crt_t authority)
 	int64_t seconds = CERT_DAYS * DAY_S;
 	struct cert_info old;
 
-	if (spec->like.len > 0 && cert_read(spec->like, &old))
+	if (spec->like.len > 0 && authority_cert_read(spec->like, &old))
 		seconds = old.until_s - old.from_s - EARLY_S;
 	else if (spec->valid_ms > 0)
 		seconds = (int64_t)((spec->valid_ms - 1) / 1000 + 1);
@@ -498,14 +502,14 @@ has_default_life(const struct cert_info *facts)
 }
 
 bool
-cert_read(struct slice cert, struct cert_info *facts)
+authority_cert_read(struct slice cert, struct cert_info *facts)
 {
 	gnutls_x509_crt_t crt = NULL;
 	bool ok = false;
 
 	*facts = (struct cert_info){.until_s = 0};
-	if (cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
-	    cert_serial(crt, facts->serial)) {
+	if (authority_cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
+	    revocations_serial_of(crt, facts->serial)) {
 		facts->from_s = gnutls_x509_crt_get_activation_time(crt);
 		facts->until_s = gnutls_x509_crt_get_expiration_time(crt);
 		facts->is_renewable =
@@ -517,7 +521,7 @@ cert_read(struct slice cert, struct cert_info *facts)
 }
 
 bool
-cert_write_pin(gnutls_x509_crt_t crt, struct bytes *pin)
+authority_cert_write_pin(gnutls_x509_crt_t crt, struct bytes *pin)
 {
 	uint8_t hash[32];
 	size_t size = sizeof hash;
@@ -531,11 +535,12 @@ cert_write_pin(gnutls_x509_crt_t crt, struct bytes *pin)
 }
 
 bool
-cert_pin(struct slice cert, struct bytes *pin)
+authority_cert_pin(struct slice cert, struct bytes *pin)
 {
 	gnutls_x509_crt_t crt = NULL;
-	const bool ok = cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
-			cert_write_pin(crt, pin);
+	const bool ok =
+		authority_cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
+		authority_cert_write_pin(crt, pin);
 
 	gnutls_x509_crt_deinit(crt);
 	return ok;
@@ -553,7 +558,8 @@ authority_pin(const struct bytes *authority, char pin[PIN_TEXT])
 			memcmp(authority->data + at, label, strlen(label)) == 0;
 	pin[0] = '\0';
 	if (count == 1 &&
-	    cert_pin((struct slice){authority->data, authority->len}, &text))
+	    authority_cert_pin((struct slice){authority->data, authority->len},
+			       &text))
 		snprintf(pin, PIN_TEXT, "%.*s", (int)text.len,
 			 (const char *)text.data);
 	bytes_close(&text);

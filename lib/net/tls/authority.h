@@ -51,8 +51,9 @@ cert_life_s(int64_t from_s, int64_t until_s)
 	return until_s - from_s - (until_s - from_s > EARLY_S ? EARLY_S : 0);
 }
 
-/* A new key (ECDSA P-256). The caller clears it with bytes_wipe(). */
-RK_CHECKED enum rk_code key_make(struct bytes *key, struct rk_error *err);
+/* A new key (ECDSA P-256). The caller clears it with authority_wipe(). */
+RK_CHECKED enum rk_code authority_make_key(struct bytes *key,
+					   struct rk_error *err);
 
 /* A new, self-signed authority. */
 RK_CHECKED enum rk_code authority_make(const struct bytes *key,
@@ -60,12 +61,12 @@ RK_CHECKED enum rk_code authority_make(const struct bytes *key,
 				       struct rk_error *err);
 
 /* A certificate signing request for `key`. */
-RK_CHECKED enum rk_code request_make(const struct bytes *key,
-				     struct bytes *request,
-				     struct rk_error *err);
+RK_CHECKED enum rk_code authority_make_request(const struct bytes *key,
+					       struct bytes *request,
+					       struct rk_error *err);
 
 /* Whether the sender of `request` has the key of `cert`. */
-bool request_matches(struct slice request, struct slice cert);
+bool authority_request_matches(struct slice request, struct slice cert);
 
 /* Sign a certificate for the key of a request. The rest of the request is
  * ignored. RK_USAGE if the request is not valid. */
@@ -83,21 +84,22 @@ RK_CHECKED enum rk_code authority_revoke(const struct bytes *authority,
 
 /* Read a certificate; false if it is not valid PEM, or names no member or
  * client. */
-bool cert_read(struct slice cert, struct cert_info *facts);
+bool authority_cert_read(struct slice cert, struct cert_info *facts);
 
 /* Whether the certificate `authority` has signed `cert`. Times are ignored. */
-bool cert_is_signed_by(struct slice cert, const struct bytes *authority);
+bool authority_cert_is_signed_by(struct slice cert,
+				 const struct bytes *authority);
 
 /* The SHA-256 of a certificate's public key, in the form that libcurl's
  * CURLOPT_PINNEDPUBLICKEY takes. */
-bool cert_pin(struct slice cert, struct bytes *pin);
+bool authority_cert_pin(struct slice cert, struct bytes *pin);
 
-/* Write the cert_pin() of the certificate in `authority`, the text of a file of
- * authorities; "" unless it has exactly one. */
+/* Write the authority_cert_pin() of the certificate in `authority`, the text of
+ * a file of authorities; "" unless it has exactly one. */
 #define PIN_TEXT 53
 void authority_pin(const struct bytes *authority, char pin[PIN_TEXT]);
 
 /* Overwrite a secret, and free it. */
-void bytes_wipe(struct bytes *secret);
+void authority_wipe(struct bytes *secret);
 
 #endif /* NET_TLS_AUTHORITY_H */

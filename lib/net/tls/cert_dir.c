@@ -121,7 +121,7 @@ cert_dir_read(const char *dir, const char *name, size_t most, struct bytes *out,
 	      struct rk_error *err)
 {
 	char *path = file_path(dir, name);
-	enum rk_code rc = tls_file_read(path, most, out, err);
+	enum rk_code rc = trust_file_read(path, most, out, err);
 
 	mem_free(path);
 	return rc;
@@ -163,7 +163,8 @@ cert_dir_write(const char *dir, const char *name, const struct bytes *data,
 /* ---- the authority ---- */
 
 enum rk_code
-authority_read(const char *dir, struct authority *a, struct rk_error *err)
+cert_dir_read_authority(const char *dir, struct authority *a,
+			struct rk_error *err)
 {
 	enum rk_code rc;
 
@@ -179,10 +180,10 @@ authority_read(const char *dir, struct authority *a, struct rk_error *err)
 }
 
 void
-authority_close(struct authority *a)
+cert_dir_close_authority(struct authority *a)
 {
 	bytes_close(&a->cert);
-	bytes_wipe(&a->key);
+	authority_wipe(&a->key);
 }
 
 /* Keep a copy, so that the certificate can be listed and revoked. */
@@ -193,8 +194,8 @@ save_issued(const char *dir, const struct cert_spec *spec,
 	const bool is_successor = spec->like.len > 0 && spec->who.member == 0;
 	struct cert_info facts;
 
-	if (!cert_read(is_successor ? spec->like : slice_of_bytes(cert),
-		       &facts))
+	if (!authority_cert_read(
+		    is_successor ? spec->like : slice_of_bytes(cert), &facts))
 		return error_set(err, RK_FAILED, "read the new certificate");
 	return cert_dir_save_issued(dir, is_successor ? SUCCESSOR : "",
 				    facts.serial, slice_of_bytes(cert), err);
@@ -205,10 +206,10 @@ cert_dir_has_issued(const char *dir, struct slice cert, struct cert_info *facts)
 {
 	struct bytes authority = {.data = NULL};
 	struct rk_error ignored;
-	const bool has = cert.len > 0 && cert_read(cert, facts) &&
+	const bool has = cert.len > 0 && authority_cert_read(cert, facts) &&
 			 cert_dir_read(dir, TLS_AUTHORITY, PEM_BYTES,
 				       &authority, &ignored) == RK_OK &&
-			 cert_is_signed_by(cert, &authority);
+			 authority_cert_is_signed_by(cert, &authority);
 
 	bytes_close(&authority);
 	return has;
@@ -232,7 +233,7 @@ cert_dir_sign(const char *dir, struct slice request,
 	struct revocations known = {.count = 0};
 	struct cert_spec whole = *spec;
 	struct authority a;
-	enum rk_code rc = authority_read(dir, &a, err);
+	enum rk_code rc = cert_dir_read_authority(dir, &a, err);
 	size_t i;
 
 	whole.after = &known;
@@ -246,7 +247,7 @@ cert_dir_sign(const char *dir, struct slice request,
 	if (!rc && spec->like.len > 0 && revocations_refuse(&known, spec->like))
 		rc = error_set(err, RK_DENIED, "the certificate was revoked");
 	revocations_close(&known);
-	authority_close(&a);
+	cert_dir_close_authority(&a);
 	return !rc ? save_issued(dir, spec, cert, err) : rc;
 }
 
@@ -256,11 +257,11 @@ cert_dir_check_signer(const char *dir, struct rk_error *err)
 	char *issued = file_path(dir, ISSUED);
 	struct bytes request = {.data = NULL};
 	struct authority a;
-	enum rk_code rc = authority_read(dir, &a, err);
+	enum rk_code rc = cert_dir_read_authority(dir, &a, err);
 
-	if (!rc && (request_make(&a.key, &request, err) ||
-		    !request_matches(slice_of_bytes(&request),
-				     slice_of_bytes(&a.cert))))
+	if (!rc && (authority_make_request(&a.key, &request, err) ||
+		    !authority_request_matches(slice_of_bytes(&request),
+					       slice_of_bytes(&a.cert))))
 		rc = error_set(err, RK_FAILED, "%s/%s is not the key of %s",
 			       dir, TLS_AUTHORITY_KEY, TLS_AUTHORITY);
 	if (!rc && faccessat(AT_FDCWD, issued, W_OK, AT_EACCESS) < 0 &&
@@ -269,7 +270,7 @@ cert_dir_check_signer(const char *dir, struct rk_error *err)
 			       strerror(errno));
 	mem_free(issued);
 	bytes_close(&request);
-	authority_close(&a);
+	cert_dir_close_authority(&a);
 	return rc;
 }
 
@@ -297,10 +298,10 @@ issue_files(const char *dir, const char *to, const struct cert_spec *spec,
 {
 	struct bytes key = {.data = NULL}, request = {.data = NULL};
 	struct bytes cert = {.data = NULL};
-	enum rk_code rc = key_make(&key, err);
+	enum rk_code rc = authority_make_key(&key, err);
 
 	if (!rc)
-		rc = request_make(&key, &request, err);
+		rc = authority_make_request(&key, &request, err);
 	if (!rc)
 		rc = cert_dir_sign(dir, slice_of_bytes(&request), spec, &cert,
 				   err);
@@ -315,7 +316,7 @@ issue_files(const char *dir, const char *to, const struct cert_spec *spec,
 	/* This comes last: a directory that has it is complete. */
 	if (!rc)
 		rc = cert_dir_write(to, TLS_CERT, &cert, err);
-	bytes_wipe(&key);
+	authority_wipe(&key);
 	bytes_close(&request);
 	bytes_close(&cert);
 	return rc;
@@ -376,14 +377,14 @@ rk_cert_new(const char *dir, const char *const *hosts, uint64_t valid_ms,
 	for (i = 0; i < LEN(names) && !rc; i++)
 		rc = check_absent(dir, names[i], err);
 	if (!rc)
-		rc = key_make(&key, err);
+		rc = authority_make_key(&key, err);
 	if (!rc)
 		rc = authority_make(&key, &cert, err);
 	if (!rc)
 		rc = cert_dir_write(dir, TLS_AUTHORITY_KEY, &key, err);
 	if (!rc)
 		rc = cert_dir_write(dir, TLS_AUTHORITY, &cert, err);
-	bytes_wipe(&key);
+	authority_wipe(&key);
 	bytes_close(&cert);
 	if (rc)
 		return rc;
@@ -475,7 +476,8 @@ cert_dir_begin(const char *dir, bool takes_key, struct joining *j,
 		return rc;
 	j->key.len = 0;
 	if (check_absent(dir, TLS_KEY, err) ||
-	    file_make_dir(dir, &j->made_dir, err) || key_make(&j->key, err))
+	    file_make_dir(dir, &j->made_dir, err) ||
+	    authority_make_key(&j->key, err))
 		return err->code;
 	j->made_key = true;
 	return cert_dir_write(dir, NEW_KEY, &j->key, err);
@@ -492,7 +494,7 @@ cert_dir_end(const char *dir, struct joining *j, enum rk_code rc)
 	if (rc && j->made_dir)
 		(void)rmdir(dir); /* Only if it is empty. */
 	mem_free(path);
-	bytes_wipe(&j->key);
+	authority_wipe(&j->key);
 }
 
 static enum rk_code
@@ -538,8 +540,8 @@ cert_dir_read_own(const char *dir, struct bytes *cert, struct bytes *request,
 	if (!rc)
 		rc = cert_dir_read(dir, TLS_KEY, PEM_BYTES, &key, err);
 	if (!rc)
-		rc = request_make(&key, request, err);
-	bytes_wipe(&key);
+		rc = authority_make_request(&key, request, err);
+	authority_wipe(&key);
 	mem_free(path);
 	return rc;
 }
@@ -550,7 +552,7 @@ cert_dir_replace_own(const char *dir, const struct bytes *old, const char *cert,
 {
 	struct cert_info before, after;
 
-	if (cert_read(slice_of_bytes(old), &before) &&
+	if (authority_cert_read(slice_of_bytes(old), &before) &&
 	    cert_dir_has_issued(
 		    dir, (struct slice){(const uint8_t *)cert, strlen(cert)},
 		    &after) &&

@@ -35,7 +35,7 @@ cert_dir_each_issued(const char *dir,
 			rc = RK_OK;
 		else if (rc)
 			*err = own;
-		else if (cert_read(slice_of_bytes(&cert), &facts))
+		else if (authority_cert_read(slice_of_bytes(&cert), &facts))
 			each(user, slice_of_bytes(&cert), &facts);
 		bytes_close(&cert);
 	}

@@ -32,9 +32,10 @@ merge_tokens(const char *dir, const struct authority *a,
 	if (!rc &&
 	    (!list_covers(LIST_TOKENS, &own, other) ||
 	     (own.len > 0 && !list_is_signed(LIST_TOKENS, &own, authority)))) {
-		tokens_merge(&all, &own, other,
-			     list_is_signed(LIST_TOKENS, other, authority));
-		rc = tokens_sign(&all, &a->key, err);
+		lists_merge_tokens(
+			&all, &own, other,
+			list_is_signed(LIST_TOKENS, other, authority));
+		rc = lists_sign_tokens(&all, &a->key, err);
 		if (!rc)
 			rc = cert_dir_write(dir, TLS_TOKENS, &all, err);
 	}
@@ -54,9 +55,9 @@ sign_tokens(const char *dir, struct rk_error *err)
 	struct rk_error ignored;
 	struct authority a;
 
-	if (authority_read(dir, &a, &ignored) == RK_OK)
+	if (cert_dir_read_authority(dir, &a, &ignored) == RK_OK)
 		rc = merge_tokens(dir, &a, &none, err);
-	authority_close(&a);
+	cert_dir_close_authority(&a);
 	return rc;
 }
 
@@ -78,15 +79,15 @@ rk_cert_token_keys(const char *dir, const char *name, enum rk_scope scope,
 		return error_set(err, RK_FAILED, "no random numbers");
 	snprintf(token, 68, "rk_%s", secret);
 	secret_wipe(secret, sizeof secret);
-	token_hash(token, keys != NULL, hash);
+	trust_token_hash(token, keys != NULL, hash);
 	lock = lists_lock(dir, true);
 	rc = cert_dir_read_list(dir, TLS_TOKENS, &text, err);
 	if (!rc || rc == RK_ABSENT) {
 		if (text.len > 0 && text.data[text.len - 1] != '\n')
 			bytes_append_char(&text, '\n');
 		bytes_append_hex(&text, hash, sizeof hash);
-		bytes_printf(&text, " %s %s%s", scope_name(who.scope), who.name,
-			     keys != NULL ? TOKEN_KEYS : "");
+		bytes_printf(&text, " %s %s%s", who_scope_name(who.scope),
+			     who.name, keys != NULL ? TOKEN_KEYS : "");
 		who_write_keys(&text, &who);
 		bytes_append_char(&text, '\n');
 		rc = cert_dir_write(dir, TLS_TOKENS, &text, err);
@@ -222,7 +223,7 @@ report_cert(const struct issued_cert *from,
 	struct rk_cert c = {.revoked = from->is_revoked};
 
 	memcpy(c.name, f->who.name, sizeof c.name);
-	snprintf(c.scope, sizeof c.scope, "%s", scope_name(f->who.scope));
+	snprintf(c.scope, sizeof c.scope, "%s", who_scope_name(f->who.scope));
 	timestamp_format((uint64_t)f->until_s * 1000, c.until);
 	each(user, &(struct listed){c, f->who.keys}.cert);
 }
@@ -241,7 +242,7 @@ rk_cert_owner(const char *dir,
 	    cert_dir_read(dir, TLS_CERT, PEM_BYTES, &text, err) ||
 	    cert_dir_revocations(dir, &revoked, err)) {
 		rc = err->code;
-	} else if (!cert_read(slice_of_bytes(&text), &own.facts)) {
+	} else if (!authority_cert_read(slice_of_bytes(&text), &own.facts)) {
 		rc = error_set(err, RK_USAGE,
 			       "%s/%s: no certificate of a member or client",
 			       dir, TLS_CERT);
@@ -290,7 +291,7 @@ list_token(void *user, const struct who *who)
 	struct rk_cert c = {.revoked = false};
 
 	snprintf(c.name, sizeof c.name, "%.64s", who->name);
-	snprintf(c.scope, sizeof c.scope, "%s", scope_name(who->scope));
+	snprintf(c.scope, sizeof c.scope, "%s", who_scope_name(who->scope));
 	l->each(l->user, &(struct listed){c, who->keys}.cert);
 }
 
@@ -309,7 +310,7 @@ rk_cert_list_tokens(const char *dir,
 	path = file_path(dir, TLS_TOKENS);
 	rc = list_read(path, &list, err);
 	if (!rc)
-		rc = tokens_list(&list, path, list_token, &l, err);
+		rc = trust_list_tokens(&list, path, list_token, &l, err);
 	bytes_close(&list);
 	mem_free(path);
 	return rc;
@@ -464,7 +465,7 @@ rk_cert_revoke(const char *dir, const char *name, size_t *count,
 	if (lazy_load(LAZY_GNUTLS, err))
 		return err->code;
 	lock = lists_lock(dir, true);
-	rc = authority_read(dir, &a, err);
+	rc = cert_dir_read_authority(dir, &a, err);
 	/* A new signer has no copies yet. */
 	if (!rc && read_issued(dir, &all, &why) && why.code != RK_ABSENT) {
 		*err = why;
@@ -486,7 +487,7 @@ rk_cert_revoke(const char *dir, const char *name, size_t *count,
 		rc = *count > 0 ? sign_tokens(dir, err)
 				: report_unknown(name, err);
 	lists_unlock(lock);
-	authority_close(&a);
+	cert_dir_close_authority(&a);
 	issued_close(&all);
 	bytes_close(&tokens);
 	return rc;
@@ -533,12 +534,12 @@ cert_dir_merge(const char *dir, const struct lists *other, struct rk_error *err)
 {
 	const int lock = lists_lock(dir, true);
 	struct authority a;
-	enum rk_code rc = authority_read(dir, &a, err);
+	enum rk_code rc = cert_dir_read_authority(dir, &a, err);
 	enum list_kind kind;
 
 	for (kind = 0; kind < LIST_KINDS && !rc; kind++)
 		rc = merge_list(dir, &a, kind, other, err);
-	authority_close(&a);
+	cert_dir_close_authority(&a);
 	lists_unlock(lock);
 	return rc;
 }
@@ -570,8 +571,9 @@ cert_dir_unite(const char *dir, const struct lists *own, struct lists *other)
 	struct authority a;
 	struct stat st;
 	/* Another owner could not read the new files. */
-	const bool has_key = authority_read(dir, &a, &ignored) == RK_OK &&
-			     stat(dir, &st) == 0 && st.st_uid == geteuid();
+	const bool has_key =
+		cert_dir_read_authority(dir, &a, &ignored) == RK_OK &&
+		stat(dir, &st) == 0 && st.st_uid == geteuid();
 	enum lists_union result = LISTS_UNITED;
 	enum list_kind kind;
 	int lock = 0;
@@ -594,7 +596,7 @@ cert_dir_unite(const char *dir, const struct lists *own, struct lists *other)
 		bytes_close(&merged);
 		lists_unlock(lock);
 	}
-	authority_close(&a);
+	cert_dir_close_authority(&a);
 	return lock >= 0 ? result : LISTS_LOCKED;
 }
 
@@ -605,9 +607,9 @@ cert_dir_pin(const char *dir, char pin[PIN_TEXT])
 	struct authority a;
 
 	pin[0] = '\0';
-	if (authority_read(dir, &a, &ignored) == RK_OK)
+	if (cert_dir_read_authority(dir, &a, &ignored) == RK_OK)
 		authority_pin(&a.cert, pin);
-	authority_close(&a);
+	cert_dir_close_authority(&a);
 }
 
 enum rk_code
@@ -619,20 +621,22 @@ cert_dir_lend(const char *dir, struct trust **trust, struct rk_error *err)
 	struct bytes cert = {.data = NULL};
 	struct tls_files files = {.dir = NULL};
 	struct authority a;
-	enum rk_code rc = authority_read(dir, &a, err);
+	enum rk_code rc = cert_dir_read_authority(dir, &a, err);
 
 	/* A name that nobody can have revoked. */
 	(void)secret_make(random);
 	snprintf(spec.who.name, sizeof spec.who.name, "raft-cert.%.8s", random);
-	if (!rc && (key_make(&key, err) || request_make(&key, &request, err) ||
-		    authority_sign(&a.cert, &a.key, slice_of_bytes(&request),
-				   &spec, &cert, err) ||
-		    tls_files_find(dir, NULL, NULL, NULL, false, &files, err) ||
-		    trust_read_client(&files, &cert, &key, trust, err)))
+	if (!rc &&
+	    (authority_make_key(&key, err) ||
+	     authority_make_request(&key, &request, err) ||
+	     authority_sign(&a.cert, &a.key, slice_of_bytes(&request), &spec,
+			    &cert, err) ||
+	     trust_files_find(dir, NULL, NULL, NULL, false, &files, err) ||
+	     trust_read_client(&files, &cert, &key, trust, err)))
 		rc = err->code;
-	tls_files_free(&files);
-	authority_close(&a);
-	bytes_wipe(&key);
+	trust_files_free(&files);
+	cert_dir_close_authority(&a);
+	authority_wipe(&key);
 	bytes_close(&request);
 	bytes_close(&cert);
 	return rc;

@@ -56,9 +56,10 @@ RK_CHECKED enum rk_code
 cert_dir_save_issued(const char *dir, const char *prefix, const char *serial,
 		     struct slice cert, struct rk_error *err);
 
-RK_CHECKED enum rk_code authority_read(const char *dir, struct authority *a,
-				       struct rk_error *err);
+RK_CHECKED enum rk_code cert_dir_read_authority(const char *dir,
+						struct authority *a,
+						struct rk_error *err);
 
-void authority_close(struct authority *a);
+void cert_dir_close_authority(struct authority *a);
 
 #endif /* NET_TLS_CERT_DIR_PARTS_H */

@@ -55,7 +55,7 @@ list_read(const char *path, struct bytes *text, struct rk_error *err)
 	struct rk_error own;
 
 	if (path == NULL ||
-	    tls_file_read(path, LISTS_BYTES, text, &own) == RK_OK ||
+	    trust_file_read(path, LISTS_BYTES, text, &own) == RK_OK ||
 	    own.code == RK_ABSENT)
 		return RK_OK;
 	*err = own;
@@ -327,8 +327,8 @@ append_line(struct bytes *out, struct slice line)
 }
 
 void
-tokens_merge(struct bytes *out, const struct bytes *own,
-	     const struct bytes *other, bool is_trusted)
+lists_merge_tokens(struct bytes *out, const struct bytes *own,
+		   const struct bytes *other, bool is_trusted)
 {
 	struct facts theirs = facts_of(LIST_TOKENS, other), all = {.all = NULL};
 	struct slice line;
@@ -359,7 +359,8 @@ tokens_merge(struct bytes *out, const struct bytes *own,
 /* ---- signatures ---- */
 
 enum rk_code
-tokens_sign(struct bytes *text, const struct bytes *key, struct rk_error *err)
+lists_sign_tokens(struct bytes *text, const struct bytes *key,
+		  struct rk_error *err)
 {
 	gnutls_datum_t pem = datum_of(key), data, signature = {.data = NULL};
 	struct bytes whole = {.data = NULL};
@@ -455,12 +456,12 @@ list_is_signed_by(enum list_kind kind, const struct bytes *text,
 		  const struct bytes *authority)
 {
 	gnutls_x509_crt_t crt = NULL;
-	const bool ok =
-		text->len > 0 &&
-		cert_import((struct slice){authority->data, authority->len},
-			    GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
-		(kind == LIST_REVOKED ? signs_revoked(crt, text)
-				      : signs_tokens(crt, text));
+	const bool ok = text->len > 0 &&
+			authority_cert_import(
+				(struct slice){authority->data, authority->len},
+				GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
+			(kind == LIST_REVOKED ? signs_revoked(crt, text)
+					      : signs_tokens(crt, text));
 
 	gnutls_x509_crt_deinit(crt);
 	return ok;

@@ -83,11 +83,12 @@ RK_CHECKED enum rk_code list_keep(const char *dir, enum list_kind kind,
 /* Write the tokens of both lists, without those that one of them has revoked,
  * and with all facts, but no signature. New tokens of `other` count as revoked
  * unless it `is_trusted`. */
-void tokens_merge(struct bytes *out, const struct bytes *own,
-		  const struct bytes *other, bool is_trusted);
+void lists_merge_tokens(struct bytes *out, const struct bytes *own,
+			const struct bytes *other, bool is_trusted);
 
 /* Append the signature, made with the authority's `key`. */
-RK_CHECKED enum rk_code tokens_sign(struct bytes *text, const struct bytes *key,
-				    struct rk_error *err);
+RK_CHECKED enum rk_code lists_sign_tokens(struct bytes *text,
+					  const struct bytes *key,
+					  struct rk_error *err);
 
 #endif /* NET_TLS_LISTS_H */

@@ -31,7 +31,7 @@ read_host(gnutls_x509_crt_t crt, unsigned i, char host[HOST_BYTES])
 }
 
 void
-cert_write_names(gnutls_x509_crt_t crt, char names[NAMES_BYTES])
+names_write(gnutls_x509_crt_t crt, char names[NAMES_BYTES])
 {
 	static const char more[] = ", ...";
 	char host[HOST_BYTES];
@@ -55,16 +55,16 @@ cert_write_names(gnutls_x509_crt_t crt, char names[NAMES_BYTES])
 }
 
 bool
-trust_covers(const struct trust *t, const char *host, char names[NAMES_BYTES])
+names_cover(const struct trust *t, const char *host, char names[NAMES_BYTES])
 {
 	gnutls_x509_crt_t crt = NULL;
 	bool covers = true; /* The trust would not have loaded. */
 
-	if (cert_import((struct slice){t->cert.data, t->cert.len},
-			GNUTLS_X509_FMT_PEM, &crt) >= 0)
+	if (authority_cert_import((struct slice){t->cert.data, t->cert.len},
+				  GNUTLS_X509_FMT_PEM, &crt) >= 0)
 		covers = gnutls_x509_crt_check_hostname(crt, host) != 0;
 	if (!covers)
-		cert_write_names(crt, names);
+		names_write(crt, names);
 	gnutls_x509_crt_deinit(crt);
 	return covers;
 }

@@ -10,7 +10,7 @@
 
 /* Whether others accept the certificate of `t` for `host`, a name or an address
  * without brackets. If not, `names` lists those that it has. */
-bool trust_covers(const struct trust *t, const char *host,
-		  char names[NAMES_BYTES]);
+bool names_cover(const struct trust *t, const char *host,
+		 char names[NAMES_BYTES]);
 
 #endif /* NET_TLS_NAMES_H */

@@ -80,7 +80,7 @@ find_words(struct slice text, struct bytes *words)
 		}
 	}
 	bytes_append_char(words, '\0');
-	bytes_wipe(&utf8);
+	authority_wipe(&utf8);
 }
 
 /* The next three read at `p`, across gaps. They return the end of what they
@@ -153,7 +153,7 @@ enum rk_code
 rk_token_read(const char *path, char token[RK_TOKEN], struct rk_error *err)
 {
 	struct bytes text = {.data = NULL}, words = {.data = NULL};
-	enum rk_code rc = tls_file_read(path, TEXT_BYTES, &text, err);
+	enum rk_code rc = trust_file_read(path, TEXT_BYTES, &text, err);
 
 	if (rc && find_token(path, token))
 		rc = error_set(err, RK_USAGE,
@@ -169,8 +169,8 @@ rk_token_read(const char *path, char token[RK_TOKEN], struct rk_error *err)
 	}
 	if (rc)
 		secret_wipe(token, RK_TOKEN);
-	bytes_wipe(&text);
-	bytes_wipe(&words);
+	authority_wipe(&text);
+	authority_wipe(&words);
 	return rc;
 }
 
@@ -237,7 +237,7 @@ pasted_invitation(struct slice text, char invitation[RK_INVITATION],
 		snprintf(invitation, RK_INVITATION, "%.*s " PIN_PREFIX "%s %s",
 			 (int)inviter.len, (char *)inviter.data, pin, secret);
 	secret_wipe(secret, sizeof secret);
-	bytes_wipe(&words);
+	authority_wipe(&words);
 	bytes_close(&inviter);
 	if (is_found)
 		return RK_OK;
@@ -268,6 +268,6 @@ rk_invitation_read(int fd, char invitation[RK_INVITATION], struct rk_error *err)
 	} while (rc && n != 0);
 	if (rc)
 		*err = why;
-	bytes_wipe(&text);
+	authority_wipe(&text);
 	return rc;
 }

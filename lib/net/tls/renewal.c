@@ -37,8 +37,8 @@ read_valid(const struct trust *t, struct slice cert, struct cert_info *facts,
 	gnutls_x509_crt_t crt = NULL;
 	struct who who;
 	const bool is_valid =
-		cert_read(cert, facts) &&
-		cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
+		authority_cert_read(cert, facts) &&
+		authority_cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
 		trust_verify(t, &crt, 1, false, &who, why);
 
 	gnutls_x509_crt_deinit(crt);
@@ -70,7 +70,7 @@ renewal_check(const struct trust *t, struct slice old, struct slice request,
 				 "the certificate of %s has more than half of "
 				 "its time left",
 				 facts->who.name);
-	if (!request_matches(request, old))
+	if (!authority_request_matches(request, old))
 		return error_set(err, RK_USAGE,
 				 "the request is not signed with the key of "
 				 "the certificate");
@@ -114,7 +114,7 @@ renewal_is_due(const struct trust *t, uint64_t *wait_ms)
 
 	*wait_ms = LOOK_MS;
 	if (t->credentials == NULL || t->cert.len == 0 ||
-	    !cert_read(slice_of_bytes(&t->cert), &own) ||
+	    !authority_cert_read(slice_of_bytes(&t->cert), &own) ||
 	    own.who.scope == SCOPE_MEMBER || !own.is_renewable)
 		return false;
 	left_ms = 1000 * own.until_s - (int64_t)clock_wall_ms();
@@ -161,7 +161,8 @@ renewal_begin(const struct trust *t, uint64_t wait_ms, struct bytes *old,
 		may_ask = (age_s < 0 || (uint64_t)age_s >= wait_ms / 1000) &&
 			  utimensat(AT_FDCWD, path, NULL,
 				    AT_SYMLINK_NOFOLLOW) == 0 &&
-			  request_make(&t->key, request, &ignored) == RK_OK;
+			  authority_make_request(&t->key, request, &ignored) ==
+				  RK_OK;
 	}
 	if (may_ask)
 		bytes_append(old, t->cert.data, t->cert.len);
@@ -178,7 +179,7 @@ is_in_file(const struct trust *t, const char *path)
 	struct bytes text = {.data = NULL};
 	struct rk_error ignored;
 	const bool is_in =
-		tls_file_read(path, PEM_BYTES, &text, &ignored) == RK_OK &&
+		trust_file_read(path, PEM_BYTES, &text, &ignored) == RK_OK &&
 		text.len == t->cert.len &&
 		memcmp(text.data, t->cert.data, text.len) == 0;
 
@@ -194,11 +195,12 @@ renewal_store(const struct trust *t, struct slice cert)
 	struct cert_info own, next;
 	struct rk_error ignored;
 	const bool is_stored =
-		path != NULL && cert_read(slice_of_bytes(&t->cert), &own) &&
+		path != NULL &&
+		authority_cert_read(slice_of_bytes(&t->cert), &own) &&
 		read_valid(t, cert, &next, &ignored) == RK_OK &&
 		next.until_s > own.until_s &&
-		request_make(&t->key, &request, &ignored) == RK_OK &&
-		request_matches(slice_of_bytes(&request), cert) &&
+		authority_make_request(&t->key, &request, &ignored) == RK_OK &&
+		authority_request_matches(slice_of_bytes(&request), cert) &&
 		is_in_file(t, path) && own_file_replace(path, cert);
 
 	bytes_close(&request);

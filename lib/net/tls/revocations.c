@@ -167,7 +167,7 @@ revocations_of(const struct revocations *r, const char *name,
 /* ---- certificates ---- */
 
 bool
-cert_serial(gnutls_x509_crt_t crt, char text[SERIAL_TEXT])
+revocations_serial_of(gnutls_x509_crt_t crt, char text[SERIAL_TEXT])
 {
 	uint8_t serial[SERIAL_TEXT / 2];
 	size_t size = sizeof serial;
@@ -179,7 +179,7 @@ cert_serial(gnutls_x509_crt_t crt, char text[SERIAL_TEXT])
 }
 
 int
-cert_write_marks(gnutls_x509_crt_t crt, const struct bytes *marks)
+revocations_write_marks(gnutls_x509_crt_t crt, const struct bytes *marks)
 {
 	struct bytes uri = {.data = NULL};
 	int rc;
@@ -196,7 +196,7 @@ cert_write_marks(gnutls_x509_crt_t crt, const struct bytes *marks)
 }
 
 void
-cert_read_marks(gnutls_x509_crt_t crt, struct bytes *marks)
+revocations_read_marks(gnutls_x509_crt_t crt, struct bytes *marks)
 {
 	const size_t len = strlen(MARKS_URI);
 	struct bytes uri = {.data = NULL};
@@ -233,7 +233,7 @@ has_mark(const struct bytes *marks, const char *mark)
 }
 
 bool
-cert_is_revoked(gnutls_x509_crt_t crt, const struct revocations *r)
+revocations_have_cert(gnutls_x509_crt_t crt, const struct revocations *r)
 {
 	struct bytes marks = {.data = NULL};
 	char text[SERIAL_TEXT];
@@ -243,11 +243,11 @@ cert_is_revoked(gnutls_x509_crt_t crt, const struct revocations *r)
 
 	if (r->count == 0)
 		return false;
-	if (cert_serial(crt, text) && has_serial(r, text))
+	if (revocations_serial_of(crt, text) && has_serial(r, text))
 		return true;
 	if (!trust_read_owner(crt, &who))
 		return false;
-	cert_read_marks(crt, &marks);
+	revocations_read_marks(crt, &marks);
 	write_name(text, who.name);
 	at = position(r, text);
 	do
@@ -262,8 +262,8 @@ revocations_refuse(const struct revocations *r, struct slice cert)
 {
 	gnutls_x509_crt_t crt = NULL;
 	const bool is_refused =
-		cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) < 0 ||
-		cert_is_revoked(crt, r);
+		authority_cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) < 0 ||
+		revocations_have_cert(crt, r);
 
 	gnutls_x509_crt_deinit(crt);
 	return is_refused;

@@ -242,8 +242,9 @@ tls_session_verify(const struct tls_session *s, const struct trust *trust,
 	if (chain == NULL || count == 0)
 		return true;
 	while (n < count && n < CHAIN_MAX &&
-	       cert_import((struct slice){chain[n].data, chain[n].size},
-			   GNUTLS_X509_FMT_DER, &crts[n]) >= 0)
+	       authority_cert_import(
+		       (struct slice){chain[n].data, chain[n].size},
+		       GNUTLS_X509_FMT_DER, &crts[n]) >= 0)
 		n++;
 	ok = trust_verify(trust, crts, n, false, who, why);
 	for (n = 0; n < CHAIN_MAX; n++)
@@ -261,8 +262,8 @@ tls_session_validity(const struct tls_session *s)
 	struct validity v = {.until_s = 0};
 
 	if (chain != NULL && count > 0 &&
-	    cert_import((struct slice){chain->data, chain->size},
-			GNUTLS_X509_FMT_DER, &crt) >= 0)
+	    authority_cert_import((struct slice){chain->data, chain->size},
+				  GNUTLS_X509_FMT_DER, &crt) >= 0)
 		v = (struct validity){gnutls_x509_crt_get_activation_time(crt),
 				      gnutls_x509_crt_get_expiration_time(crt)};
 	gnutls_x509_crt_deinit(crt);

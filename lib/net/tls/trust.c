@@ -35,8 +35,8 @@
 /* ---- the files ---- */
 
 enum rk_code
-tls_file_read(const char *path, size_t max, struct bytes *out,
-	      struct rk_error *err)
+trust_file_read(const char *path, size_t max, struct bytes *out,
+		struct rk_error *err)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 	const size_t start = out->len;
@@ -91,9 +91,9 @@ is_readable(const char *path)
 }
 
 enum rk_code
-tls_files_find(const char *dir, const char *authority, const char *cert,
-	       const char *key, bool has_token, struct tls_files *files,
-	       struct rk_error *err)
+trust_files_find(const char *dir, const char *authority, const char *cert,
+		 const char *key, bool has_token, struct tls_files *files,
+		 struct rk_error *err)
 {
 	*files = (struct tls_files){
 		.dir = copy_path(dir),
@@ -111,13 +111,13 @@ tls_files_find(const char *dir, const char *authority, const char *cert,
 	if (files->authority != NULL &&
 	    (has_token || (files->cert != NULL && files->key != NULL)))
 		return RK_OK;
-	tls_files_free(files);
+	trust_files_free(files);
 	error_set(err, RK_USAGE, "TLS needs a CA, a certificate and its key");
 	return error_hint(err, "give --tls=DIR, or --cacert, --cert and --key");
 }
 
 const char *
-tls_files_revoked(const struct tls_files *files)
+trust_files_revoked(const struct tls_files *files)
 {
 	struct stat st;
 
@@ -143,7 +143,7 @@ name_anew(int fd, struct bytes *path)
 }
 
 bool
-tls_files_put(struct tls_files *files, char **path, const struct bytes *data)
+trust_files_put(struct tls_files *files, char **path, const struct bytes *data)
 {
 	const int fd = memfd_create("raftkit", MFD_CLOEXEC);
 	struct bytes held = {.data = NULL};
@@ -164,7 +164,7 @@ tls_files_put(struct tls_files *files, char **path, const struct bytes *data)
 }
 
 void
-tls_files_keep_in(struct tls_files *files, const char *data_dir)
+trust_files_keep_in(struct tls_files *files, const char *data_dir)
 {
 	struct bytes cert = {.data = NULL}, pin = {.data = NULL};
 	struct bytes path = {.data = NULL};
@@ -173,7 +173,7 @@ tls_files_keep_in(struct tls_files *files, const char *data_dir)
 
 	/* trust_open() reports a file that cannot be used. */
 	if (list_read(files->authority, &cert, &ignored) == RK_OK)
-		cert_pin((struct slice){cert.data, cert.len}, &pin);
+		authority_cert_pin((struct slice){cert.data, cert.len}, &pin);
 	bytes_append_char(&pin, '\0');
 	secret_hash((char *)pin.data, hash);
 	bytes_printf(&path, "%s/access-", data_dir);
@@ -185,7 +185,7 @@ tls_files_keep_in(struct tls_files *files, const char *data_dir)
 }
 
 void
-tls_files_free(struct tls_files *files)
+trust_files_free(struct tls_files *files)
 {
 	while (files->held_count > 0)
 		close(files->held[--files->held_count]);
@@ -285,7 +285,7 @@ trust_verify(const struct trust *t, gnutls_x509_crt_t *chain, unsigned count,
 		(void)trust_read_owner(chain[0], who);
 	if (status != 0)
 		wrong = reason(status);
-	else if (cert_is_revoked(chain[0], &t->revocations))
+	else if (revocations_have_cert(chain[0], &t->revocations))
 		wrong = reason(GNUTLS_CERT_REVOKED);
 	else if (who->name[0] == '\0')
 		wrong = "names neither a member nor a client of raftkit";
@@ -302,7 +302,7 @@ trust_verify(const struct trust *t, gnutls_x509_crt_t *chain, unsigned count,
 /* ---- tokens ---- */
 
 void
-token_hash(const char *token, bool is_limited, uint8_t hash[SECRET_HASH])
+trust_token_hash(const char *token, bool is_limited, uint8_t hash[SECRET_HASH])
 {
 	secret_hash_bytes(token, strlen(token) + is_limited, hash);
 }
@@ -333,7 +333,7 @@ read_token(char *line, struct token *token)
 	}
 	name[strcspn(name, " \t\r")] = '\0';
 	snprintf(token->who.name, sizeof token->who.name, "%s", name);
-	return scope_read(scope, &token->who.scope) &&
+	return who_scope_read(scope, &token->who.scope) &&
 	       who_name_is_valid(name) &&
 	       (keys == NULL || who_read_keys(keys, &token->who));
 }
@@ -409,9 +409,9 @@ trust_close_tokens(struct trust *t)
 }
 
 enum rk_code
-tokens_list(const struct bytes *list, const char *path,
-	    void (*each)(void *user, const struct who *who), void *user,
-	    struct rk_error *err)
+trust_list_tokens(const struct bytes *list, const char *path,
+		  void (*each)(void *user, const struct who *who), void *user,
+		  struct rk_error *err)
 {
 	struct trust t = {.tokens = NULL};
 	enum rk_code rc = trust_read_tokens(&t, list, path, err);
@@ -451,7 +451,7 @@ find_line(const struct trust *t, const char *token, bool is_limited)
 	size_t low = 0, high = t->token_count, middle;
 	uint8_t hash[SECRET_HASH];
 
-	token_hash(token, is_limited, hash);
+	trust_token_hash(token, is_limited, hash);
 	while (low < high) {
 		middle = low + (high - low) / 2;
 		if (compare_token(t->by_hash[middle], hash, is_limited) <= 0)
@@ -572,7 +572,8 @@ load_key_pair(struct trust *t, const struct tls_files *f, struct rk_error *err)
 static enum rk_code
 read_needed(const char *path, struct bytes *text, struct rk_error *err)
 {
-	if (path == NULL || tls_file_read(path, FILE_BYTES, text, err) == RK_OK)
+	if (path == NULL ||
+	    trust_file_read(path, FILE_BYTES, text, err) == RK_OK)
 		return RK_OK;
 	if (err->code == RK_ABSENT)
 		error_hint(err,
@@ -587,7 +588,7 @@ trust_read_files(struct trust *t, const struct tls_files *f,
 		 struct rk_error *err)
 {
 	struct bytes *revoked = &t->sources[SOURCE_GIVEN].of[LIST_REVOKED];
-	const char *revoked_path = tls_files_revoked(f);
+	const char *revoked_path = trust_files_revoked(f);
 
 	if (read_needed(f->authority, &t->authority, err) ||
 	    read_needed(revoked_path, revoked, err) ||
@@ -670,9 +671,9 @@ unload(struct trust *t)
 		gnutls_priority_deinit(t->priority);
 	bytes_close(&t->authority);
 	bytes_close(&t->cert);
-	bytes_wipe(&t->key);
+	authority_wipe(&t->key);
 	mem_free(t->kept);
-	tls_files_free(&t->files);
+	trust_files_free(&t->files);
 	mem_free(t->cwd);
 }
 
@@ -742,7 +743,7 @@ trust_accepts(const struct trust *t, struct slice cert, char why[TLS_WHY_BYTES])
 	bool ok;
 
 	snprintf(why, TLS_WHY_BYTES, "the certificate cannot be read");
-	ok = cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
+	ok = authority_cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
 	     trust_verify(t, &crt, 1, true, &who, why);
 	gnutls_x509_crt_deinit(crt);
 	if (ok && who.member != t->own.member) {
@@ -768,7 +769,7 @@ trust_revokes(const struct trust *t, struct slice chain)
 					 GNUTLS_X509_FMT_PEM, 0) < 0)
 		return true;
 	is_revoked =
-		count == 0 || cert_is_revoked(crts[0], &t->revocations) ||
+		count == 0 || revocations_have_cert(crts[0], &t->revocations) ||
 		(chain_status(t, crts, count, true) & GNUTLS_CERT_REVOKED) != 0;
 	while (count > 0)
 		gnutls_x509_crt_deinit(crts[--count]);

@@ -39,7 +39,7 @@ struct tls_files {
 	char *tokens;  /* Hashes of tokens. May be NULL, or not exist. */
 	/* Where a member keeps lists that `dir` cannot take; or NULL. */
 	char *kept;
-	int held[4]; /* See tls_files_put(). */
+	int held[4]; /* See trust_files_put(). */
 	size_t held_count;
 };
 
@@ -48,28 +48,30 @@ struct tls_files {
  * mounts secrets as links, and the shell's <(...) is a link to a pipe.
  * RK_ABSENT if there is no such file, RK_CORRUPT if it has more than `max`
  * bytes. */
-RK_CHECKED enum rk_code tls_file_read(const char *path, size_t max,
-				      struct bytes *out, struct rk_error *err);
+RK_CHECKED enum rk_code trust_file_read(const char *path, size_t max,
+					struct bytes *out,
+					struct rk_error *err);
 
 /* Find the paths: each one that is neither NULL nor empty overrides the file in
  * `dir`, which may be NULL. RK_USAGE if authority, certificate or key has no
  * path. With `has_token` only the authority is needed; certificate and key are
  * used if both are available. */
-RK_CHECKED enum rk_code tls_files_find(const char *dir, const char *authority,
-				       const char *cert, const char *key,
-				       bool has_token, struct tls_files *files,
-				       struct rk_error *err);
+RK_CHECKED enum rk_code trust_files_find(const char *dir, const char *authority,
+					 const char *cert, const char *key,
+					 bool has_token,
+					 struct tls_files *files,
+					 struct rk_error *err);
 /* The path of the revocation list; NULL if there is none. A list that cannot be
  * accessed counts as present: it may revoke a certificate. */
-const char *tls_files_revoked(const struct tls_files *files);
+const char *trust_files_revoked(const struct tls_files *files);
 /* Make one of the paths that of a copy of `data` in memory. If the system has
  * no /proc, it stays, and the result is false. */
-bool tls_files_put(struct tls_files *files, char **path,
-		   const struct bytes *data);
+bool trust_files_put(struct tls_files *files, char **path,
+		     const struct bytes *data);
 /* Set `kept` to a directory below `data_dir`. Its name depends on the
  * authority, as lists of an earlier one must not count. */
-void tls_files_keep_in(struct tls_files *files, const char *data_dir);
-void tls_files_free(struct tls_files *files);
+void trust_files_keep_in(struct tls_files *files, const char *data_dir);
+void trust_files_free(struct tls_files *files);
 
 struct trust;
 
@@ -130,10 +132,10 @@ uint64_t trust_renew_ms(const struct trust *t);
 
 /* Call `each`, which may be NULL, for the owner of each token in a list.
  * RK_USAGE: a line is wrong; the message calls the list `path`. */
-RK_CHECKED enum rk_code tokens_list(const struct bytes *list, const char *path,
-				    void (*each)(void *user,
-						 const struct who *who),
-				    void *user, struct rk_error *err);
+RK_CHECKED enum rk_code
+trust_list_tokens(const struct bytes *list, const char *path,
+		  void (*each)(void *user, const struct who *who), void *user,
+		  struct rk_error *err);
 
 /* Whether each token of `old` is still valid, and has the same rights. */
 bool trust_keeps_tokens(const struct trust *t, const struct trust *old);

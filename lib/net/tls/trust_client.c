@@ -52,7 +52,7 @@ trust_locate(const struct trust *t, const char *path)
 static void
 copy_text(struct bytes *to, const struct bytes *from)
 {
-	bytes_wipe(to);
+	authority_wipe(to);
 	bytes_append(to, from->data, from->len);
 }
 
@@ -172,7 +172,8 @@ trust_may_be_limited(const struct trust *t)
 	struct cert_info own;
 
 	return t->cert.len == 0 || lazy_load(LAZY_GNUTLS, &ignored) ||
-	       !cert_read((struct slice){t->cert.data, t->cert.len}, &own) ||
+	       !authority_cert_read((struct slice){t->cert.data, t->cert.len},
+				    &own) ||
 	       own.who.keys[0] != '\0';
 }
 
@@ -192,7 +193,7 @@ reread(const struct trust *t, const char *name, struct bytes *text)
 
 	if (has_changed)
 		copy_text(text, &now);
-	bytes_wipe(&now);
+	authority_wipe(&now);
 	mem_free(path);
 	return has_changed;
 }
@@ -279,9 +280,9 @@ name_others(gnutls_session_t session, char text[TLS_WHY_BYTES])
 	gnutls_x509_crt_t crt = NULL;
 
 	if (der != NULL && count > 0 &&
-	    cert_import((struct slice){der->data, der->size},
-			GNUTLS_X509_FMT_DER, &crt) >= 0)
-		cert_write_names(crt, names);
+	    authority_cert_import((struct slice){der->data, der->size},
+				  GNUTLS_X509_FMT_DER, &crt) >= 0)
+		names_write(crt, names);
 	gnutls_x509_crt_deinit(crt);
 	snprintf(text, TLS_WHY_BYTES, TRUST_OTHER_NAMES " (%s)", names);
 	return text;
@@ -335,7 +336,8 @@ static bool
 has_pin(gnutls_x509_crt_t crt, const char *pin)
 {
 	struct bytes own = {.data = NULL};
-	const bool has = cert_write_pin(crt, &own) && own.len == strlen(pin) &&
+	const bool has = authority_cert_write_pin(crt, &own) &&
+			 own.len == strlen(pin) &&
 			 memcmp(own.data, pin, own.len) == 0;
 
 	bytes_close(&own);
@@ -353,12 +355,12 @@ own_fault(const struct trust *t, gnutls_session_t session)
 	gnutls_x509_crt_t crt = NULL;
 
 	if (der == NULL || count == 0 ||
-	    cert_import((struct slice){der->data, der->size},
-			GNUTLS_X509_FMT_DER, &crt) < 0)
+	    authority_cert_import((struct slice){der->data, der->size},
+				  GNUTLS_X509_FMT_DER, &crt) < 0)
 		fault = "its certificate cannot be read";
 	else if (t->files.authority == NULL && !has_pin(crt, t->pin))
 		fault = "its public key is not the expected one";
-	else if (cert_is_revoked(crt, &t->revocations))
+	else if (revocations_have_cert(crt, &t->revocations))
 		fault = "its certificate was revoked";
 	gnutls_x509_crt_deinit(crt);
 	return fault;

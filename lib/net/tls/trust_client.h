@@ -27,7 +27,7 @@ RK_CHECKED enum rk_code trust_read_client(const struct tls_files *files,
 					  struct rk_error *err);
 
 /* For a client without a certificate, which accepts only a server with this
- * public key, in the format of cert_pin(). */
+ * public key, in the format of authority_cert_pin(). */
 struct trust *trust_new_pinned(const char *pin);
 
 /* Make `*trust` usable for tls_session_new_client(), by replacing it if it is

@@ -44,7 +44,7 @@ combine(struct trust *t, struct rk_error *err)
 		     t->lists.of[LIST_TOKENS].len);
 	for (l = t->sources; l < t->sources + SOURCES; l++) {
 		revocations_read(&t->revocations, &l->of[LIST_REVOKED]);
-		tokens_merge(&fewer, &valid, &l->of[LIST_TOKENS], false);
+		lists_merge_tokens(&fewer, &valid, &l->of[LIST_TOKENS], false);
 		bytes_close(&valid);
 		bytes_take(&valid, &fewer);
 	}
@@ -71,7 +71,7 @@ trust_load_lists(struct trust *t, const struct tls_files *f,
 	authority_pin(&t->authority, t->authority_pin);
 	/* A wrong line is found here, under its own number. */
 	if (list_read(f->tokens, tokens, err) ||
-	    tokens_list(tokens, f->tokens, NULL, NULL, err) ||
+	    trust_list_tokens(tokens, f->tokens, NULL, NULL, err) ||
 	    (f->kept != NULL && lists_read(f->kept, kept, err)))
 		return err->code;
 	for (kind = 0; kind < LIST_KINDS; kind++) {
@@ -208,7 +208,7 @@ static void
 hold_file(struct tls_files *files, char **path, const struct bytes *text)
 {
 	if (text->len > 0)
-		(void)tls_files_put(files, path, text);
+		(void)trust_files_put(files, path, text);
 }
 
 void

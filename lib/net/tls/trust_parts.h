@@ -23,7 +23,8 @@ struct token {
  * have. So a reader that ignores the rest of the line never accepts the token.
  */
 #define TOKEN_KEYS " keys="
-void token_hash(const char *token, bool is_limited, uint8_t hash[SECRET_HASH]);
+void trust_token_hash(const char *token, bool is_limited,
+		      uint8_t hash[SECRET_HASH]);
 
 /* Where a member has lists: in its directory of certificates, in its data
  * directory, and in no file. */
@@ -123,23 +124,23 @@ void trust_close_lists(struct trust *t);
 
 /* Returns the result of GnuTLS. `*crt` must be NULL; the caller frees it, also
  * after a failure. */
-int cert_import(struct slice text, gnutls_x509_crt_fmt_t format,
-		gnutls_x509_crt_t *crt);
+int authority_cert_import(struct slice text, gnutls_x509_crt_fmt_t format,
+			  gnutls_x509_crt_t *crt);
 
-/* As cert_pin(). */
-bool cert_write_pin(gnutls_x509_crt_t crt, struct bytes *pin);
+/* As authority_cert_pin(). */
+bool authority_cert_write_pin(gnutls_x509_crt_t crt, struct bytes *pin);
 
-void cert_write_names(gnutls_x509_crt_t crt, char names[NAMES_BYTES]);
+void names_write(gnutls_x509_crt_t crt, char names[NAMES_BYTES]);
 
 /* Find the URI that names the certificate's owner. */
 bool trust_read_owner(gnutls_x509_crt_t crt, struct who *who);
 
-bool cert_serial(gnutls_x509_crt_t crt, char text[SERIAL_TEXT]);
+bool revocations_serial_of(gnutls_x509_crt_t crt, char text[SERIAL_TEXT]);
 
 /* For the marks, see revocations.h. Writing returns the result of GnuTLS, and
  * reading appends. */
-int cert_write_marks(gnutls_x509_crt_t crt, const struct bytes *marks);
-void cert_read_marks(gnutls_x509_crt_t crt, struct bytes *marks);
-bool cert_is_revoked(gnutls_x509_crt_t crt, const struct revocations *r);
+int revocations_write_marks(gnutls_x509_crt_t crt, const struct bytes *marks);
+void revocations_read_marks(gnutls_x509_crt_t crt, struct bytes *marks);
+bool revocations_have_cert(gnutls_x509_crt_t crt, const struct revocations *r);
 
 #endif /* NET_TLS_TRUST_PARTS_H */

@@ -32,13 +32,13 @@ static const char *const names[] = {
 };
 
 const char *
-scope_name(enum who_scope scope)
+who_scope_name(enum who_scope scope)
 {
 	return names[scope];
 }
 
 bool
-scope_read(const char *text, enum who_scope *scope)
+who_scope_read(const char *text, enum who_scope *scope)
 {
 	size_t i;
 
@@ -80,7 +80,7 @@ who_add_keys(struct who *who, const char *pattern, struct rk_error *err)
 	if (who->scope > SCOPE_APPEND)
 		return error_set(err, RK_USAGE,
 				 "the scope %s cannot be limited to some keys",
-				 scope_name(who->scope));
+				 who_scope_name(who->scope));
 	if (key_pattern_read(&valid, pattern, err))
 		return err->code;
 	if (len + strlen(pattern) + 1 >= sizeof who->keys)
@@ -152,7 +152,7 @@ who_write(struct bytes *uri, const struct who *who)
 		bytes_printf(uri, MEMBER "%" PRIu64, who->member);
 	else
 		bytes_printf(uri, CLIENT "%s" SCOPE "%s", who->name,
-			     scope_name(who->scope));
+			     who_scope_name(who->scope));
 	if (who->keys[0] == '\0')
 		return;
 	bytes_append_text(uri, KEYS);
@@ -175,7 +175,8 @@ read_client(const char *text, struct who *who)
 	keys = strstr(scope, KEYS);
 	snprintf(word, sizeof word, "%.*s",
 		 keys != NULL ? (int)(keys - scope) : -1, scope);
-	return who_name_is_valid(who->name) && scope_read(word, &who->scope) &&
+	return who_name_is_valid(who->name) &&
+	       who_scope_read(word, &who->scope) &&
 	       (keys == NULL || who_read_keys(keys + strlen(KEYS), who));
 }
 

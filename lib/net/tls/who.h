@@ -31,9 +31,9 @@ struct who {
 };
 
 /* "read", "append", "admin", "member" or "none". */
-const char *scope_name(enum who_scope scope);
+const char *who_scope_name(enum who_scope scope);
 /* Parse "read", "append" or "admin"; false for any other text. */
-bool scope_read(const char *text, enum who_scope *scope);
+bool who_scope_read(const char *text, enum who_scope *scope);
 
 /* Whether a name is valid in a certificate and in a file: up to 64 of A-Z a-z
  * 0-9 . _ -, and no hyphen or dot first. */

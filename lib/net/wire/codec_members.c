@@ -144,7 +144,7 @@ addresses_remove(struct addresses *a, rk_id id)
 }
 
 bool
-incarnation_is_valid(const char *text)
+members_incarnation_is_valid(const char *text)
 {
 	return strlen(text) == MEMBER_INCARNATION - 1 &&
 	       strspn(text, "0123456789abcdef") == MEMBER_INCARNATION - 1;
@@ -375,7 +375,7 @@ set_has(const struct id_set *set, rk_id id)
 }
 
 void
-sets_encode(struct bytes *out, const struct configuration *c)
+members_encode_sets(struct bytes *out, const struct configuration *c)
 {
 	encode_ids(out, "voters", &c->voters);
 	if (c->old.count > 0)
@@ -399,7 +399,8 @@ decode_version(const json_t *object, uint64_t *version, struct rk_error *err)
 }
 
 enum rk_code
-sets_decode(const json_t *object, struct configuration *c, struct rk_error *err)
+members_decode_sets(const json_t *object, struct configuration *c,
+		    struct rk_error *err)
 {
 	struct configuration found = {.voters = {.count = 0}};
 	uint64_t version = 0;
@@ -492,7 +493,7 @@ members_encode(struct bytes *out, const struct configuration *c,
 	char name[24];
 
 	bytes_append_char(out, '{');
-	sets_encode(out, c);
+	members_encode_sets(out, c);
 	json_put_open(out, "addresses", '{');
 	for (m = a->members; m < a->members + a->count; m++) {
 		/* A valid URL has no characters that JSON must escape. */
@@ -541,7 +542,7 @@ decode_incarnation(json_t *object, const char *key, struct addresses *a,
 
 	if (json_get_text(object, key, &text, err))
 		return err->code;
-	if (!incarnation_is_valid(text))
+	if (!members_incarnation_is_valid(text))
 		return error_set(err, RK_USAGE, "\"%s\": not 16 hex digits",
 				 key);
 	addresses_set_incarnation(a, id, text);
@@ -673,7 +674,7 @@ members_decode(struct slice text, struct configuration *c, struct addresses *a,
 
 	if (json_read(text, LIMIT_JSON_BYTES, &root, err))
 		return error_wrap(err, "configuration");
-	failed = sets_decode(root, &sets, err) ||
+	failed = members_decode_sets(root, &sets, err) ||
 		 decode_each(root, "addresses", decode_address, &urls, err) ||
 		 check_addresses(&sets.voters, &urls, err) ||
 		 check_addresses(&sets.old, &urls, err) ||

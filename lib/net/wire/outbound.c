@@ -221,8 +221,8 @@ outbound_open(struct outbound **out, struct rk_error *err)
 static void
 tls_close(struct outbound_tls *tls)
 {
-	tls_files_free(&tls->files);
-	tls_files_free(&tls->files_before);
+	trust_files_free(&tls->files);
+	trust_files_free(&tls->files_before);
 	mem_free(tls->token);
 	trust_unref(tls->trust);
 }
@@ -325,7 +325,7 @@ outbound_has_relay(const struct outbound *out)
 void
 outbound_renew_tls(struct outbound *out, struct tls_files *files)
 {
-	tls_files_free(&out->tls.files_before);
+	trust_files_free(&out->tls.files_before);
 	out->tls.files_before = out->tls.files;
 	out->tls.files = *files;
 	out->tls.generation++;
@@ -502,7 +502,7 @@ start_queued(struct outbound_lane *lane, struct portion portion, bool is_behind)
 		curl_multi_socket_action(lane->multi, CURL_SOCKET_TIMEOUT, 0,
 					 &running);
 		connecting += t->is_added && !t->is_connected;
-		if (portion_is_over(portion))
+		if (budget_portion_is_over(portion))
 			break;
 	}
 	lane->start_ms = t != NULL && connecting >= CONNECTING_MOST
@@ -544,7 +544,7 @@ outbound_run(struct outbound *out)
 		if (events[j].tag == TAG_LOOKUPS)
 			host_note_lookups(out);
 		else if (on_event(out, &events[j], may_work))
-			may_work = !portion_is_over(portion);
+			may_work = !budget_portion_is_over(portion);
 	}
 	if (out->has_lookup_ended)
 		resume_held(out);

@@ -52,8 +52,8 @@ read_hash(const json_t *value, uint8_t hash[SECRET_HASH])
 /* ---- hashing ---- */
 
 void
-chain_sum_add(struct chain_sum *s, struct slice text, const struct line *line,
-	      const uint8_t *original)
+signed_sum_add(struct chain_sum *s, struct slice text, const struct line *line,
+	       const uint8_t *original)
 {
 	struct bytes *b = &s->scratch;
 	uint8_t own[SECRET_HASH];
@@ -75,7 +75,7 @@ chain_sum_add(struct chain_sum *s, struct slice text, const struct line *line,
 /* ---- heads ---- */
 
 void
-chain_head_close(struct chain_head *h)
+signed_head_close(struct chain_head *h)
 {
 	mem_free(h->blocks);
 	mem_free(h->erased);
@@ -103,8 +103,8 @@ encode_hashes(const struct chain_head *h, struct bytes *out)
 }
 
 enum rk_code
-chain_head_encode(const struct chain_head *h, const struct trust *t,
-		  struct bytes *out, struct rk_error *err)
+signed_head_encode(const struct chain_head *h, const struct trust *t,
+		   struct bytes *out, struct rk_error *err)
 {
 	struct bytes pem = {0}, signature = {0};
 	enum rk_code rc = signature_certificate(t, &pem, err);
@@ -176,8 +176,8 @@ split(struct slice data, struct bytes *signature, struct signed_data *s)
 }
 
 enum rk_code
-chain_head_decode(struct slice data, struct slice authority,
-		  struct chain_head *h, struct rk_error *err)
+signed_head_decode(struct slice data, struct slice authority,
+		   struct chain_head *h, struct rk_error *err)
 {
 	struct bytes signature = {0};
 	struct signed_data s;
@@ -201,7 +201,7 @@ chain_head_decode(struct slice data, struct slice authority,
 /* ---- the records of erasures ---- */
 
 const struct chain_erasure *
-chain_erasures_find(const struct chain_erasures *list, rk_index index)
+signed_erasures_find(const struct chain_erasures *list, rk_index index)
 {
 	if (list->count == 0)
 		return NULL;
@@ -215,7 +215,7 @@ add_erasure(struct chain_erasures *list, const struct chain_erasure *e)
 {
 	size_t at = list->count;
 
-	if (chain_erasures_find(list, e->index) != NULL)
+	if (signed_erasures_find(list, e->index) != NULL)
 		return;
 	list->items = mem_grow(list->items, &list->cap, ++list->count,
 			       sizeof *list->items);
@@ -225,7 +225,7 @@ add_erasure(struct chain_erasures *list, const struct chain_erasure *e)
 }
 
 void
-chain_erasures_note(struct chain_erasures *list, const struct line *line)
+signed_erasures_note(struct chain_erasures *list, const struct line *line)
 {
 	struct chain_erasure e = {.record = line->index,
 				  .time_ms = line->time_ms};
@@ -265,8 +265,8 @@ next_block(struct chain_walk *w)
 }
 
 rk_index
-chain_walk_begin(struct chain_walk *w, const struct chain_head *h,
-		 rk_index from)
+signed_walk_begin(struct chain_walk *w, const struct chain_head *h,
+		  rk_index from)
 {
 	*w = (struct chain_walk){
 		.head = h, .first = h->first, .sum.scratch = w->sum.scratch};
@@ -282,7 +282,7 @@ find_original(const struct chain_head *h, const struct line *line,
 	      struct rk_error *err)
 {
 	const struct chain_erasure *e =
-		chain_erasures_find(erasures, line->index);
+		signed_erasures_find(erasures, line->index);
 	bool was_erased = bsearch(&line->index, h->erased, h->erased_count,
 				  sizeof *h->erased, compare_index) != NULL;
 
@@ -299,9 +299,9 @@ find_original(const struct chain_head *h, const struct line *line,
 }
 
 enum rk_code
-chain_walk_step(struct chain_walk *w, struct slice text,
-		const struct line *line, const struct chain_erasures *erasures,
-		struct rk_error *err)
+signed_walk_step(struct chain_walk *w, struct slice text,
+		 const struct line *line, const struct chain_erasures *erasures,
+		 struct rk_error *err)
 {
 	const struct chain_block *b = &w->head->blocks[w->block];
 	const uint8_t *original = NULL;
@@ -309,7 +309,7 @@ chain_walk_step(struct chain_walk *w, struct slice text,
 	if (line->type == RK_ENTRY_GONE &&
 	    find_original(w->head, line, erasures, &original, err))
 		return err->code;
-	chain_sum_add(&w->sum, text, line, original);
+	signed_sum_add(&w->sum, text, line, original);
 	if (line->index < b->last)
 		return RK_OK;
 	if (memcmp(w->sum.hash, b->hash, SECRET_HASH) != 0)

@@ -61,8 +61,8 @@ struct chain_sum {
 
 /* Add a line of a history. For an erased one, `original` is the hash of its
  * original form; NULL: it was erased before it was signed. */
-void chain_sum_add(struct chain_sum *s, struct slice text,
-		   const struct line *line, const uint8_t *original);
+void signed_sum_add(struct chain_sum *s, struct slice text,
+		    const struct line *line, const uint8_t *original);
 
 /* ---- heads ---- */
 
@@ -83,24 +83,24 @@ struct chain_head {
 	rk_index *erased; /* Those erased before they were signed; ascending. */
 	size_t erased_count;
 	size_t erased_cap;
-	rk_id signer; /* Set by chain_head_decode(). */
+	rk_id signer; /* Set by signed_head_decode(). */
 };
 
-void chain_head_close(struct chain_head *h);
+void signed_head_close(struct chain_head *h);
 
 /* Sign `h`, and append it to the empty `out` as the data of its entry. */
-RK_CHECKED enum rk_code chain_head_encode(const struct chain_head *h,
-					  const struct trust *t,
-					  struct bytes *out,
-					  struct rk_error *err);
+RK_CHECKED enum rk_code signed_head_encode(const struct chain_head *h,
+					   const struct trust *t,
+					   struct bytes *out,
+					   struct rk_error *err);
 
 /* Read the data of a head's entry into the empty `h`, which the caller closes
  * in any case. RK_CORRUPT if they are malformed; and the errors of
  * signature_verify(). */
-RK_CHECKED enum rk_code chain_head_decode(struct slice data,
-					  struct slice authority,
-					  struct chain_head *h,
-					  struct rk_error *err);
+RK_CHECKED enum rk_code signed_head_decode(struct slice data,
+					   struct slice authority,
+					   struct chain_head *h,
+					   struct rk_error *err);
 
 /* ---- the records of erasures ---- */
 
@@ -124,9 +124,9 @@ struct chain_erasures {
 };
 
 /* Add the erasures that this line records, if any. */
-void chain_erasures_note(struct chain_erasures *list, const struct line *line);
+void signed_erasures_note(struct chain_erasures *list, const struct line *line);
 const struct chain_erasure *
-chain_erasures_find(const struct chain_erasures *list, rk_index index);
+signed_erasures_find(const struct chain_erasures *list, rk_index index);
 
 /* ---- comparing entries with a head ---- */
 
@@ -139,14 +139,15 @@ struct chain_walk {
 
 /* Begin with the first block that has no entry before `from`. Returns its first
  * index, or the one after the head's last if there is no such block. */
-rk_index chain_walk_begin(struct chain_walk *w, const struct chain_head *h,
-			  rk_index from);
+rk_index signed_walk_begin(struct chain_walk *w, const struct chain_head *h,
+			   rk_index from);
 
 /* Take the next line. RK_CORRUPT if it ends a block that has another hash, or
  * is erased without a record in `erasures`. */
-RK_CHECKED enum rk_code chain_walk_step(struct chain_walk *w, struct slice text,
-					const struct line *line,
-					const struct chain_erasures *erasures,
-					struct rk_error *err);
+RK_CHECKED enum rk_code signed_walk_step(struct chain_walk *w,
+					 struct slice text,
+					 const struct line *line,
+					 const struct chain_erasures *erasures,
+					 struct rk_error *err);
 
 #endif /* NET_WIRE_SIGNED_HEAD_H */

@@ -253,8 +253,9 @@ care_refill(struct work *w)
 		if (rc == RK_OK)
 			rc = rk_saved_open(fd, path, &saved, &w->err);
 		if (rc == RK_OK)
-			rc = saved_take(saved_of(saved), w->dir,
-					&saved_of(saved)->header, &w->err);
+			rc = restore_take_saved(saved_of(saved), w->dir,
+						&saved_of(saved)->header,
+						&w->err);
 		if (saved != NULL)
 			rk_saved_close(saved);
 		file_close(fd);

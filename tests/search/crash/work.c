@@ -113,8 +113,8 @@ save_sums(struct work *w, const struct snapshot_header *h)
 static enum rk_code
 open_machine(struct work *w, struct sums *sums)
 {
-	enum rk_code rc = machine_from_snapshot(w->dir, &w->snapshot, sums,
-						&w->machine, &w->err);
+	enum rk_code rc = from_snapshot_open(w->dir, &w->snapshot, sums,
+					     &w->machine, &w->err);
 
 	if (rc == RK_OK && sums && w->has_new_sums)
 		rc = save_sums(w, &w->snapshot);

@@ -52,7 +52,7 @@ read_body(struct body b, struct slice all, size_t have, struct outcome *o)
 	o->result = HEAD_WHOLE;
 	while (b.stage != BODY_DONE && o->result != HEAD_BAD) {
 		in = (struct slice){all.data + o->used, have - o->used};
-		o->result = body_read(&b, &in, &data, &o->fault);
+		o->result = head_body_read(&b, &in, &data, &o->fault);
 		bytes_append(&o->content, data.data, data.len);
 		o->used = have - in.len;
 		if (o->result == HEAD_SHORT && have == all.len)
@@ -70,7 +70,7 @@ check_body(const struct head *h, struct slice all, size_t first, size_t step)
 	struct body b;
 	size_t at;
 
-	if (body_init(&b, h) != NULL || !body_limit(&b, BODY_MOST))
+	if (head_body_init(&b, h) != NULL || !head_body_limit(&b, BODY_MOST))
 		return;
 	read_body(b, all, all.len, &whole);
 	for (at = first; at < all.len; at += step) {

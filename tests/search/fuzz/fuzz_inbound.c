@@ -120,14 +120,14 @@ server_open(struct server *s)
 	struct tls_files files;
 	struct rk_error err;
 	const bool ok = rk_cert_new(dir, hosts, 0, &err) == RK_OK &&
-			tls_files_find(dir, NULL, NULL, NULL, false, &files,
-				       &err) == RK_OK &&
+			trust_files_find(dir, NULL, NULL, NULL, false, &files,
+					 &err) == RK_OK &&
 			trust_open(&files, &settings.trust, &err) == RK_OK &&
 			inbound_open(&settings, &s->in, &err) == RK_OK;
 
 	assert(ok);
 	trust_unref(settings.trust);
-	tls_files_free(&files);
+	trust_files_free(&files);
 	mem_free(dir);
 }
 

@@ -39,7 +39,7 @@ scan(const struct bytes *data)
 	uint64_t bytes = 0;
 	uint64_t i;
 
-	if (log_inspect_file(path, add_line, &sum, &r, &err) != RK_OK)
+	if (inspect_log_file(path, add_line, &sum, &r, &err) != RK_OK)
 		return;
 	for (i = 0; i < r.count; i++)
 		bytes += r.sizes[i];

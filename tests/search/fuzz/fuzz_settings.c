@@ -53,8 +53,8 @@ check(const struct rk_settings *settings)
 		rc = rk_settings_set(copy, s.name, s.value, "again", &err);
 		assert(rc == RK_OK);
 	}
-	rc = node_settings_read(settings, &one, &err);
-	assert(node_settings_read(copy, &two, &err) == rc);
+	rc = settings_read_all(settings, &one, &err);
+	assert(settings_read_all(copy, &two, &err) == rc);
 	if (rc == RK_OK) {
 		assert(core_settings_error(&one.core) == NULL);
 		compare_and_clear(&one.keep_rules, &two.keep_rules);

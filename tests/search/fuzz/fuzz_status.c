@@ -24,7 +24,7 @@ judge(json_t **roots, struct rk_member_status *members, size_t count)
 		assert(strlen(status_cluster(roots[i])) < LIMIT_JSON_BYTES);
 		status_decode_stream(roots[0], &members[i]);
 	}
-	status_judge(&s);
+	verdict_judge(&s);
 	assert(strlen(s.reason) < sizeof s.reason);
 	if (s.verdict == RK_HEALTHY)
 		assert(s.leader != 0 && s.reason[0] == '\0');

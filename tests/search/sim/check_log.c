@@ -270,8 +270,9 @@ answers_for_all(const struct checks *c, const struct host *h,
 			had.term = h->terms_kept[had.index];
 	}
 	had.index += had.term != 0;
-	return finds_vote(s, &h->kept) && (vote_may_grant(had, s->last) ||
-					   vote_may_grant(had, h->node->owed));
+	return finds_vote(s, &h->kept) &&
+	       (quorum_may_grant_vote(had, s->last) ||
+		quorum_may_grant_vote(had, h->node->owed));
 }
 
 /* How long a member must wait for another that has the entry `index`, before it
@@ -286,7 +287,7 @@ patience_ms(const struct host *h, const struct core_status *s, rk_index index)
 
 	for (i = 0; i < voters->count && voters->count == 3; i++) {
 		other = &w->hosts[voters->ids[i] - 1];
-		if (!h->was_full && node_is_witness(h->node, w->plan.witness) &&
+		if (!h->was_full && witness_is_self(h->node, w->plan.witness) &&
 		    other != h && !other->is_witness &&
 		    checks_is_on_disk(other, index))
 			return SIM_TORN_WAIT * w->plan.election_ms;

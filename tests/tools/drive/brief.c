@@ -145,7 +145,7 @@ brief_snapshots(json_t *line, const struct effects *fx)
 static json_t *
 brief_role(const struct core *core)
 {
-	const char *name = role_name(core_role(core));
+	const char *name = election_role_name(core_role(core));
 
 	if (core_leader(core) == 0 || core_role(core) == ROLE_LEADER)
 		return json_string(name);

@@ -268,8 +268,9 @@ json_effects_write(json_t *line, const struct core *core,
 	write_lists(line, fx);
 	write_snapshots(line, fx);
 	if (fx->role_changed) {
-		json_field_set(line, "role",
-			       json_string(role_name(core_role(core))));
+		json_field_set(
+			line, "role",
+			json_string(election_role_name(core_role(core))));
 		json_field_set(line, "leader",
 			       json_field_from_u64(core_leader(core)));
 	}

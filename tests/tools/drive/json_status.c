@@ -49,7 +49,7 @@ json_status_write(json_t *line, const struct core *core)
 	size_t i;
 
 	core_status(core, &s);
-	json_field_set(line, "role", json_string(role_name(s.role)));
+	json_field_set(line, "role", json_string(election_role_name(s.role)));
 	json_field_set(line, "term", json_field_from_u64(s.hard_state.term));
 	json_field_set(line, "vote", json_field_from_u64(s.hard_state.vote));
 	json_field_set(line, "leader", json_field_from_u64(s.leader));
@@ -112,7 +112,7 @@ json_status_brief(json_t *line, const struct core *core)
 	size_t i;
 
 	core_status(core, &s);
-	json_field_set(line, "role", json_string(role_name(s.role)));
+	json_field_set(line, "role", json_string(election_role_name(s.role)));
 	json_field_set(line, "term", json_field_from_u64(s.hard_state.term));
 	json_field_set(line, "vote", json_field_from_u64(s.hard_state.vote));
 	json_field_set(line, "leader", json_field_from_u64(s.leader));

@@ -274,7 +274,8 @@ names_and_refusals_are_for_people(void **state)
 	int rc;
 
 	(void)state;
-	assert_string_equal(role_name(ROLE_PRE_CANDIDATE), "pre-candidate");
+	assert_string_equal(election_role_name(ROLE_PRE_CANDIDATE),
+			    "pre-candidate");
 	assert_string_equal(stream_state_name(STREAM_LINE_RATE), "line-rate");
 	for (rc = CORE_NOT_READY; rc <= CORE_OK; rc++)
 		assert_string_not_equal(core_rc_text(rc), "unknown");

@@ -179,7 +179,7 @@ print_members(struct cluster *k)
 		printf("# %" PRIu64 ": %s term %" PRIu64 " vote %" PRIu64
 		       " last %" PRIu64 "/%" PRIu64 " commit %" PRIu64
 		       " configuration %" PRIu64,
-		       s.id, role_name(s.role), s.hard_state.term,
+		       s.id, election_role_name(s.role), s.hard_state.term,
 		       s.hard_state.vote, s.last.index, s.last.term, s.commit,
 		       s.configuration.index);
 		print_set("voters", &s.configuration.configuration.voters);

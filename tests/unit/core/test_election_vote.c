@@ -20,8 +20,9 @@ fault_s8_grant_compares_the_term_before_the_index(void **state)
 
 	(void)state;
 	for (i = 0; i < LEN(cases); i++)
-		assert_int_equal(vote_may_grant(cases[i].own, cases[i].theirs),
-				 cases[i].grants);
+		assert_int_equal(
+			quorum_may_grant_vote(cases[i].own, cases[i].theirs),
+			cases[i].grants);
 }
 
 static void
@@ -35,8 +36,9 @@ grant_is_never_refused_both_ways(void **state)
 		for (a.term = 0; a.term < 4; a.term++)
 			for (b.index = 0; b.index < 4; b.index++)
 				for (b.term = 0; b.term < 4; b.term++)
-					assert_true(vote_may_grant(a, b) ||
-						    vote_may_grant(b, a));
+					assert_true(
+						quorum_may_grant_vote(a, b) ||
+						quorum_may_grant_vote(b, a));
 }
 
 static void

@@ -233,9 +233,10 @@ search(const char *leader, const char *follower, int *rejections)
 	ledger_of(&l, leader);
 	ledger_of(&f, follower);
 	prev = ledger_last(&l);
-	for (*rejections = 0; !agreement_at(&f, 0, prev, &conflict);
+	for (*rejections = 0; !ledger_agreement_at(&f, 0, prev, &conflict);
 	     ++*rejections) {
-		rk_index below = agreement_below(&l, prev.index, conflict);
+		rk_index below =
+			ledger_agreement_below(&l, prev.index, conflict);
 
 		assert_true(below < prev.index);
 		prev = (struct log_end){below, ledger_term(&l, below)};
@@ -320,8 +321,8 @@ agreement_is_not_looked_for_before_the_commit(void **state)
 	ledger_of(&l, "1112222");
 	ledger_of(&f, "11111");
 	prev = (struct log_end){5, ledger_term(&l, 5)};
-	assert_false(agreement_at(&f, 3, prev, &conflict));
-	assert_int_equal(agreement_below(&l, prev.index, conflict), 3);
+	assert_false(ledger_agreement_at(&f, 3, prev, &conflict));
+	assert_int_equal(ledger_agreement_below(&l, prev.index, conflict), 3);
 	ledger_close(&l);
 	ledger_close(&f);
 }
@@ -343,8 +344,8 @@ agreement_survives_nonsense(void **state)
 		for (conflict.index = 0; conflict.index < 14; conflict.index++)
 			for (conflict.term = 0; conflict.term < 9;
 			     conflict.term++)
-				assert_true(agreement_below(&l, prev,
-							    conflict) < prev);
+				assert_true(ledger_agreement_below(
+						    &l, prev, conflict) < prev);
 	ledger_close(&l);
 }
 

@@ -46,7 +46,7 @@ certs_files(const struct certs *c, const char *name)
 
 	snprintf(dir, sizeof dir, "%s/%s", c->dir, name);
 	assert_int_equal(
-		tls_files_find(dir, NULL, NULL, NULL, false, &files, &err),
+		trust_files_find(dir, NULL, NULL, NULL, false, &files, &err),
 		RK_OK);
 	return files;
 }
@@ -60,6 +60,6 @@ certs_trust(const struct certs *c, const char *name)
 
 	if (trust_open(&files, &trust, &err) != RK_OK)
 		fail_msg("%s", err.text);
-	tls_files_free(&files);
+	trust_files_free(&files);
 	return trust;
 }

@@ -19,7 +19,7 @@ scope_of(void *context, enum inbound_method method, const char *path)
 	(void)method;
 	if (strcmp(path, "/member") == 0)
 		return SCOPE_MEMBER;
-	return scope_read(path + 1, &scope) ? scope : SCOPE_NONE;
+	return who_scope_read(path + 1, &scope) ? scope : SCOPE_NONE;
 }
 
 void

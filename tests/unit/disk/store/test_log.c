@@ -512,17 +512,19 @@ inspect_visits_what_is_live_beside_a_writer(void **state)
 	for (i = 0; i < 4; i++)
 		assert_int_equal(store_append(f, 1, 50, 1000), RK_OK);
 	assert_int_equal(store_write(f, &cut), RK_OK);
-	assert_int_equal(log_inspect(f->dir, visit, &v, &r, &f->err), RK_OK);
+	assert_int_equal(inspect_log_dir(f->dir, visit, &v, &r, &f->err),
+			 RK_OK);
 	assert_int_equal(v.expect, 150);
 	assert_int_equal(r.count, 149);
 	log_recovered_close(&r);
 	v = (struct visits){.expect = 1, .stop = 10};
-	assert_int_equal(log_inspect(f->dir, visit, &v, &r, &f->err), RK_OK);
+	assert_int_equal(inspect_log_dir(f->dir, visit, &v, &r, &f->err),
+			 RK_OK);
 	assert_int_equal(v.expect, 10);
 	log_recovered_close(&r);
 	store_path(f, path, sizeof path, "00000000000000000051.seg");
 	v = (struct visits){.expect = 51};
-	assert_int_equal(log_inspect_file(path, visit, &v, &r, &f->err), RK_OK);
+	assert_int_equal(inspect_log_file(path, visit, &v, &r, &f->err), RK_OK);
 	assert_int_equal(v.expect, 101);
 	assert_int_equal(r.compacted.index, 50);
 	log_recovered_close(&r);
@@ -535,11 +537,12 @@ inspect_says_absent_where_there_is_no_log(void **state)
 	struct log_recovered r;
 	char path[256];
 
-	assert_int_equal(log_inspect("/tmp/no/such", NULL, NULL, &r, &f->err),
-			 RK_ABSENT);
+	assert_int_equal(
+		inspect_log_dir("/tmp/no/such", NULL, NULL, &r, &f->err),
+		RK_ABSENT);
 	store_newest(f, path, sizeof path);
 	assert_int_equal(unlink(path), 0);
-	assert_int_equal(log_inspect(f->dir, NULL, NULL, &r, &f->err),
+	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &r, &f->err),
 			 RK_ABSENT);
 	assert_non_null(strstr(f->err.text, "no segments"));
 }
@@ -558,12 +561,12 @@ inspect_takes_any_name_of_a_segment(void **state)
 	before = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	store_path(f, path, sizeof path, "");
 	assert_int_equal(chdir(path), 0);
-	assert_int_equal(log_inspect_file("00000000000000000001.seg", NULL,
+	assert_int_equal(inspect_log_file("00000000000000000001.seg", NULL,
 					  NULL, &r, &f->err),
 			 RK_OK);
 	assert_int_equal(r.count, 3);
 	log_recovered_close(&r);
-	assert_int_equal(log_inspect_file(too_long, NULL, NULL, &r, &f->err),
+	assert_int_equal(inspect_log_file(too_long, NULL, NULL, &r, &f->err),
 			 RK_USAGE);
 	assert_int_equal(fchdir(before), 0);
 	close(before);

@@ -101,7 +101,7 @@ inspect_never_sees_damage_in_a_log_that_is_written(void **state)
 		assert_true(clock_now_ms() - start < TOO_LONG_MS);
 		before = atomic_load(&l->written);
 		t = (struct tour){0};
-		rc = log_inspect(l->f.dir, check_line, &t, &r, &err);
+		rc = inspect_log_dir(l->f.dir, check_line, &t, &r, &err);
 		if (rc == RK_ABSENT)
 			continue; /* Compacted under its hands. */
 		if (rc != RK_OK)
@@ -174,7 +174,7 @@ inspect_sees_a_seal_that_was_written_behind_its_back(void **state)
 	store_read_file(race.older, &race.sealed);
 	race.unsealed = unsealed;
 
-	assert_int_equal(log_inspect(f.dir, NULL, NULL, &r, &f.err), RK_OK);
+	assert_int_equal(inspect_log_dir(f.dir, NULL, NULL, &r, &f.err), RK_OK);
 	assert_int_equal(r.count, 10);
 	log_recovered_close(&r);
 	bytes_close(&race.sealed);

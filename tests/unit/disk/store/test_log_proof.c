@@ -171,7 +171,7 @@ f10_log_that_is_shorter_than_it_was_is_damaged(void **state)
 	assert_non_null(strstr(f->err.hint, "Good up to 4"));
 	assert_int_equal(open_cut_copy(f, path, SEGMENT_HEAD_BYTES),
 			 RK_CORRUPT);
-	assert_int_equal(log_inspect(f->dir, NULL, NULL, &found, &f->err),
+	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &found, &f->err),
 			 RK_OK);
 	log_recovered_close(&found);
 	/* Of what came last nobody can tell. */

@@ -250,7 +250,7 @@ inspect(struct life *l)
 	uint64_t count = 0;
 
 	assert_int_equal(
-		log_inspect(l->f.dir, count_line, &count, &r, &l->f.err),
+		inspect_log_dir(l->f.dir, count_line, &count, &r, &l->f.err),
 		RK_OK);
 	assert_int_equal(r.compacted.index + count, l->now.last);
 	log_recovered_close(&r);

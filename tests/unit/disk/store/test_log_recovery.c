@@ -354,14 +354,15 @@ d2_reader_visits_what_is_good_before_the_damage(void **state)
 
 	/* In the second of three batches: the first one's entries are good. */
 	store_flip(c->path, c->from - 100, 1);
-	assert_int_equal(log_inspect(c->f.dir, count_line, &in_dir, &r, &err),
-			 RK_CORRUPT);
+	assert_int_equal(
+		inspect_log_dir(c->f.dir, count_line, &in_dir, &r, &err),
+		RK_CORRUPT);
 	assert_int_equal(in_dir, 3);
 	assert_int_equal(
-		log_inspect_file(c->path, count_line, &in_file, &r, &err),
+		inspect_log_file(c->path, count_line, &in_file, &r, &err),
 		RK_CORRUPT);
 	assert_int_equal(in_file, 3);
-	assert_int_equal(log_inspect(c->f.dir, NULL, NULL, &r, &err),
+	assert_int_equal(inspect_log_dir(c->f.dir, NULL, NULL, &r, &err),
 			 RK_CORRUPT);
 }
 

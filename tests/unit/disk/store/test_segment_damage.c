@@ -47,7 +47,7 @@ look(const char *dir, struct digest *d, struct rk_error *err)
 	enum rk_code rc;
 
 	*d = (struct digest){0};
-	rc = log_inspect(dir, add_line, d, &r, err);
+	rc = inspect_log_dir(dir, add_line, d, &r, err);
 	if (rc != RK_OK)
 		return rc;
 	d->hard_state = r.hard_state;

@@ -137,7 +137,7 @@ expect(struct forged *s, enum rk_code code, uint64_t count, const char *why)
 	snprintf(path, sizeof path, "%s/1.seg", s->f.dir);
 	store_write_file(path, &s->text);
 	assert_int_equal(
-		log_inspect_file(path, count_line, &visited, &r, &s->f.err),
+		inspect_log_file(path, count_line, &visited, &r, &s->f.err),
 		code);
 	assert_int_equal(visited, count);
 	if (code != RK_OK && strstr(s->f.err.text, why) == NULL)

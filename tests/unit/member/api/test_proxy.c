@@ -43,7 +43,7 @@ static struct asked asked[REQUESTS + 1];
 
 bool __wrap_node_is_leader(const struct node *n);
 const char *__wrap_members_leader_url(const struct node *n);
-bool __wrap_members_is_outside(const struct node *n);
+bool __wrap_standing_is_outside(const struct node *n);
 rk_id __wrap_core_leader(const struct core *c);
 rk_term __wrap_core_term(const struct core *c);
 enum inbound_method __wrap_inbound_method(const struct inbound_request *r);
@@ -98,7 +98,7 @@ __wrap_members_leader_url(const struct node *n)
 }
 
 bool
-__wrap_members_is_outside(const struct node *n)
+__wrap_standing_is_outside(const struct node *n)
 {
 	(void)n;
 	return false;
@@ -320,7 +320,7 @@ begin(void **state)
 	memset(asked, 0, sizeof asked);
 	call_count = 0;
 	leader = 2;
-	proxies_open(n);
+	proxy_open(n);
 	reach_open(n);
 	n->self.cluster = "123abc";
 	n->now_ms = 1000;
@@ -334,7 +334,7 @@ end(void **state)
 {
 	struct node *n = *state;
 
-	proxies_close(n);
+	proxy_close(n);
 	reach_close(n);
 	mem_free(n);
 	return 0;

@@ -33,12 +33,12 @@ setup(void **state)
 	size_t i;
 
 	f->node.now_ms = 1000;
-	tickets_open(&f->node);
-	losers_open(&f->node);
+	wait_order_open(&f->node);
+	next_waiter_open(&f->node);
 	for (i = 0; i < WAITERS; i++) {
 		f->places[i].ticket = WAITERS - i;
 		f->places[i].request = (const void *)&f->has_left[i];
-		ticket_enter(&f->node, &f->places[i], "k");
+		wait_order_enter(&f->node, &f->places[i], "k");
 	}
 	*state = f;
 	return 0;
@@ -51,9 +51,9 @@ teardown(void **state)
 	size_t i;
 
 	for (i = 0; i < WAITERS; i++)
-		ticket_leave(&f->places[i]);
-	tickets_close(&f->node);
-	losers_close(&f->node);
+		wait_order_leave(&f->places[i]);
+	wait_order_close(&f->node);
+	next_waiter_close(&f->node);
 	mem_free(f);
 	return 0;
 }
@@ -68,10 +68,10 @@ look(struct fixture *f, bool is_free)
 
 	for (i = 0; i < WAITERS; i++) {
 		if (f->places[i].line == NULL || f->has_left[i] ||
-		    !ticket_is_called(&f->node, &f->places[i], is_free))
+		    !wait_order_is_called(&f->node, &f->places[i], is_free))
 			continue;
 		called = 10 * called + f->places[i].ticket;
-		ticket_leave(&f->places[i]);
+		wait_order_leave(&f->places[i]);
 	}
 	return called;
 }
@@ -87,7 +87,7 @@ each_release_calls_the_lowest_that_is_there(void **state)
 	assert_int_equal(look(f, false), 0);
 	f->has_left[WAITERS - 2] = true;
 	assert_int_equal(look(f, true), 3);
-	assert_int_equal(ticket_line_length(&f->places[0]), WAITERS - 2);
+	assert_int_equal(wait_order_line_length(&f->places[0]), WAITERS - 2);
 }
 
 static void
@@ -109,9 +109,9 @@ lower_ticket_that_comes_late_is_called_at_once(void **state)
 {
 	struct fixture *f = *state;
 
-	ticket_leave(&f->places[WAITERS - 1]);
+	wait_order_leave(&f->places[WAITERS - 1]);
 	assert_int_equal(look(f, true), 2);
-	ticket_enter(&f->node, &f->places[WAITERS - 1], "k");
+	wait_order_enter(&f->node, &f->places[WAITERS - 1], "k");
 	assert_int_equal(look(f, true), 1);
 	assert_int_equal(look(f, true), 0);
 }
@@ -121,16 +121,16 @@ lowest_loser_wins_the_next_race(void **state)
 {
 	struct node *n = &((struct fixture *)*state)->node;
 
-	losers_note_loss(n, key, 5);
-	losers_note_loss(n, key, 6);
+	next_waiter_note_loss(n, key, 5);
+	next_waiter_note_loss(n, key, 6);
 	n->now_ms += 100 * TICKET_CALL_MS;
-	losers_note_deletion(n, key);
-	assert_int_equal(losers_defer_ms(n, key, 6),
+	next_waiter_note_deletion(n, key);
+	assert_int_equal(next_waiter_defer_ms(n, key, 6),
 			 n->now_ms + TICKET_CALL_MS);
-	assert_int_not_equal(losers_defer_ms(n, key, TICKET_NEW), 0);
-	assert_int_equal(losers_defer_ms(n, key, 5), 0);
-	losers_note_deletion(n, key);
-	assert_int_equal(losers_defer_ms(n, key, 6), 0);
+	assert_int_not_equal(next_waiter_defer_ms(n, key, TICKET_NEW), 0);
+	assert_int_equal(next_waiter_defer_ms(n, key, 5), 0);
+	next_waiter_note_deletion(n, key);
+	assert_int_equal(next_waiter_defer_ms(n, key, 6), 0);
 }
 
 static void
@@ -138,12 +138,12 @@ loser_that_does_not_come_is_forgotten(void **state)
 {
 	struct node *n = &((struct fixture *)*state)->node;
 
-	losers_note_loss(n, key, 5);
-	losers_note_deletion(n, key);
+	next_waiter_note_loss(n, key, 5);
+	next_waiter_note_deletion(n, key);
 	n->now_ms += TICKET_CALL_MS;
-	assert_int_equal(losers_defer_ms(n, key, TICKET_NEW), 0);
-	losers_note_deletion(n, key);
-	assert_int_equal(losers_defer_ms(n, key, TICKET_NEW), 0);
+	assert_int_equal(next_waiter_defer_ms(n, key, TICKET_NEW), 0);
+	next_waiter_note_deletion(n, key);
+	assert_int_equal(next_waiter_defer_ms(n, key, TICKET_NEW), 0);
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

@@ -12,7 +12,7 @@ WRAP_test_status_page = -Wl,--wrap=status_write,--wrap=outbound_start \
 	-Wl,--wrap=reply_send,--wrap=view_write
 WRAP_test_proxy = -Wl,--wrap=node_is_leader,--wrap=members_leader_url \
 	-Wl,--wrap=outbound_moved_ms,--wrap=outbound_awaits_kernel \
-	-Wl,--wrap=members_is_outside,--wrap=core_leader,--wrap=core_term \
+	-Wl,--wrap=standing_is_outside,--wrap=core_leader,--wrap=core_term \
 	-Wl,--wrap=inbound_method,--wrap=inbound_url,--wrap=inbound_header \
 	-Wl,--wrap=inbound_body,--wrap=inbound_is_gone,--wrap=reply_problem \
 	-Wl,--wrap=inbound_has_left,--wrap=inbound_query \

@@ -89,7 +89,7 @@ refuses(struct node *n, const struct peer_message *pm)
 	enum problem_kind kind;
 	char why[256];
 
-	return !members_accept_request(n, pm, &kind, why);
+	return !incarnations_accept_request(n, pm, &kind, why);
 }
 
 static const char *
@@ -97,7 +97,7 @@ trouble(const struct node *n)
 {
 	static char text[MEMBERS_TROUBLE_BYTES];
 
-	return members_trouble(n, text);
+	return standing_trouble(n, text);
 }
 
 static void
@@ -105,7 +105,7 @@ refuse(struct node *n)
 {
 	static const char text[] = "{\"type\":\"/v1/problems/replaced\"}";
 
-	members_note_refusal(
+	incarnations_note_refusal(
 		n, 1, (struct slice){(const uint8_t *)text, strlen(text)}, "");
 }
 
@@ -116,12 +116,12 @@ who_is_elected_all_the_same_is_no_other(void **state)
 
 	(void)state;
 	refuse(n);
-	assert_int_equal(members_standing(n), STANDING_REPLACED);
+	assert_int_equal(standing_of(n), STANDING_REPLACED);
 	leads = true;
-	members_elected(n);
-	assert_int_equal(members_standing(n), STANDING_MEMBER);
+	incarnations_elected(n);
+	assert_int_equal(standing_of(n), STANDING_MEMBER);
 	refuse(n); /* That of another, which comes late. */
-	assert_int_equal(members_standing(n), STANDING_MEMBER);
+	assert_int_equal(standing_of(n), STANDING_MEMBER);
 	node_end_of(n);
 }
 
@@ -133,8 +133,8 @@ who_elects_itself_may_be_another(void **state)
 	(void)state;
 	refuse(n);
 	leads = true;
-	members_elected(n);
-	assert_int_equal(members_standing(n), STANDING_REPLACED);
+	incarnations_elected(n);
+	assert_int_equal(standing_of(n), STANDING_REPLACED);
 	node_end_of(n);
 }
 
@@ -184,7 +184,7 @@ empty_log_of_an_unlisted_member_gives_no_vote_for_entries(void **state)
 	struct node *n = node_with(3, (struct hard_state){7, 2}, 0);
 
 	(void)state;
-	members_note_vote(n);
+	incarnations_note_vote(n);
 	n->self.id = 4;
 	assert_true(refuses(n, &pm));
 	node_end_of(n);
@@ -197,9 +197,9 @@ blank_directory_takes_no_term_from_a_refusal(void **state)
 	struct node *n = node_with(3, (struct hard_state){0, 0}, 0);
 
 	(void)state;
-	assert_false(members_may_step_reply(n, &refusal));
-	members_note_vote(n);
-	assert_true(members_may_step_reply(n, &refusal));
+	assert_false(incarnations_may_step_reply(n, &refusal));
+	incarnations_note_vote(n);
+	assert_true(incarnations_may_step_reply(n, &refusal));
 	node_end_of(n);
 }
 
@@ -213,9 +213,9 @@ only_a_listed_id_can_mean_another_directory(void **state)
 	(void)state;
 	n->identity.joined = true;
 	n->self.id = 3; /* It is listed without an incarnation. */
-	assert_true(members_lists_other_directory(n));
+	assert_true(incarnations_lists_other_directory(n));
 	n->self.id = 4;
-	assert_false(members_lists_other_directory(n));
+	assert_false(incarnations_lists_other_directory(n));
 	node_end_of(n);
 }
 
@@ -232,7 +232,7 @@ each_configuration_names_the_directories_that_have_replied(void **state)
 	struct bytes text = {0};
 
 	(void)state;
-	assert_true(members_accept_reply(n, &pm));
+	assert_true(incarnations_accept_reply(n, &pm));
 	members_encode_own(n, &only_2, NULL, &text);
 	assert_non_null(memmem(text.data, text.len, OTHER, strlen(OTHER)));
 	bytes_close(&text);
@@ -275,7 +275,7 @@ sole_leader_is_another_if_it_lacks_what_is_committed(void **state)
 
 		leads = true;
 		hear(n, rows[i].prev, rows[i].commit);
-		assert_int_equal(members_standing(n), rows[i].standing);
+		assert_int_equal(standing_of(n), rows[i].standing);
 		node_end_of(n);
 	}
 }
@@ -297,11 +297,11 @@ only_voter_hears_no_other_leader(void **state)
 
 	(void)state;
 	assert_true(is_refused(n));
-	assert_int_equal(members_standing(n), STANDING_REPLACED);
+	assert_int_equal(standing_of(n), STANDING_REPLACED);
 	node_end_of(n);
 	n = node_of(3);
 	assert_false(is_refused(n));
-	assert_int_equal(members_standing(n), STANDING_MEMBER);
+	assert_int_equal(standing_of(n), STANDING_MEMBER);
 	node_end_of(n);
 }
 
@@ -316,7 +316,7 @@ only_voter_hears_who_led_before_the_others_left(void **state)
 	(void)state;
 	n->members->led_term = 7;
 	assert_false(refuses(n, &pm));
-	assert_int_equal(members_standing(n), STANDING_MEMBER);
+	assert_int_equal(standing_of(n), STANDING_MEMBER);
 	node_end_of(n);
 }
 
@@ -359,11 +359,11 @@ entry_of_another_log_is_told_by_its_time(void **state)
 			refuses_append(n, 2, rows[i].prev, rows[i].time_ms),
 			rows[i].refused);
 		/* It may be the leader that is wrong. */
-		assert_int_equal(members_standing(n), STANDING_MEMBER);
-		assert_true(members_try_campaign(n));
+		assert_int_equal(standing_of(n), STANDING_MEMBER);
+		assert_true(incarnations_try_campaign(n));
 		assert_int_equal(trouble(n) != NULL, rows[i].refused);
-		assert_int_equal(members_take_misled(n), rows[i].refused);
-		assert_false(members_take_misled(n));
+		assert_int_equal(diverged_take_misled(n), rows[i].refused);
+		assert_false(diverged_take_misled(n));
 		node_end_of(n);
 	}
 }
@@ -478,11 +478,11 @@ who_alone_has_entries_is_told_to_keep_them(void **state)
 	struct node *n = node_of(3);
 
 	(void)state;
-	members_note_refusal(n, 2, conflict, "");
+	incarnations_note_refusal(n, 2, conflict, "");
 	assert_null(trouble(n));
-	members_note_refusal(n, 3, conflict, "");
+	incarnations_note_refusal(n, 3, conflict, "");
 	assert_int_equal(strncmp(trouble(n), "keep this directory", 19), 0);
-	assert_true(members_accept_reply(n, &pm));
+	assert_true(incarnations_accept_reply(n, &pm));
 	assert_null(trouble(n));
 	node_end_of(n);
 }
@@ -519,7 +519,7 @@ leader_of_another_log_is_told_by_any_entry(void **state)
 			.incarnation = OTHER};
 
 		assert_int_equal(refuses(n, &pm), rows[i].refused);
-		assert_int_equal(members_take_misled(n), rows[i].refused);
+		assert_int_equal(diverged_take_misled(n), rows[i].refused);
 		node_end_of(n);
 	}
 }
@@ -534,7 +534,7 @@ leader_with_another_log_stays_a_stranger(void **state)
 	/* What does not tell them apart is refused as well. */
 	assert_true(refuses_append(n, 2, (struct log_end){9, 9}, 0));
 	assert_false(refuses_append(n, 3, (struct log_end){5, 7}, 1005));
-	assert_int_equal(members_standing(n), STANDING_MEMBER);
+	assert_int_equal(standing_of(n), STANDING_MEMBER);
 	assert_true(refuses_append(n, 2, (struct log_end){9, 9}, 0));
 	node_end_of(n);
 }
@@ -547,7 +547,7 @@ who_was_elected_is_not_replaced_by_a_stranger(void **state)
 	(void)state;
 	leads = true;
 	assert_true(refuses_append(n, 2, (struct log_end){5, 7}, 1));
-	assert_int_equal(members_standing(n), STANDING_MEMBER);
+	assert_int_equal(standing_of(n), STANDING_MEMBER);
 	node_end_of(n);
 }
 

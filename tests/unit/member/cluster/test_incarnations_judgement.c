@@ -91,16 +91,16 @@ each_judgement_holds_where_it_should(void **state)
 
 	(void)state;
 	for (i = 0; i < LEN(rows); i++) {
-		j = request_rule_for(rows[i].facts);
-		if ((size_t)(j - request_rules) != rows[i].judgement ||
+		j = incarnations_rule_for(rows[i].facts);
+		if ((size_t)(j - incarnations_rules) != rows[i].judgement ||
 		    j->verdict != rows[i].verdict ||
 		    j->findings != rows[i].findings)
 			fail_msg("%s: judged by %zu", rows[i].what,
-				 (size_t)(j - request_rules));
+				 (size_t)(j - incarnations_rules));
 		assert_true(rows[i].judgement <= next);
 		next += rows[i].judgement == next;
 	}
-	assert_int_equal(next, request_rule_count);
+	assert_int_equal(next, incarnations_rule_count);
 }
 
 /* What a request may tell is all that a member goes by. */
@@ -111,8 +111,8 @@ some_judgement_holds_for_any_facts(void **state)
 
 	(void)state;
 	for (facts = 0; facts < 1U << FACT_COUNT; facts++)
-		assert_true(request_rule_for(facts) <
-			    request_rules + request_rule_count);
+		assert_true(incarnations_rule_for(facts) <
+			    incarnations_rules + incarnations_rule_count);
 }
 
 /* A vote that was given is not given again, whatever else is known. */
@@ -126,8 +126,9 @@ lost_disk_never_votes_for_more_entries(void **state)
 	for (facts = 0; facts < 1U << FACT_COUNT; facts++) {
 		if ((facts & lost) == lost && !(facts & FACT_FOR_THIS) &&
 		    !(facts & FACT_OF_LEADER) && !(facts & FACT_LEADS))
-			assert_int_not_equal(request_rule_for(facts)->verdict,
-					     VERDICT_ACCEPT);
+			assert_int_not_equal(
+				incarnations_rule_for(facts)->verdict,
+				VERDICT_ACCEPT);
 	}
 }
 

@@ -54,7 +54,7 @@ add_makes_a_learner_that_waits_for_its_vote(void **state)
 
 	(void)state;
 	expect(add(4, "http://h:4", TWO), RK_OK, true, &then);
-	assert_int_equal(membership_kind(&then, 4), MEMBER_JOINING);
+	assert_int_equal(member_change_kind(&then, 4), MEMBER_JOINING);
 	assert_string_equal(addresses_member(&then.addresses, 4)->incarnation,
 			    TWO);
 	assert_int_equal(then.sets.voters.count, 3);
@@ -84,14 +84,14 @@ learner_cannot_promote_itself(void **state)
 	expect(w, RK_OK, true, &added);
 	assert_int_equal(member_change(&added, &own, &heard, &is_changed, &err),
 			 RK_OK);
-	assert_int_equal(membership_kind(&heard, 4), MEMBER_LEARNER);
+	assert_int_equal(member_change_kind(&heard, 4), MEMBER_LEARNER);
 	assert_int_equal(member_change(&heard, &own, &then, &is_changed, &err),
 			 RK_OK);
 	assert_false(is_changed);
 	w.kind = MEMBER_JOINING;
 	assert_int_equal(member_change(&heard, &w, &then, &is_changed, &err),
 			 RK_OK);
-	assert_int_equal(membership_kind(&then, 4), MEMBER_JOINING);
+	assert_int_equal(member_change_kind(&then, 4), MEMBER_JOINING);
 }
 
 static void
@@ -115,7 +115,7 @@ remove_forgets_address_and_incarnation(void **state)
 
 	(void)state;
 	expect(w, RK_OK, true, &then);
-	assert_int_equal(membership_kind(&then, 3), MEMBER_NONE);
+	assert_int_equal(member_change_kind(&then, 3), MEMBER_NONE);
 	assert_null(addresses_member(&then.addresses, 3));
 	w.id = 9;
 	expect(w, RK_OK, false, &then);

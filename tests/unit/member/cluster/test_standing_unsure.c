@@ -67,10 +67,10 @@ teardown(void **state)
 static void
 wait_and_ask(struct node *n)
 {
-	unsure_tick(n);
+	standing_tick_unsure(n);
 	assert_null(asked.url); /* A leader may still come. */
 	n->now_ms += 2 * n->settings.core.election_timeout_max_ms;
-	unsure_tick(n);
+	standing_tick_unsure(n);
 	assert_non_null(asked.url);
 }
 
@@ -106,18 +106,18 @@ it_asks_all_others_in_turn(void **state)
 	first = asked.url;
 	asked.url = NULL;
 	n->now_ms += 60000;
-	unsure_tick(n);
+	standing_tick_unsure(n);
 	assert_null(asked.url); /* There was no answer yet. */
 	answer(n, 503, "{}");
-	unsure_tick(n);
+	standing_tick_unsure(n);
 	assert_non_null(asked.url);
 	assert_string_not_equal(asked.url, first);
 	assert_string_not_equal(asked.url, "http://h1:1");
 	asked.url = NULL;
 	answer(n, 503, "{}");
-	unsure_tick(n);
+	standing_tick_unsure(n);
 	assert_null(asked.url); /* It has asked a moment ago. */
-	assert_int_equal(members_standing(n), STANDING_MEMBER);
+	assert_int_equal(standing_of(n), STANDING_MEMBER);
 }
 
 static void
@@ -127,7 +127,7 @@ it_was_removed_if_a_leader_does_not_list_it(void **state)
 
 	wait_and_ask(n);
 	answer(n, 200, WITHOUT_IT("9", "true"));
-	assert_int_equal(members_standing(n), STANDING_REMOVED);
+	assert_int_equal(standing_of(n), STANDING_REMOVED);
 }
 
 static void
@@ -137,7 +137,7 @@ it_was_replaced_if_another_directory_has_its_id(void **state)
 
 	wait_and_ask(n);
 	answer(n, 200, WITH_IT(OTHER));
-	assert_int_equal(members_standing(n), STANDING_REPLACED);
+	assert_int_equal(standing_of(n), STANDING_REPLACED);
 }
 
 static void
@@ -158,7 +158,7 @@ other_answers_change_nothing(void **state)
 		n->members->unsure.next_ms = 0;
 		wait_and_ask(n);
 		answer(n, 200, answers[i]);
-		assert_int_equal(members_standing(n), STANDING_MEMBER);
+		assert_int_equal(standing_of(n), STANDING_MEMBER);
 	}
 }
 

@@ -31,22 +31,22 @@ key_is_claimed_until_its_last_writer_releases_it(void **state)
 	struct claim first = {0}, second = {0};
 
 	(void)state;
-	assert_false(claims_has(&c, text("a")));
-	claims_take(&c, &all, &first);
+	assert_false(keys_in_flight_has(&c, text("a")));
+	keys_in_flight_take(&c, &all, &first);
 	assert_int_equal(c.entries, 3); /* One has no key. */
-	claims_take(&c, &one, &second);
-	assert_true(claims_has(&c, text("a")));
-	assert_true(claims_has(&c, text("b")));
-	assert_false(claims_has(&c, text("c")));
-	claims_release(&c, &first);
-	assert_true(claims_has(&c, text("a")));
-	assert_false(claims_has(&c, text("b")));
-	claims_release(&c, &second);
-	assert_false(claims_has(&c, text("a")));
+	keys_in_flight_take(&c, &one, &second);
+	assert_true(keys_in_flight_has(&c, text("a")));
+	assert_true(keys_in_flight_has(&c, text("b")));
+	assert_false(keys_in_flight_has(&c, text("c")));
+	keys_in_flight_release(&c, &first);
+	assert_true(keys_in_flight_has(&c, text("a")));
+	assert_false(keys_in_flight_has(&c, text("b")));
+	keys_in_flight_release(&c, &second);
+	assert_false(keys_in_flight_has(&c, text("a")));
 	assert_int_equal(c.entries, 0);
-	claims_release(&c, &second); /* It has none any more. */
+	keys_in_flight_release(&c, &second); /* It has none any more. */
 	assert_int_equal(c.entries, 0);
-	claims_close(&c);
+	keys_in_flight_close(&c);
 }
 
 static void
@@ -58,13 +58,13 @@ one_key_of_all_entries_is_claimed_for_each(void **state)
 
 	(void)state;
 	bytes_append_text(&b.keys.all, "a");
-	claims_take(&c, &b, &claim);
+	keys_in_flight_take(&c, &b, &claim);
 	assert_int_equal(c.entries, 3);
-	assert_true(claims_has(&c, text("a")));
+	assert_true(keys_in_flight_has(&c, text("a")));
 	bytes_close(&b.keys.all); /* The request may be gone by then. */
-	claims_release(&c, &claim);
-	assert_false(claims_has(&c, text("a")));
-	claims_close(&c);
+	keys_in_flight_release(&c, &claim);
+	assert_false(keys_in_flight_has(&c, text("a")));
+	keys_in_flight_close(&c);
 }
 
 static void
@@ -84,11 +84,11 @@ keys_with_the_same_hash_share_a_claim(void **state)
 		if (crc32c(0, name, strlen(name)) % CLAIMS == hash)
 			other = text(name);
 	}
-	claims_take(&c, &b, &claim);
-	assert_true(claims_has(&c, other));
-	claims_release(&c, &claim);
-	assert_false(claims_has(&c, other));
-	claims_close(&c);
+	keys_in_flight_take(&c, &b, &claim);
+	assert_true(keys_in_flight_has(&c, other));
+	keys_in_flight_release(&c, &claim);
+	assert_false(keys_in_flight_has(&c, other));
+	keys_in_flight_close(&c);
 }
 
 static void
@@ -97,15 +97,15 @@ key_is_wanted_until_the_next_round(void **state)
 	struct claims c = {0};
 
 	(void)state;
-	claims_begin_round(&c);
-	assert_false(claims_is_wanted(&c, text("a")));
-	claims_want(&c, text("a"));
-	assert_true(claims_is_wanted(&c, text("a")));
-	assert_false(claims_is_wanted(&c, text("b")));
-	assert_false(claims_has(&c, text("a")));
-	claims_begin_round(&c);
-	assert_false(claims_is_wanted(&c, text("a")));
-	claims_close(&c);
+	keys_in_flight_begin_round(&c);
+	assert_false(keys_in_flight_is_wanted(&c, text("a")));
+	keys_in_flight_want(&c, text("a"));
+	assert_true(keys_in_flight_is_wanted(&c, text("a")));
+	assert_false(keys_in_flight_is_wanted(&c, text("b")));
+	assert_false(keys_in_flight_has(&c, text("a")));
+	keys_in_flight_begin_round(&c);
+	assert_false(keys_in_flight_is_wanted(&c, text("a")));
+	keys_in_flight_close(&c);
 }
 
 int

@@ -78,10 +78,10 @@ seconds_have_as_few_digits_as_say_it(void **state)
 	struct bytes text = {.data = NULL};
 
 	(void)state;
-	exposition_seconds(&text, "a", "", 0);
-	exposition_seconds(&text, "a", "", 1);
-	exposition_seconds(&text, "a", "", 2500);
-	exposition_seconds(&text, "a", "b=\"c\"", 12500000);
+	metrics_put_seconds(&text, "a", "", 0);
+	metrics_put_seconds(&text, "a", "", 1);
+	metrics_put_seconds(&text, "a", "", 2500);
+	metrics_put_seconds(&text, "a", "b=\"c\"", 12500000);
 	is_text(&text, "a 0\na 0.000001\na 0.0025\na{b=\"c\"} 12.5\n");
 }
 
@@ -100,7 +100,7 @@ histogram_is_exposed_with_rising_buckets(void **state)
 	histogram_add(&h, 0);
 	histogram_add(&h, 200);
 	histogram_add(&h, 60000000);
-	exposition_histogram(&text, "a", "b=\"c\"", &h);
+	metrics_put_histogram(&text, "a", "b=\"c\"", &h);
 	assert_memory_equal(text.data, start, strlen(start));
 	assert_memory_equal(text.data + text.len - strlen(end), end,
 			    strlen(end));

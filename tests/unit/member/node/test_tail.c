@@ -94,7 +94,7 @@ r8_truncates_within_a_chunk_and_leaves_its_bytes(void **state)
 	tail_truncate(&t, 1);
 	assert_int_equal(tail_first(&t), 0);
 	assert_memory_equal(c->lines.data, "a\nbb\n", 5);
-	chunk_unref(c);
+	tail_chunk_unref(c);
 	tail_close(&t);
 }
 

@@ -149,7 +149,7 @@ check_page(const char *members, const char *address, bool has, const char *text)
 		strcpy(all[i].disk, members[i] == 'F' ? "full" : "ok");
 		strcpy(all[i].address, address);
 	}
-	status_judge(&status);
+	verdict_judge(&status);
 	view_write(&out, &(struct view){.status = &status, .self = all});
 	view_write_text(&out, &(struct view){.status = &status, .self = all});
 	bytes_append_char(&out, '\0');

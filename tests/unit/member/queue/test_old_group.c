@@ -24,17 +24,17 @@ static char group[16];
 /* So many more entries of the leader's batches get into the log. */
 static size_t entries_left;
 
-void __real_leader_append_take(struct node *n, struct append_body *b);
-void __wrap_leader_append_take(struct node *n, struct append_body *b);
+void __real_service_append_take(struct node *n, struct append_body *b);
+void __wrap_service_append_take(struct node *n, struct append_body *b);
 
 void
-__wrap_leader_append_take(struct node *n, struct append_body *b)
+__wrap_service_append_take(struct node *n, struct append_body *b)
 {
 	if (b->count > entries_left)
 		b->count = entries_left;
 	entries_left -= b->count;
 	if (b->count > 0)
-		__real_leader_append_take(n, b);
+		__real_service_append_take(n, b);
 }
 
 static int
@@ -620,7 +620,7 @@ old_client_cannot_overwrite_a_head_in_flight(void **state)
 	f->disk_hangs = true;
 	entries_left = SIZE_MAX;
 	alone_wait_ms(f, 100);
-	assert_true(leader_is_writing(f->node, slice_of("@each/g")));
+	assert_true(service_is_writing(f->node, slice_of("@each/g")));
 	alone_say(&f->clients[1], "PUT /v1/keys/@each/g?reserved=1",
 		  "1 next=1");
 	alone_take_in(f);

@@ -34,7 +34,7 @@ teardown(void **state)
 {
 	struct fixture *f = *state;
 
-	listing_close(&f->listing);
+	list_close(&f->listing);
 	survey_close(&f->survey);
 	keys_free(f->keys);
 	return 0;

@@ -135,9 +135,9 @@ limit_of_keys_blocks_only_new_jobs(void **state)
 	assert_false(step(f));
 	f->survey.is_full = f->queue->has_selection = true;
 	assert_int_equal(
-		queue_examine(&f->survey, f->queue, NOW).findings.count, 0);
+		facts_examine(&f->survey, f->queue, NOW).findings.count, 0);
 	f->queue->rest = (struct backlog){.count = 1, .oldest_ms = NOW};
-	c = queue_examine(&f->survey, f->queue, NOW);
+	c = facts_examine(&f->survey, f->queue, NOW);
 	assert_int_equal(c.findings.items[0].kind, FINDING_BLOCKED);
 	assert_int_equal(c.facts.blocker, BLOCKED_BY_KEYS);
 }

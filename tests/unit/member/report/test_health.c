@@ -27,8 +27,8 @@ is(const char *kind)
 	return strcmp(claimed, kind) == 0;
 }
 
-const char *__wrap_members_foreign_leader_trouble(const struct node *n);
-const char *__wrap_members_survivor_trouble(const struct node *n);
+const char *__wrap_diverged_foreign_leader_trouble(const struct node *n);
+const char *__wrap_diverged_survivor_trouble(const struct node *n);
 const char *__wrap_access_lists_error(const struct node *n);
 const char *__wrap_campaign_trouble(const struct node *n);
 const char *__wrap_bootstrap_trouble(const struct node *n);
@@ -37,14 +37,14 @@ bool __wrap_key_room_warns(const struct node *n, char *text);
 struct signing_state __wrap_signing_state(const struct node *n);
 
 const char *
-__wrap_members_foreign_leader_trouble(const struct node *n)
+__wrap_diverged_foreign_leader_trouble(const struct node *n)
 {
 	(void)n;
 	return is("other-log") ? message : NULL;
 }
 
 const char *
-__wrap_members_survivor_trouble(const struct node *n)
+__wrap_diverged_survivor_trouble(const struct node *n)
 {
 	(void)n;
 	return is("last-copy") ? message : NULL;
@@ -139,7 +139,7 @@ reports_problem(struct node *n, const char *kind, const char *field,
 	json_write_steal(&json, status);
 	bytes_append_char(&json, '\0');
 	m.json = (char *)json.data;
-	status_judge(&s);
+	verdict_judge(&s);
 	assert_int_equal(s.verdict == RK_HEALTHY, !is_error);
 	rk_cluster_status_text(&s, line, sizeof line);
 	bytes_append_text(&verdict, s.leader != 0 ? line : m.error);

@@ -1,6 +1,6 @@
 # wrap.mk - the functions that these tests replace
 
-HEALTH_CALLS = members_foreign_leader_trouble members_survivor_trouble \
+HEALTH_CALLS = diverged_foreign_leader_trouble diverged_survivor_trouble \
 	access_lists_error campaign_trouble bootstrap_trouble fullness_warns \
 	key_room_warns signing_state
 WRAP_test_health = $(WRAP_ALONE) $(HEALTH_CALLS:%=-Wl,--wrap=%)

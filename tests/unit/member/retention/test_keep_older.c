@@ -41,10 +41,10 @@ __wrap_space_refuses(const struct node *n, char why[256])
  * the speed of the machine does not matter. */
 static bool is_slow;
 
-bool __wrap_portion_is_over(struct portion p);
+bool __wrap_budget_portion_is_over(struct portion p);
 
 bool
-__wrap_portion_is_over(struct portion p)
+__wrap_budget_portion_is_over(struct portion p)
 {
 	(void)p;
 	return is_slow;
@@ -64,7 +64,7 @@ keep(struct alone *f, const char *words)
 		assert_int_equal(
 			rk_settings_set(settings, "keep", word, "test", &err),
 			RK_OK);
-	assert_int_equal(node_settings_read(settings, &read, &err), RK_OK);
+	assert_int_equal(settings_read_all(settings, &read, &err), RK_OK);
 	s->keep_ms = read.keep_ms;
 	s->keep_bytes = read.keep_bytes;
 	s->keep_rules = read.keep_rules;

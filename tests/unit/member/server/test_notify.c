@@ -73,7 +73,7 @@ start_asks_for_time_while_it_reads(void **state)
 	assert_non_null(mkdtemp(dir));
 	snprintf(path, sizeof path, "%s/socket", dir);
 	manager = manager_at(path);
-	m = more_time_begin(dir, EVERY_MS);
+	m = notify_more_time_begin(dir, EVERY_MS);
 	assert_non_null(m);
 	read_until_heard(manager, text);
 	assert_non_null(strstr(text, "EXTEND_TIMEOUT_USEC=90000000\n"));
@@ -82,7 +82,7 @@ start_asks_for_time_while_it_reads(void **state)
 	hear(manager, LATE_MS, text);
 	hear(manager, LATE_MS, text);
 	assert_string_equal(text, "");
-	more_time_end(m);
+	notify_more_time_end(m);
 	close(manager);
 	unlink(path);
 	rmdir(dir);
@@ -99,11 +99,11 @@ stop_asks_for_time(void **state)
 	assert_non_null(mkdtemp(dir));
 	snprintf(path, sizeof path, "%s/socket", dir);
 	manager = manager_at(path);
-	m = more_time_begin(NULL, EVERY_MS);
+	m = notify_more_time_begin(NULL, EVERY_MS);
 	hear(manager, SOON_MS, text);
 	assert_string_equal(text, "EXTEND_TIMEOUT_USEC=90000000\nSTATUS="
 				  "Stopping: waiting for the disk for 0 s");
-	more_time_end(m);
+	notify_more_time_end(m);
 	close(manager);
 	unlink(path);
 	rmdir(dir);
@@ -114,8 +114,8 @@ nobody_is_asked_without_a_manager(void **state)
 {
 	(void)state;
 	unsetenv("NOTIFY_SOCKET");
-	assert_null(more_time_begin("/tmp", EVERY_MS));
-	more_time_end(NULL);
+	assert_null(notify_more_time_begin("/tmp", EVERY_MS));
+	notify_more_time_end(NULL);
 }
 
 static void

@@ -241,7 +241,7 @@ read_fails_everywhere(struct store_fixture *f, enum rk_code in_the_end)
 	for (n = 1; n < 100; n++) {
 		fault_arm(n, RK_FAILED);
 		fault.for_ever = true;
-		rc = log_inspect(f->dir, NULL, NULL, &r, &f->err);
+		rc = inspect_log_dir(f->dir, NULL, NULL, &r, &f->err);
 		if (fault.calls < n)
 			break;
 		assert_int_equal(rc, RK_FAILED);
@@ -279,7 +279,7 @@ reader_gives_up_on_a_log_that_never_fails_alike(void **state)
 	fault_arm(1, RK_FAILED);
 	fault.for_ever = true;
 	fault.numbered = true;
-	assert_int_equal(log_inspect(f->dir, NULL, NULL, &r, &f->err),
+	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &r, &f->err),
 			 RK_FAILED);
 	assert_in_range(fault.calls, 100, 1000);
 }
@@ -311,7 +311,8 @@ reader_tries_again_while_the_log_goes_on(void **state)
 	fault_arm(9, RK_FAILED); /* After each list: see roll_on(). */
 	fault.before_list = roll_on;
 	fault.context = f;
-	assert_int_equal(log_inspect(f->dir, NULL, NULL, &r, &err), RK_FAILED);
+	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &r, &err),
+			 RK_FAILED);
 	/* Two that found another log each, one that found the same, a last. */
 	assert_int_equal(fault.lists, 4);
 }
@@ -343,7 +344,8 @@ reader_is_content_with_the_log_as_it_was_listed(void **state)
 	fault_disarm();
 	fault.before_list = show_late;
 	fault.context = f;
-	assert_int_equal(log_inspect(f->dir, NULL, NULL, &r, &f->err), RK_OK);
+	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &r, &f->err),
+			 RK_OK);
 	assert_int_equal(fault.lists, 2);
 	assert_int_equal(r.count, 5);
 	log_recovered_close(&r);
@@ -380,7 +382,7 @@ reader_looks_again_at_what_a_writer_has_not_finished(void **state)
 	for (at = SEGMENT_HEAD_BYTES; at < end; at += 8) {
 		fault.unwritten = at;
 		assert_int_equal(
-			log_inspect_file(path, NULL, NULL, &r, &f->err), RK_OK);
+			inspect_log_file(path, NULL, NULL, &r, &f->err), RK_OK);
 		assert_int_equal(r.count, 6);
 		assert_int_equal(r.torn_bytes, 0);
 		log_recovered_close(&r);

@@ -45,7 +45,7 @@ defaults_are_valid_and_are_the_cores(void **state)
 
 	(void)state;
 	core_settings_init(&core);
-	assert_int_equal(node_settings_read(NULL, &n, &err), RK_OK);
+	assert_int_equal(settings_read_all(NULL, &n, &err), RK_OK);
 	assert_int_equal(n.core.election_timeout_min_ms,
 			 core.election_timeout_min_ms);
 	assert_int_equal(n.core.election_timeout_max_ms,
@@ -96,7 +96,7 @@ values_take_units_and_are_checked(void **state)
 		RK_OK);
 	assert_string_equal(value_of(s, "heartbeat-interval", &origin), "50ms");
 	assert_string_equal(origin, "option");
-	assert_int_equal(node_settings_read(s, &n, &err), RK_OK);
+	assert_int_equal(settings_read_all(s, &n, &err), RK_OK);
 	assert_int_equal(n.core.heartbeat_interval_ms, 50);
 	assert_int_equal(n.max_entry_bytes, 65536);
 	assert_int_equal(n.core.trailing_entries, 5000);
@@ -115,7 +115,7 @@ timeouts_that_contradict_the_heartbeat_are_refused(void **state)
 	assert_int_equal(rk_settings_set(s, "heartbeat-interval", "400ms",
 					 "option", &err),
 			 RK_OK);
-	assert_int_equal(node_settings_read(s, &n, &err), RK_USAGE);
+	assert_int_equal(settings_read_all(s, &n, &err), RK_USAGE);
 	assert_non_null(strstr(err.text, "heartbeat"));
 	rk_settings_free(s);
 }

@@ -17,10 +17,10 @@
 /* Each pass does only one step of each kind of work; otherwise all steps. */
 static bool is_slow;
 
-bool __wrap_portion_is_over(struct portion p);
+bool __wrap_budget_portion_is_over(struct portion p);
 
 bool
-__wrap_portion_is_over(struct portion p)
+__wrap_budget_portion_is_over(struct portion p)
 {
 	(void)p;
 	return is_slow;

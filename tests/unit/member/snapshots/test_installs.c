@@ -236,7 +236,7 @@ witness_refuses_only_the_leader_with_another_log(void **state)
 	assert_true(taker_said.refused);
 	assert_int_equal(n->witness.everywhere, 0);
 
-	members_reject_leader(n, "0123456789abcdef");
+	diverged_reject_leader(n, "0123456789abcdef");
 	taker_chunk(f, &skip, 3, 2, 0, skip.bytes.len);
 	assert_int_equal(taker_said.count, 1); /* The reply awaits the disk. */
 	bytes_close(&skip.bytes);

@@ -186,17 +186,17 @@ whoever_succeeds_a_leader_has_space(void **state)
 	lone_ack(&f->lone, 3);
 	n->now_ms = f->lone.now_ms;
 	assert_int_equal(space_successor(n), 0);
-	assert_true(handover_to_stay(n, &c));
+	assert_true(changes_handover_to_stay(n, &c));
 	assert_int_equal(heir, 2);
 	space_heard(n, 2, true);
 	assert_int_equal(space_successor(n), 3);
 	c.has_handed_over = false;
-	assert_true(handover_to_stay(n, &c));
+	assert_true(changes_handover_to_stay(n, &c));
 	assert_int_equal(heir, 3);
 	space_heard(n, 3, true);
 	assert_int_equal(space_successor(n), 0);
 	c.has_handed_over = false;
-	assert_false(handover_to_stay(n, &c));
+	assert_false(changes_handover_to_stay(n, &c));
 }
 
 static void

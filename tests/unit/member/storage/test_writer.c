@@ -148,7 +148,7 @@ f10_last_batch_is_proven_once_when_nothing_follows(void **state)
 	assert_int_equal(done.entries, 0);
 	assert_true(clock_now_us() - since >= WRITER_IDLE_MS * 1000);
 	store_flip(path, SEGMENT_HEAD_BYTES + 10, 1);
-	assert_int_equal(log_inspect(f->dir, NULL, NULL, &found, &f->err),
+	assert_int_equal(inspect_log_dir(f->dir, NULL, NULL, &found, &f->err),
 			 RK_CORRUPT);
 	store_flip(path, SEGMENT_HEAD_BYTES + 10, 1);
 	/* What proves it needs no proof. */

@@ -208,7 +208,7 @@ nothing_is_said_without_a_witness(void **state)
 	confirm(f, 3);
 	assert_int_equal(witness_everywhere(n), 0);
 	assert_false(waits(n));
-	assert_true(node_serves(n));
+	assert_true(witness_serves(n));
 }
 
 static void
@@ -223,7 +223,7 @@ witness_stands_late_and_serves_nobody(void **state)
 	assert_false(waits(n));
 	lone_lead(&f->lone);
 	lone_persist(&f->lone);
-	assert_false(node_serves(n));
+	assert_false(witness_serves(n));
 }
 
 static void
@@ -361,12 +361,12 @@ leader_with_another_log_leaves_no_mark(void **state)
 	lone_heartbeat(&f->lone, 3, 2, 3);
 	witness_hear(n, &pm);
 	assert_int_equal(n->witness.everywhere, 900);
-	assert_false(members_refused_another(n, "right"));
-	members_reject_leader(n, pm.incarnation);
+	assert_false(diverged_refused_another(n, "right"));
+	diverged_reject_leader(n, pm.incarnation);
 	assert_int_equal(n->witness.everywhere, 2);
 	assert_int_equal(n->witness.copied, 2);
-	assert_true(members_refused_another(n, "right"));
-	assert_false(members_refused_another(n, "other"));
+	assert_true(diverged_refused_another(n, "right"));
+	assert_false(diverged_refused_another(n, "other"));
 	members_free(n->members);
 }
 

@@ -43,14 +43,14 @@ role_belongs_to_an_incarnation(void **state)
 	struct addresses a = n->addresses;
 
 	hear_witness(n, 2);
-	assert_true(node_is_witness(n, 2));
-	assert_false(node_is_witness(n, 3));
+	assert_true(witness_is_self(n, 2));
+	assert_false(witness_is_self(n, 3));
 	addresses_set_incarnation(&a, 2, TWO);
 	roles_record(n, &a);
 	assert_true(addresses_member(&a, 2)->witness);
 	/* A data member has taken its id. */
 	addresses_set_incarnation(&n->addresses, 2, ONE);
-	assert_false(node_is_witness(n, 2));
+	assert_false(witness_is_self(n, 2));
 	roles_record(n, &n->addresses);
 	assert_false(addresses_member(&n->addresses, 2)->witness);
 	mem_free(n);

@@ -61,7 +61,7 @@ strangers_are_told_why(void **state)
 	ours = certs_files(&t.certs, "");
 	mem_free(files.authority);
 	files.authority = mem_strdup(ours.authority);
-	tls_files_free(&ours);
+	trust_files_free(&ours);
 	outbound_use_tls(t.out, &files, false);
 	assert_int_equal(talk_ask(&t, "/open"), 200);
 	assert_int_equal(talk_ask(&t, "/read"), 403);

@@ -63,7 +63,7 @@ expect(struct fixture *f, const char *verdict, const char *tolerance,
 	struct bytes page = {.data = NULL};
 	char text[1024];
 
-	status_judge(&s);
+	verdict_judge(&s);
 	rk_cluster_status_text(&s, text, sizeof text);
 	if (strstr(text, verdict) == NULL)
 		fail_msg("%s", text);

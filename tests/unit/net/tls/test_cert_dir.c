@@ -129,8 +129,8 @@ mix(const char *cert, const char *authority, struct rk_error *err)
 	files.authority = others.authority;
 	others.authority = swapped;
 	rc = open_sound(&files, err);
-	tls_files_free(&files);
-	tls_files_free(&others);
+	trust_files_free(&files);
+	trust_files_free(&others);
 	return rc;
 }
 
@@ -207,7 +207,7 @@ revoked_ones_are_listed_and_refused(void **state)
 	files.revoked = mem_strdup(path("revoked.pem"));
 	assert_int_equal(open_sound(&files, &err), RK_USAGE);
 	assert_non_null(strstr(err.text, "was revoked"));
-	tls_files_free(&files);
+	trust_files_free(&files);
 }
 
 static void
@@ -245,7 +245,7 @@ add_token_line(struct bytes *list, const char *token, const char *rest)
 	uint8_t hash[SECRET_HASH];
 	size_t i;
 
-	token_hash(token, strstr(rest, TOKEN_KEYS) != NULL, hash);
+	trust_token_hash(token, strstr(rest, TOKEN_KEYS) != NULL, hash);
 	for (i = 0; i < sizeof hash; i++)
 		bytes_printf(list, "%02x", hash[i]);
 	bytes_printf(list, " %s\n", rest);
@@ -299,14 +299,15 @@ new_certificate_is_like_the_old_one(void **state)
 	bytes_append(&old, text, fread(text, 1, sizeof text, f));
 	fclose(f);
 	spec.like = (struct slice){old.data, old.len};
-	assert_int_equal(key_make(&key, &err), RK_OK);
-	assert_int_equal(request_make(&key, &request, &err), RK_OK);
+	assert_int_equal(authority_make_key(&key, &err), RK_OK);
+	assert_int_equal(authority_make_request(&key, &request, &err), RK_OK);
 	assert_int_equal(
 		cert_dir_sign(certs.dir,
 			      (struct slice){request.data, request.len}, &spec,
 			      &cert, &err),
 		RK_OK);
-	assert_true(cert_read((struct slice){cert.data, cert.len}, &facts));
+	assert_true(authority_cert_read((struct slice){cert.data, cert.len},
+					&facts));
 	assert_int_equal(facts.who.member, 2);
 	spec.who = who_member(3);
 	assert_int_not_equal(
@@ -317,7 +318,7 @@ new_certificate_is_like_the_old_one(void **state)
 	assert_int_equal(cert_dir_sign(certs.dir, (struct slice){key.data, 9},
 				       &spec, &cert, &err),
 			 RK_USAGE);
-	bytes_wipe(&key);
+	authority_wipe(&key);
 	bytes_close(&request);
 	bytes_close(&cert);
 	bytes_close(&old);
@@ -338,17 +339,17 @@ sign_unrecorded(const struct bytes *like, struct bytes *cert)
 	if (like != NULL)
 		spec.like = (struct slice){like->data, like->len};
 	cert->len = 0;
-	assert_int_equal(key_make(&key, &err), RK_OK);
-	assert_int_equal(request_make(&key, &request, &err), RK_OK);
+	assert_int_equal(authority_make_key(&key, &err), RK_OK);
+	assert_int_equal(authority_make_request(&key, &request, &err), RK_OK);
 	rc = cert_dir_sign(certs.dir, (struct slice){request.data, request.len},
 			   &spec, cert, &err);
 	if (!rc) {
-		assert_true(cert_read((struct slice){cert->data, cert->len},
-				      &facts));
+		assert_true(authority_cert_read(
+			(struct slice){cert->data, cert->len}, &facts));
 		snprintf(name, sizeof name, "issued/%s.pem", facts.serial);
 		assert_int_equal(unlink(path(name)), 0);
 	}
-	bytes_wipe(&key);
+	authority_wipe(&key);
 	bytes_close(&request);
 	return rc;
 }
@@ -438,7 +439,7 @@ list_that_cannot_be_read_is_not_taken_for_none(void **state)
 	assert_int_equal(trust_read_client(&files, NULL, NULL, &t, &err),
 			 RK_USAGE);
 	assert_non_null(strstr(err.text, "revoked.pem: "));
-	tls_files_free(&files);
+	trust_files_free(&files);
 }
 
 /* Else libcurl would keep a connection that an earlier list has let in. */
@@ -454,9 +455,9 @@ copy_in_memory_has_a_new_name(void **state)
 	for (i = 0; i < LEN(names); i++) {
 		struct tls_files files = {.held_count = 0};
 
-		assert_true(tls_files_put(&files, &files.revoked, &list));
+		assert_true(trust_files_put(&files, &files.revoked, &list));
 		snprintf(names[i], sizeof names[i], "%s", files.revoked);
-		tls_files_free(&files);
+		trust_files_free(&files);
 		for (k = 0; k < i; k++)
 			assert_string_not_equal(names[i], names[k]);
 	}

@@ -103,7 +103,7 @@ append_file(struct bytes *to, struct tls_files files)
 
 	assert_int_equal(file_read_whole(files.authority, 1 << 20, to, &err),
 			 RK_OK);
-	tls_files_free(&files);
+	trust_files_free(&files);
 }
 
 static void
@@ -199,7 +199,7 @@ client_sends_and_receives_megabytes_on_one_connection(void **state)
 		assert_non_null(memmem(t.body.data, t.body.len, body, len));
 	}
 	assert_int_equal(talk_ask(&t, "/admin"), 403);
-	tls_files_free(&files);
+	trust_files_free(&files);
 	mem_free(body);
 	talk_end(&t);
 }
