@@ -18,9 +18,9 @@
 #include "records/date.h"
 #include "shared/batch.h"
 #include "shared/cmd.h"
+#include "shared/cmd_progress.h"
 #include "shared/conditions.h"
 #include "shared/hints.h"
-#include "shared/progress.h"
 
 /* ---- printing the results ---- */
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "bench/bench.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 /* ---- finding the members to load ---- */
 

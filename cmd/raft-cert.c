@@ -16,7 +16,7 @@
 
 #include "raftkit_keys.h"
 #include "raftkit_tls.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 #include "shared/rights.h"
 
 enum {

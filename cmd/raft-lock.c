@@ -6,8 +6,8 @@
 
 #include "lock/reboot.h"
 #include "lock/slots.h"
+#include "shared/cmd_progress.h"
 #include "shared/hold.h"
-#include "shared/progress.h"
 
 #define TTL_DEFAULT_MS 10000
 

@@ -7,7 +7,7 @@
 
 #include "records/problem_field.h"
 #include "shared/cmd.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 #include "status/fields.h"
 #include "status/plugin.h"
 #include "status/table.h"

@@ -11,8 +11,8 @@
 
 #include "append/input.h"
 #include "raftkit_config.h"
+#include "shared/cmd_progress.h"
 #include "shared/encoding.h"
-#include "shared/progress.h"
 
 /* Large enough for several batches: the next one is read while one is sent. */
 #define BUFFER_BYTES (4U << 20)

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "bench/bench.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 /* ---- what ran beside the load ---- */
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "raftkit_authors.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 /* One of the two entries that differ. Fixed columns do not show its author. */
 struct side {

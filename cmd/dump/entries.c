@@ -9,8 +9,8 @@
 
 #include "base/path.h"
 #include "dump/older.h"
+#include "shared/cmd_progress.h"
 #include "shared/hints.h"
-#include "shared/progress.h"
 
 /* ---- printing entries ---- */
 

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/timestamp.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 struct printer {
 	bool is_json;

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "dump/entries.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 #include "shared/table.h"
 
 /* Print a field of the JSON object, or a line if the value is known. */

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 enum rk_code
 verify_directory(const struct cmd *c, const char *dir, struct rk_error *err)

@@ -15,8 +15,8 @@
 
 #include "base/timestamp.h"
 #include "each/each.h"
+#include "shared/cmd_progress.h"
 #include "shared/overtime.h"
-#include "shared/progress.h"
 
 /* The limits of execve(2): the pages of one argument; and the bytes of all
  * arguments and variables, which are a quarter of the stack within these. */

@@ -14,7 +14,7 @@
 #include "each/each.h"
 #include "raftkit_authors.h"
 #include "raftkit_follow.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 /* Waiting changes come first for this long, and then a failed version. */
 #define TURN_MS 1000

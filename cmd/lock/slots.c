@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "lock/slots.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 /* The limits of one request for deletions. */
 #define WAIT_MS      30000

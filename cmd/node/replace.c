@@ -9,7 +9,7 @@
 #include "base/path.h"
 #include "node/config.h"
 #include "node/say.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 #define TIMEOUT_MS 10000
 

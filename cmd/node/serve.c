@@ -14,7 +14,7 @@
 #include "node/replace.h"
 #include "node/say.h"
 #include "node/scratch.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 /* ---- the service manager ---- */
 

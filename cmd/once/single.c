@@ -17,9 +17,9 @@
 #include "once/zone.h"
 #include "records/age.h"
 #include "records/own_session.h"
+#include "shared/cmd_progress.h"
 #include "shared/hold.h"
 #include "shared/host.h"
-#include "shared/progress.h"
 #include "shared/relay.h"
 
 /* After a failed try, how long another host has to make the next one. */

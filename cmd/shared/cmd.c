@@ -17,8 +17,8 @@
 #include <unistd.h>
 
 #include "shared/cmd.h"
+#include "shared/cmd_progress.h"
 #include "shared/init.h"
-#include "shared/progress.h"
 
 /* ---- signals: report what was done, then exit ---- */
 

@@ -12,7 +12,7 @@
 #include "raftkit.h"
 #include "raftkit_config.h"
 #include "raftkit_tls.h"
-#include "shared/option.h"
+#include "shared/cmd_option.h"
 
 /* Groups of common options; a program chooses those that it has. All programs
  * have -q -v -h -V. */

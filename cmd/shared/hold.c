@@ -11,10 +11,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "shared/cmd_progress.h"
 #include "shared/hold.h"
 #include "shared/host.h"
 #include "shared/overtime.h"
-#include "shared/progress.h"
 
 /* The schedule of a lease, in percent of its length since the last renewal. */
 enum {

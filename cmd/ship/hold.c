@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 #include "ship/route.h"
 
 /* A writer may go on for a moment before it reopens its log. */

@@ -9,8 +9,8 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "shared/cmd_progress.h"
 #include "shared/expired.h"
-#include "shared/progress.h"
 #include "ship/match.h"
 
 /* A turn lasts this long from its first batch on, and as long again as it took

@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 #include "snapshot/output.h"
 #include "snapshot/take.h"
 

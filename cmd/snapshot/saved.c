@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 enum rk_code
 saved_open(const struct cmd *c, const char *file, int *fd, struct rk_saved **s,

@@ -6,14 +6,14 @@
  *                  +---------------+----------------+------------+
  *
  *   LEARNER   <-> FOLLOWER      election_on_configuration  promoted, demoted
- *   FOLLOWER   -> PRE_CANDIDATE campaign               timeout
- *   FOLLOWER   -> CANDIDATE     campaign               no pre-vote, or asked
- *   PRE_CAND.  -> CANDIDATE     tally                  pre-vote won
- *   CANDIDATE  -> LEADER        tally                  vote won
- *   ...        -> FOLLOWER      election_revert            lost, newer term,
- *                                                      a leader, cut off
- *   LEADER     -> LEARNER       election_revert            removed
- *   any        -> SHUTDOWN      core_step              the disk failed */
+ *   FOLLOWER   -> PRE_CANDIDATE campaign         timeout
+ *   FOLLOWER   -> CANDIDATE     campaign         no pre-vote, or asked
+ *   PRE_CAND.  -> CANDIDATE     tally            pre-vote won
+ *   CANDIDATE  -> LEADER        tally            vote won
+ *   ...        -> FOLLOWER      election_revert  lost, newer term, a leader,
+ *                                                cut off
+ *   LEADER     -> LEARNER       election_revert  removed
+ *   any        -> SHUTDOWN      core_step        the disk failed */
 
 #include "core/election.h"
 

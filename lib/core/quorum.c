@@ -4,8 +4,6 @@
 
 #include <assert.h>
 
-#include "core/configuration.h"
-
 /* ---- majorities ---- */
 
 static uint64_t
@@ -100,43 +98,4 @@ quorum_may_grant_vote(struct log_end own, struct log_end theirs)
 	if (theirs.term != own.term)
 		return theirs.term > own.term;
 	return theirs.index >= own.index;
-}
-
-bool
-ballot_has(const struct ballot *b, rk_id id)
-{
-	size_t i;
-
-	for (i = 0; i < b->count; i++)
-		if (b->votes[i].id == id)
-			return true;
-	return false;
-}
-
-bool
-ballot_has_rejection(const struct ballot *b)
-{
-	size_t i;
-
-	for (i = 0; i < b->count; i++)
-		if (!b->votes[i].granted)
-			return true;
-	return false;
-}
-
-void
-ballot_add(struct ballot *b, const struct configuration *c,
-	   struct quorum_vote vote)
-{
-	if (!configuration_is_voter(c, vote.id) || ballot_has(b, vote.id))
-		return;
-	assert(b->count < LIMIT_MEMBERS);
-	b->votes[b->count++] = vote;
-}
-
-enum quorum_verdict
-ballot_verdict(const struct ballot *b, const struct configuration *c)
-{
-	assert(b->count <= LIMIT_MEMBERS);
-	return quorum_verdict(c, b->votes, b->count);
 }

@@ -27,7 +27,7 @@
  * such a line. It also goes into struct rk_entry. It comes in through
  * client/client_append.c, api/append_request.c and leader/proposals.c, and goes
  * out through client/client_read.c, offline/reader.c and feed/feed_job.c.
- * cmd/shared/format.c and cmd/dump/rows.c print it. retention/keep_keys.c
+ * cmd/shared/cmd_format.c and cmd/dump/rows.c print it. retention/keep_keys.c
  * copies entries field by field, and offline/diff.c compares them so. The
  * newest entry of a key passes api/reads_serve.c and client/client_keys.c. */
 

@@ -13,7 +13,7 @@
  *   BODY      -> WAITING    request_read_body  the request is complete
  *   WAITING   -> STREAMING  inbound_stream
  *   WAITING   -> SENDING    inbound_reply; also from HEAD or BODY, to refuse
- *   STREAMING -> SENDING    reply_streams_step       the source has ended
+ *   STREAMING -> SENDING    reply_streams_step the source has ended
  *   SENDING   -> HEAD       end_reply          the client may ask for more
  *   SENDING   -> LINGERING  link_linger        it may not; also without a reply
  *   any       -> CLOSED     link_close

@@ -7,228 +7,17 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/error.h"
 #include "base/json.h"
-#include "base/mem.h"
 
-#define SCHEME     "http://"
-#define SCHEME_LEN (sizeof SCHEME - 1)
-
-/* ---- addresses ---- */
-
-/* The index of `id` in the array, or the index that it would get. */
-static size_t
-find_index(const struct addresses *a, rk_id id)
-{
-	size_t i = 0;
-
-	while (i < a->count && a->members[i].id < id)
-		i++;
-	return i;
-}
-
-const struct member_address *
-addresses_member(const struct addresses *a, rk_id id)
-{
-	size_t i = find_index(a, id);
-
-	return i < a->count && a->members[i].id == id ? &a->members[i] : NULL;
-}
-
-const char *
-addresses_find(const struct addresses *a, rk_id id)
-{
-	const struct member_address *m = addresses_member(a, id);
-
-	return m != NULL ? m->url : NULL;
-}
-
-rk_id
-addresses_owner(const struct addresses *a, const char *url)
-{
-	size_t i;
-
-	for (i = 0; i < a->count; i++) {
-		if (strcmp(a->members[i].url, url) == 0)
-			return a->members[i].id;
-	}
-	return 0;
-}
-
-bool
-addresses_set(struct addresses *a, rk_id id, const char *url)
-{
-	size_t i = find_index(a, id);
-	struct member_address *m = &a->members[i];
-
-	assert(id >= 1 && id <= LIMIT_NUMBER);
-	assert(a->count <= LEN(a->members));
-	if (!url_is_valid(url))
-		return false;
-	if (i == a->count || m->id != id) {
-		if (a->count == LEN(a->members))
-			return false;
-		memmove(m + 1, m, (a->count - i) * sizeof *m);
-		a->count++;
-		*m = (struct member_address){.id = id};
-	}
-	memcpy(m->url, url, strlen(url) + 1);
-	return true;
-}
-
-static struct member_address *
-existing(struct addresses *a, rk_id id)
-{
-	size_t i = find_index(a, id);
-
-	assert(i < a->count && a->members[i].id == id);
-	return &a->members[i];
-}
-
-void
-addresses_set_incarnation(struct addresses *a, rk_id id,
-			  const char *incarnation)
-{
-	assert(strlen(incarnation) < MEMBER_INCARNATION);
-	memcpy(existing(a, id)->incarnation, incarnation,
-	       strlen(incarnation) + 1);
-}
-
-void
-addresses_set_joining(struct addresses *a, rk_id id, bool joining)
-{
-	existing(a, id)->joining = joining;
-}
-
-void
-addresses_raise(struct addresses *a, uint64_t version)
-{
-	if (version >= VERSION_AUTHORS && !addresses_allow_authors(a))
-		a->omits_authors = version > VERSION_AUTHORS;
-	if (a->version < version)
-		a->version = version;
-}
-
-void
-addresses_set_knows(struct addresses *a, rk_id id, uint64_t version)
-{
-	existing(a, id)->knows = version;
-}
-
-void
-addresses_set_witness(struct addresses *a, rk_id id, bool witness)
-{
-	existing(a, id)->witness = witness;
-}
-
-void
-addresses_keep(struct addresses *a, const struct member_address *was)
-{
-	addresses_set_incarnation(a, was->id, was->incarnation);
-	addresses_set_knows(a, was->id, was->knows);
-	addresses_set_witness(a, was->id, was->witness);
-}
-
-void
-addresses_remove(struct addresses *a, rk_id id)
-{
-	size_t i = find_index(a, id);
-
-	if (i == a->count || a->members[i].id != id)
-		return;
-	a->count--;
-	memmove(&a->members[i], &a->members[i + 1],
-		(a->count - i) * sizeof a->members[0]);
-}
+/* ---- what people type ---- */
 
 bool
 members_incarnation_is_valid(const char *text)
 {
 	return strlen(text) == MEMBER_INCARNATION - 1 &&
 	       strspn(text, "0123456789abcdef") == MEMBER_INCARNATION - 1;
-}
-
-/* The length of the host at `text`: a name, an IPv4 address, or an IPv6 address
- * in brackets. 0 if there is none. */
-static size_t
-host_length(const char *text)
-{
-	static const char name[] = "abcdefghijklmnopqrstuvwxyz"
-				   "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-";
-	size_t len;
-
-	if (*text != '[')
-		return strspn(text, name);
-	len = strspn(text + 1, "0123456789abcdefABCDEF:.");
-	return len > 0 && text[len + 1] == ']' ? len + 2 : 0;
-}
-
-bool
-url_is_valid(const char *url)
-{
-	const char *port;
-	uint64_t number;
-	size_t host;
-
-	if (strlen(url) >= LIMIT_URL_BYTES ||
-	    strncmp(url, SCHEME, SCHEME_LEN) != 0)
-		return false;
-	host = host_length(url + SCHEME_LEN);
-	port = url + SCHEME_LEN + host;
-	if (host == 0 || *port++ != ':')
-		return false;
-	return bytes_parse_u64(port, strlen(port), UINT16_MAX, &number) &&
-	       number > 0;
-}
-
-void
-url_copy_host(const char *url, char host[LIMIT_URL_BYTES])
-{
-	const char *start = url + strlen("http://");
-	const char *end = strrchr(start, ':');
-
-	if (start[0] == '[') {
-		start++;
-		end--;
-	}
-	snprintf(host, LIMIT_URL_BYTES, "%.*s", (int)(end - start), start);
-}
-
-bool
-url_complete(const char *text, size_t len, char url[LIMIT_URL_BYTES])
-{
-	const char *host = "", *port = "";
-	size_t digits;
-
-	if (len >= SCHEME_LEN && strncasecmp(text, SCHEME, SCHEME_LEN) == 0) {
-		text += SCHEME_LEN;
-		len -= SCHEME_LEN;
-	}
-	while (len > 0 && text[len - 1] == '/')
-		len--;
-	if (len == 0 || len > LIMIT_URL_BYTES - sizeof "http://127.0.0.1:7400")
-		return false;
-	if (len > 1 && text[0] == ':') {
-		text++;
-		len--;
-		host = "127.0.0.1:";
-	}
-	digits = strspn(text, "0123456789");
-	if (digits >= len)
-		host = "127.0.0.1:";
-	else if (host[0] != '\0' || (digits > 0 && text[digits] == ':'))
-		/* For example `7401:80`. The system would read 7401 as the
-		 * address 0.0.28.233. */
-		return false;
-	else if (memchr(text, ':', len) == NULL || text[len - 1] == ']')
-		/* Without a port, or an IPv6 address in brackets, which has
-		 * colons. */
-		port = ":7400";
-	snprintf(url, LIMIT_URL_BYTES, SCHEME "%s%.*s%s", host, (int)len, text,
-		 port);
-	return true;
 }
 
 /* Split `1=h:p` into its id and a URL. */
@@ -251,9 +40,10 @@ parse_member(const char *text, size_t len, struct member_address *m,
 	for (url = equals + 1; url < end && (*url == ' ' || *url == '\t');)
 		url++;
 	url_len = (size_t)(end - url);
-	scheme_len = memmem(url, url_len, "://", 3) != NULL ? 0 : SCHEME_LEN;
+	scheme_len =
+		memmem(url, url_len, "://", 3) != NULL ? 0 : URL_SCHEME_LEN;
 	if (scheme_len + url_len < sizeof m->url) {
-		memcpy(m->url, SCHEME, scheme_len);
+		memcpy(m->url, URL_SCHEME, scheme_len);
 		memcpy(m->url + scheme_len, url, url_len);
 		m->url[scheme_len + url_len] = '\0';
 		if (url_is_valid(m->url))

@@ -1,4 +1,4 @@
-/* format.c - numbers and sizes as text, and entries by --format. */
+/* cmd_format.c - numbers and sizes as text, and entries by --format. */
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* progress.c - a progress line on the terminal during long operations. */
+/* cmd_progress.c - a progress line on the terminal during long operations. */
 
 #include <dirent.h>
 #include <inttypes.h>
@@ -17,7 +17,7 @@
 
 #include "base/thread.h"
 #include "shared/cmd.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 /* ---- time ---- */
 

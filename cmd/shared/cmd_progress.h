@@ -1,4 +1,4 @@
-/* progress.h - a progress line on the terminal during long operations.
+/* cmd_progress.h - a progress line on the terminal during long operations.
  *
  * After two seconds of work, the last line of the terminal on standard error
  * shows the current operation and its progress. A thread redraws the line, as
@@ -10,8 +10,8 @@
  * same terminal. If standard error is not a terminal, these functions do
  * nothing. */
 
-#ifndef SHARED_PROGRESS_H
-#define SHARED_PROGRESS_H
+#ifndef SHARED_CMD_PROGRESS_H
+#define SHARED_CMD_PROGRESS_H
 
 #include "shared/cmd.h"
 
@@ -40,4 +40,4 @@ void cmd_progress_look(void (*look)(void *user), void *user);
 /* End the operation, and erase the line. */
 void cmd_progress_end(void);
 
-#endif /* SHARED_PROGRESS_H */
+#endif /* SHARED_CMD_PROGRESS_H */

@@ -1,4 +1,4 @@
-/* print.c - print messages, errors and text. */
+/* cmd_print.c - print messages, errors and text. */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -11,7 +11,7 @@
 #include <wchar.h>
 
 #include "base/journal.h"
-#include "shared/progress.h"
+#include "shared/cmd_progress.h"
 
 /* errno of the first failed write to stdout; 0: none. */
 static int output_error;

@@ -1,4 +1,4 @@
-/* value.c - read times, numbers, durations and sizes on a command line. */
+/* cmd_value.c - read times, numbers, durations and sizes on a command line. */
 
 #include <ctype.h>
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* option.h - the table of a program's options and commands.
+/* cmd_option.h - the table of a program's options and commands.
  *
  * getopt's tables, --help and the completion are generated from it. A row with
  * the code of an earlier one is an alias: its text is "", and --help=all
@@ -8,8 +8,8 @@
  * MEMBER (the id of one), or these words themselves in `read|append|admin`. For
  * `members=N` it offers the part before the first capital letter. */
 
-#ifndef SHARED_OPTION_H
-#define SHARED_OPTION_H
+#ifndef SHARED_CMD_OPTION_H
+#define SHARED_CMD_OPTION_H
 
 #include <getopt.h>
 
@@ -61,4 +61,4 @@ void cmd_note_replaced(const struct cmd *c);
 /* If --key names no file, suggest -k and exit. */
 void cmd_check_key_file(const struct cmd *c);
 
-#endif /* SHARED_OPTION_H */
+#endif /* SHARED_CMD_OPTION_H */

@@ -1,4 +1,5 @@
-/* option.c - options, --help and completion, all from the table of a program.
+/* cmd_option.c - options, --help and completion, all from the table of a
+ * program.
  */
 
 #include <assert.h>
@@ -299,7 +300,7 @@ offer_members(struct cmd *c, const struct word *w)
 	rk_client_close(client);
 }
 
-/* Offer the candidates for a value; see option.h. */
+/* Offer the candidates for a value; see cmd_option.h. */
 static void
 offer_value(struct cmd *c, struct word w, const char *value)
 {
