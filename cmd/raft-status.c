@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/size.h"
 #include "records/problem_field.h"
 #include "shared/cmd.h"
 #include "shared/cmd_progress.h"
@@ -293,7 +294,7 @@ note_rates(const struct cmd *c, const struct rk_cluster_status *s)
 		snprintf(name, sizeof name,
 			 "streams/%" PRIu64 "/bytes_per_second", m->id);
 		rate = cmd_member_number(leader, name, 0);
-		cmd_format_size(size, rate, " ");
+		size_format(size, rate, " ");
 		if (rate != 0 && cmd_flush())
 			cmd_note(c, "member %" PRIu64 " is catching up at %s/s",
 				 m->id, size);

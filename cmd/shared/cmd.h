@@ -245,10 +245,6 @@ size_t cmd_print_cut(FILE *to, const char *text, size_t width);
 /* On a terminal, print a blank and a horizontal bar of `width` columns. */
 void cmd_print_bar(double width);
 
-/* Write a size with one unit, such as `1.2GiB`; `gap` precedes the unit.
- */
-void cmd_format_size(char text[64], uint64_t bytes, const char *gap);
-
 uint64_t cmd_now_ms(void); /* Monotonic. */
 uint64_t cmd_unix_ms(void);
 void cmd_nap(uint64_t ms);

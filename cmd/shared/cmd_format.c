@@ -1,4 +1,4 @@
-/* cmd_format.c - numbers and sizes as text, and entries by --format. */
+/* cmd_format.c - numbers as text, and entries by --format. */
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -34,7 +34,7 @@ cmd_can_erase(int fd)
 	       strcmp(term, "dumb") != 0;
 }
 
-/* ---- numbers and sizes ---- */
+/* ---- numbers ---- */
 
 size_t
 cmd_put_number(char *to, uint64_t number, size_t width, char fill)
@@ -51,18 +51,6 @@ cmd_put_number(char *to, uint64_t number, size_t width, char fill)
 	while (len > 0)
 		to[at++] = digits[--len];
 	return at;
-}
-
-void
-cmd_format_size(char text[64], uint64_t bytes, const char *gap)
-{
-	static const char *const unit[] = {"KiB", "MiB", "GiB", "TiB"};
-	double n = (double)bytes / 1024;
-	size_t i = 0;
-
-	for (; n >= 1000 && i < 3; i++)
-		n /= 1024;
-	snprintf(text, 64, "%.*f%s%s", n < 10 ? 1 : 0, n, gap, unit[i]);
 }
 
 /* ---- --format ---- */

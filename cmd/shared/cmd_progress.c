@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/size.h"
 #include "base/thread.h"
 #include "shared/cmd.h"
 #include "shared/cmd_progress.h"
@@ -95,7 +96,7 @@ cmd_progress_reads(const struct cmd *c, const char *what, const char *path,
 	char size[64];
 	struct stat s;
 
-	cmd_format_size(size, most, " ");
+	size_format(size, most, " ");
 	if (!cmd_progress(c, most > 0 ? "%s %s, at most %s" : "%s %s", what,
 			  path, size))
 		return;
@@ -286,7 +287,7 @@ add_amount(const struct work *w, char *text, size_t len, uint64_t n)
 
 	if (w->unit != NULL)
 		return add(text, len, "%" PRIu64, n);
-	cmd_format_size(size, n, " ");
+	size_format(size, n, " ");
 	return add(text, len, "%s", size);
 }
 

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/size.h"
 #include "records/age.h"
 #include "records/problem_field.h"
 #include "shared/table.h"
@@ -84,7 +85,7 @@ add_size(struct table *t, const char *heading, const struct rk_member_status *m,
 	char text[CELL_BYTES] = "-";
 
 	if (bytes != TABLE_NONE)
-		cmd_format_size(text, bytes, is_terminal ? " " : "");
+		size_format(text, bytes, is_terminal ? " " : "");
 	table_text(t, NULL, heading, 1, text);
 }
 
