@@ -106,6 +106,30 @@ add_bytes() { # COUNT
 	[ "$(each --drain -- timeout 60 xargs -0r sh -c "$loop; echo \"\$1\"" sh)" = a ]
 }
 
+@test "input: only a loop that reads the job itself is taken for a mistake" {
+	local script group=0
+	add a
+	for script in \
+		'# Convert it while holding no lock. It is read from standard input.' \
+		'while ! true; do sleep 1; done; test -d / || echo "cannot read it"' \
+		'job=$(cat); while read -r host; do :; done </dev/null' \
+		'while IFS= read -r job || [ -n "$job" ]; do :; done' \
+		'grep . | while read -r job; do :; done' \
+		$'grep . | \\\n  while read -r job; do :; done'; do
+		echo "$script" >script
+		raft-each -g "g$((++group))" -k jobs --drain -- sh script
+	done
+	raft-each -g json -k jobs --drain -- jq -n --argjson empty '{}' '.options//{}'
+	for script in \
+		'while read job; do :; done' \
+		$'set -e\n\twhile IFS= read -r job\ndo\n\t: || exit\ndone' \
+		'true || while read -r job; do :; done <"${1:-/dev/stdin}"'; do
+		echo "$script" >script
+		run -125 raft-each -g g -k jobs --drain -- sh script
+		[[ $output == *--newline* ]]
+	done
+}
+
 @test "drop: it needs an index or --all, also for jobs that wait" {
 	local index
 	index=$(raft-append -k jobs a)
