@@ -159,6 +159,8 @@ begin() {
 	begin
 	on web1 raft-once --every=1h job -c "$NOTE"
 	on web2 raft-once -q --every=1d --grace=2h job -c "$NOTE"
+	# Somebody tries the job by hand, without its grace.
+	on web2 raft-once -q --every=1d job -c "$NOTE"
 	runs_are web1
 	at '02 13:59'
 	on web2 raft-once --check job
