@@ -467,7 +467,7 @@ name_line(struct crontab *t, struct crontab_line *line)
 	struct rk_error ignored;
 
 	if (line_given_name(line->command) == NULL &&
-	    strcasestr(line->text, "# job") != NULL)
+	    strcasestr(line->text, "# job:") != NULL)
 		add_fault(t, FAULT_REMARK, line->number,
 			  "line %u: its name is not used; write `# job: NAME` "
 			  "before any %%, with one word of letters, digits and "

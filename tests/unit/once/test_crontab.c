@@ -172,9 +172,11 @@ static void
 comment_tells_two_lines_apart(void **state)
 {
 	struct crontab t =
-		parsed(HEAD "*/5 * * * * root x # job: five\n@hourly root x\n");
+		parsed(HEAD "*/5 * * * * root x # job: five\n@hourly root x\n"
+			    "@daily root y # jobs of the shop\n");
 
 	(void)state;
+	assert_int_equal(t.fault_count, 0);
 	assert_int_equal(crontab_find_line(&t, "root", "x", NOON_MS)->number,
 			 4);
 	assert_int_equal(
