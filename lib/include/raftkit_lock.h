@@ -99,7 +99,7 @@ RK_API uint64_t rk_lock_now_ms(void);
 RK_API uint64_t rk_lock_until_ms(struct rk_lock *lock);
 
 struct rk_lock_state {
-	/* The fencing number; each holder has a higher one, even after a
+	/* The fencing token; each holder has a higher one, even after a
 	 * restore. Send it with your requests to another service, which can
 	 * then refuse a former holder by its lower number. It is the index of
 	 * the holder's entry, unless the cluster was restored. */
@@ -124,7 +124,7 @@ RK_CALL rk_lock_check(struct rk_lock *lock, struct rk_lock_state *state,
  * release the lock. */
 RK_API int rk_lock_fd(const struct rk_lock *lock);
 
-/* `KEY=NUMBER`, with the fencing number, for `only_if` in struct rk_keyed. The
+/* `KEY=NUMBER`, with the fencing token, for `only_if` in struct rk_keyed. The
  * cluster refuses such a write once the lock has expired or passed on, no
  * matter how long the request was delayed. The string belongs to the lock. */
 RK_API const char *rk_lock_condition(const struct rk_lock *lock);
