@@ -88,7 +88,7 @@ cluster_works() {
 	grep -x 'libdir=${prefix}/lib' b/raftkit.pc
 	cmp b/bin/raft-setup "$RAFTKIT_BIN/raft-setup"
 	"${make[@]}" BUILD=true RAFTKIT_BIN="$PWD/tools" demo | grep 'survived two dead leaders'
-	"${make[@]}" -o all -o install-man DESTDIR="$PWD/stage" install
+	"${make[@]}" -o all -o install-man DESTDIR="$PWD/stage" PREFIX=/usr/local install
 	[ "$(stat -c %a stage/usr/local/{bin/raft-node,bin/raft-setup,include/raftkit.h} | xargs)" = '755 755 644' ]
 	stage/usr/local/bin/raft-node --version
 
