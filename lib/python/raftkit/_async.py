@@ -11,8 +11,9 @@ from functools import partial
 from queue import Empty, Queue
 from typing import Any
 
+from ._base import log
 from ._slots import SIGNAL_S, _await, _Interrupted, _start
-from ._work import Job, log
+from ._work import Job
 
 # How often a job's thread checks the lease. The check sends no request.
 CHECK_S = 0.2
@@ -52,8 +53,8 @@ class _Tasks:
                 task = outcome.get(timeout=CHECK_S)
                 break
         else:
-            log.warning("entry %d has lost its lease, or was cancelled; cancelling its handler",
-                        job.index)
+            log().warning("entry %d has lost its lease, or was cancelled; cancelling its handler",
+                          job.index)
             self._call_on_loop(partial(self._cancel_job, job))
             outcome.get()
             job._give_back()
@@ -70,7 +71,7 @@ class _Tasks:
             time.sleep(SIGNAL_S)
             if not self._stop.is_set():
                 raise
-            log.warning("entry %d was interrupted, and runs again: %r", job.index, error)
+            log().warning("entry %d was interrupted, and runs again: %r", job.index, error)
             raise _Interrupted from None
 
     def _call_on_loop(self, function: Callable[[], None]) -> None:

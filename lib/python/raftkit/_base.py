@@ -12,6 +12,7 @@ from . import _c
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from logging import Logger
     from typing import Any, ClassVar
 
 
@@ -88,6 +89,11 @@ def mutex() -> Callable[[], threading.RLock]:
     """Use it as `with m():`. A forked child gets its own, which is free."""
     locks: dict[int, threading.RLock] = {}
     return lambda: locks.setdefault(os.getpid(), threading.RLock())
+
+
+def log() -> Logger:
+    import logging  # Not while a part of this package is imported; see _lazy.py.
+    return logging.getLogger("raftkit")
 
 
 def text_of(text: bytes | None) -> str:

@@ -8,10 +8,9 @@ from types import GeneratorType
 from typing import Any
 
 from . import _c
-from ._base import Absent, Error, OutcomeUnknown, c_ms, c_number, c_text, data_of, text_of
+from ._base import Absent, Error, OutcomeUnknown, c_ms, c_number, c_text, data_of, log, text_of
 from ._c import lib
 from ._connection import Pool
-from ._work import log
 
 
 @dataclass(frozen=True)
@@ -134,7 +133,7 @@ def change_failed(pool: Pool, function: Any, group: str, indexes: Iterable[int] 
     except Error as error:
         raise _explain(error, count.value, bool(chosen)) from None
     for job in erased:
-        log.warning("job %d of the group %s was erased; drop() removes it", job.index, group)
+        log().warning("job %d of the group %s was erased; drop() removes it", job.index, group)
     return count.value
 
 

@@ -7,7 +7,8 @@ import sys
 import threading
 
 # A fork waits for an import by another thread. Otherwise the child would wait for ever
-# for that thread when it imports the same module.
+# for that thread when it imports the same module. The fork may hold the lock of `logging`
+# meanwhile, so these imports must not use `logging`, or load a module that does.
 _importing = threading.RLock()
 os.register_at_fork(before=_importing.acquire, after_in_parent=_importing.release,
                     after_in_child=_importing.release)

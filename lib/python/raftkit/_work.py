@@ -1,6 +1,5 @@
 """Locks, and the jobs of a queue."""
 
-import logging
 import os
 import sys
 import threading
@@ -12,14 +11,12 @@ from typing import Any
 
 from . import _c
 from ._base import (Error, NoLeader, OutcomeUnknown, Rejected, Unreachable,
-                    UsageError, call, data_of, mutex, text_of)
+                    UsageError, call, data_of, log, mutex, text_of)
 from ._c import lib
 from ._connection import Pool, Test
 
 # How long a worker waits for a job before it logs its notices.
 WAIT_MS = 1000
-
-log = logging.getLogger("raftkit")
 
 
 class Lock:
@@ -126,14 +123,14 @@ class Job:
             except UsageError:
                 raise
             except Error as error:
-                log.warning("%s; entry %d may run again", error.text, self.index)
+                log().warning("%s; entry %d may run again", error.text, self.index)
 
     def _note_use(self) -> None:
         # A pool of threads would hide an exception.
         if self._is_left_behind:
             self._is_left_behind = False
-            log.error("entry %d is used after its loop has moved on, and counts as done; "
-                      "to run jobs in parallel, use raftkit.work()", self.index)
+            log().error("entry %d is used after its loop has moved on, and counts as done; "
+                        "to run jobs in parallel, use raftkit.work()", self.index)
 
     @property
     def data(self) -> bytes:
@@ -205,7 +202,7 @@ class Job:
             if error is None:
                 self._finish()
             elif isinstance(error, Exception):
-                log.error("entry %d has failed", self.index, exc_info=error)
+                log().error("entry %d has failed", self.index, exc_info=error)
                 self._fail_with(error)
         return isinstance(error, Exception)
 
@@ -218,6 +215,7 @@ class Worker:
     """
 
     def __init__(self, pool: Pool, group: bytes | None, options: _c.WorkerOptions) -> None:
+        log()  # Load `logging` now: a job that fails may leave no descriptor for that.
         self._pool, self._group, self.options = pool, group, options
         # No Python code may run in the callback; see _connection.py.
         self._notices: list[bytes] = []
@@ -229,7 +227,7 @@ class Worker:
 
     def _log(self) -> None:
         while self._notices:
-            log.warning("%s", text_of(self._notices.pop()))
+            log().warning("%s", text_of(self._notices.pop()))
 
     def call(self, function: Any, *args: Any) -> None:
         self._pool.call_long(function, self._handle, *args, cancel_if=lambda: self._is_closed)
@@ -291,5 +289,5 @@ class Worker:
                 if handle:
                     self._pool.finish(lib.rk_worker_close, handle, not self.has_drained)
             except Error as error:
-                log.warning("%s; others take over when the lease has expired", error.text)
+                log().warning("%s; others take over when the lease has expired", error.text)
             self._log()

@@ -52,6 +52,31 @@ call() { # FUNCTION
 	end
 }
 
+@test "python: a fork does not deadlock with the first call of a thread" {
+	cluster_start 1
+	raft-append -k jobs a
+	timeout "${PATIENCE:-120}" python3 - <<-'end'
+		import os, sys, threading, time, raftkit
+		import logging  # After raftkit, so that a fork takes its lock first.
+		def fork_during(module, function):
+		    importing = threading.Event()
+		    def delay(event, arguments):
+		        if event == "import" and arguments[0] == module and not importing.is_set():
+		            importing.set()
+		            time.sleep(0.5)
+		    sys.addaudithook(delay)
+		    thread = threading.Thread(target=function)
+		    thread.start()
+		    importing.wait()
+		    if (child := os.fork()) == 0:
+		        os._exit(0)
+		    os.waitpid(child, 0)
+		    thread.join()
+		fork_during("raftkit._work", lambda: raftkit.Lock)
+		fork_during("raftkit._slots", lambda: raftkit.work(print, "g", "jobs", drain=True))
+	end
+}
+
 @test "python: a function that was used before works while the interpreter ends" {
 	cluster_start 1
 	raft-append -k k v
