@@ -5,6 +5,10 @@
 # that count bytes run side by side, for WINDOW seconds (120). Then three members
 # on disks that need FLUSH_MS (100) for a flush take single entries, with
 # each of PAUSES between them. PARTS chooses from `bytes` and `card`.
+#
+# The bytes are those that reach the device, mostly whole blocks of 4 KiB. Two are of the
+# log: the entry, and the empty batch that proves it. Only a sole voter writes log.begun for
+# each entry. With commit=60, entries share a commit of the journal, and are just as durable.
 set -eu
 
 # The mounts are private. Else each new mount namespace on this machine would

@@ -58,6 +58,10 @@ PEER_ROWS = 1 etcd-1 etcd-64 64 etcdhttp-64 keys64 libraft-64 \
 	etcdhttp-fread64 fread64 fstale64 etcdhttp-fstale64 \
 	follow8 follow8at1000 any64 64of5 64of7 64of16 tls64 $(PIPE_ROWS) $(WORK_ROWS) \
 	idle10000 idle5000tls grow10M $(if $(filter 0,$(shell id -u)),$(LINK_ROWS))
+# The rows of README.md.
+PAGE_ROWS = $(foreach row,mtls1 mtls64 mtls256 mtlsbulk far1 far64 kill,$(row) etcd-$(row)) \
+	$(filter-out drain4-threads paced200 idle-queues,$(WORK_ROWS)) \
+	pipe-key nats-pipe-key pipe-dump nats-pipe-dump pipe-each pipe-ship pipe-delay
 PIPE_ROWS = pipe-nokey pipe-key nats-pipe-key pipe-keys \
 	nats-pipe-dump pipe-dump pipe-each pipe-json pipe-ship pipe-delay
 WORK_ROWS = $(foreach row,drain4 10ms retry10 retry-all paced16,pg-$(row) $(row) redis-$(row)) \
