@@ -14,7 +14,7 @@ released=$(sh tests/system/released/build.sh)
 rm -rf "$tree"
 mkdir -p "$there/lib" "$there/tests"
 git -c safe.directory='*' archive "$commit" | tar -x -C "$tree"
-for kind in races added steps; do
+for kind in races added probes steps; do
 	patch=tests/system/previous/$kind-$commit.diff
 	[ ! -e "$patch" ] || git -c safe.directory='*' apply --unsafe-paths --directory="$tree" "$patch"
 done
