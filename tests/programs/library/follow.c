@@ -50,7 +50,7 @@ print_entry(const struct rk_entry *e, const char *key)
 static bool
 print(struct test *t, const struct rk_follow_event *ev)
 {
-	const char zeros[sizeof ev->spare] = {};
+	const char zeros[sizeof ev->spare] = {0};
 
 	assert(memcmp(ev->spare, zeros, sizeof zeros) == 0);
 	assert((ev->entry != NULL) == (ev->type == RK_FOLLOW_ENTRY));
