@@ -115,6 +115,8 @@ add_bytes() { # COUNT
 		'job=$(cat); while read -r host; do :; done </dev/null' \
 		'while IFS= read -r job || [ -n "$job" ]; do :; done' \
 		'grep . | while read -r job; do :; done' \
+		'grep . | cat | while read -r job; do :; done' \
+		'while read -r a; do while read -r b; do :; done </dev/null; done </dev/null' \
 		$'grep . | \\\n  while read -r job; do :; done'; do
 		echo "$script" >script
 		raft-each -g "g$((++group))" -k jobs --drain -- sh script
@@ -122,6 +124,8 @@ add_bytes() { # COUNT
 	raft-each -g json -k jobs --drain -- jq -n --argjson empty '{}' '.options//{}'
 	for script in \
 		'while read job; do :; done' \
+		'cat | while read -r job; do :; done' \
+		'while read -r job; do while read -r host; do :; done </dev/null; done' \
 		$'set -e\n\twhile IFS= read -r job\ndo\n\t: || exit\ndone' \
 		'true || while read -r job; do :; done <"${1:-/dev/stdin}"'; do
 		echo "$script" >script
