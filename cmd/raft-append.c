@@ -12,6 +12,7 @@
 #include "append/input.h"
 #include "append/resume.h"
 #include "append/text.h"
+#include "base/clock.h"
 #include "base/timestamp.h"
 #include "raftkit_config.h"
 #include "raftkit_machine.h"
@@ -215,7 +216,7 @@ parse_delay(const struct cmd *c, struct keyed *k, int option)
 	timestamp_format(k->later.at_ms, time);
 	if (k->later.at_ms > TIMESTAMP_LAST_MS)
 		cmd_usage(c, "--at: %s is after the year 9999", optarg);
-	if (k->later.at_ms + PAST_MS < cmd_unix_ms())
+	if (k->later.at_ms + PAST_MS < clock_wall_ms())
 		cmd_note(c, "--at: %s has passed; the entries are due at once",
 			 time);
 }
@@ -501,7 +502,7 @@ note_time(struct append *a, const struct rk_batch *batch, uint64_t began_ms)
 
 	for (i = 0; i < batch->count; i++)
 		bytes += batch->entries[i].len;
-	batch_size_note(&a->size, bytes, cmd_now_ms() - began_ms);
+	batch_size_note(&a->size, bytes, clock_now_ms() - began_ms);
 }
 
 static enum rk_watch
@@ -545,7 +546,7 @@ append(struct append *a, size_t count, struct rk_error *err)
 	batch.count = count - skip;
 	if (a->input.args == NULL && !a->input.at_end)
 		rk_client_watch(a->client, a->input.fd, read_ahead, a);
-	began_ms = cmd_now_ms();
+	began_ms = clock_now_ms();
 	rc = resume_append(&a->resume, a->client, &batch, &a->keyed.keyed,
 			   a->keyed.is_delayed ? &a->keyed.later : NULL, &done,
 			   &there, err);
@@ -587,7 +588,7 @@ drains(const struct append *a)
 	const struct input *in = &a->input;
 
 	return a->signals.count == 1 && a->signals.number != SIGINT &&
-	       cmd_now_ms() < a->signals.first_ms + DRAIN_MS &&
+	       clock_now_ms() < a->signals.first_ms + DRAIN_MS &&
 	       in->args == NULL && !in->is_file && !in->is_whole && a->one == 0;
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "bench/bench.h"
 #include "shared/cmd_progress.h"
 
@@ -186,7 +187,7 @@ static enum rk_code
 find_members(struct bench *b, struct rk_client *client, struct rk_error *err)
 {
 	struct rk_cluster_status *s;
-	uint64_t asked_ms = cmd_now_ms();
+	uint64_t asked_ms = clock_now_ms();
 	enum rk_code rc = rk_client_status(client, &s, err);
 
 	if (!rc && s->leader == 0) {
@@ -195,7 +196,7 @@ find_members(struct bench *b, struct rk_client *client, struct rk_error *err)
 	}
 	if (rc == RK_NO_LEADER ||
 	    (rc == RK_UNREACHABLE &&
-	     (b->cmd.has_timeout || cmd_now_ms() >= asked_ms + SILENT_MS)))
+	     (b->cmd.has_timeout || clock_now_ms() >= asked_ms + SILENT_MS)))
 		rc = rk_client_status_wait(client, ends_waiting, b, &s, err);
 	if (rc)
 		return rc;
@@ -268,7 +269,7 @@ measure(struct bench *b)
 		slice_ns = left_ns < 2 * SLICE_NS ? left_ns / 2 : SLICE_NS;
 	if (b->requests == 0)
 		b->end_ms =
-			cmd_now_ms() + b->duration_ms * (alternates ? 2 : 1);
+			clock_now_ms() + b->duration_ms * (alternates ? 2 : 1);
 	while (b->signals.count == 0 && left_ns > 0 &&
 	       load_tls_denial(b->settings.tls) == NULL &&
 	       (b->requests == 0 ||

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/size.h"
 #include "records/problem_field.h"
 #include "shared/cmd.h"
@@ -366,13 +367,13 @@ static int
 is_leader(struct status *st)
 {
 	const uint64_t timeout_ms = st->cmd.client.timeout_ms;
-	const uint64_t end_ms = cmd_now_ms() + timeout_ms;
+	const uint64_t end_ms = clock_now_ms() + timeout_ms;
 	struct rk_error err;
 	bool leads;
 
 	while (rk_client_first_leads(st->client, &leads, &err)) {
 		if (err.code != RK_UNREACHABLE || !st->cmd.has_timeout ||
-		    (timeout_ms != 0 && cmd_now_ms() >= end_ms))
+		    (timeout_ms != 0 && clock_now_ms() >= end_ms))
 			return cmd_fail(&st->cmd, &err);
 		cmd_nap(PAUSE_MS);
 	}

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "bench/bench.h"
 #include "shared/cmd_progress.h"
 
@@ -347,7 +348,7 @@ bench_progress(void *user)
 {
 	struct bench *b = user;
 	const struct load_result *r = load_result(b->load);
-	uint64_t now_ms = cmd_now_ms();
+	uint64_t now_ms = clock_now_ms();
 	char left[40] = "";
 
 	/* Finding the percentile takes time. */

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "each/each.h"
 #include "records/group_key.h"
 
@@ -94,7 +95,7 @@ find_time(const struct new_group *g, uint64_t time_ms, rk_index *index,
 {
 	struct found found;
 
-	if (time_ms > cmd_unix_ms())
+	if (time_ms > clock_wall_ms())
 		return cmd_error(err, RK_USAGE,
 				 "--from=now begins with the next entry",
 				 "--from=%s: that time is in the future",

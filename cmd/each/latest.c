@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "base/clock.h"
 #include "each/each.h"
 #include "raftkit_authors.h"
 #include "raftkit_follow.h"
@@ -132,7 +133,7 @@ postpone(struct latest *l, unsigned failures)
 		.key = key,
 		.index = entry->index,
 		.failures = failures,
-		.due_ms = cmd_now_ms() + failure_pause_ms(failures)};
+		.due_ms = clock_now_ms() + failure_pause_ms(failures)};
 }
 
 /* Leave the job after its run number `runs`, which ended with
@@ -205,7 +206,7 @@ run_due(struct latest *l)
 	struct version *first = first_due(l), v;
 	bool is_newest;
 
-	if (first == NULL || first->due_ms > cmd_now_ms())
+	if (first == NULL || first->due_ms > clock_now_ms())
 		return;
 	v = *first;
 	is_newest = get_newest(l, v.key) && l->job.index == v.index;
@@ -266,7 +267,7 @@ wait_for_work(const struct latest *l, const struct rk_follower *f)
 {
 	struct pollfd p = {.fd = rk_follower_fd(f), .events = POLLIN};
 	const struct version *first = first_due(l);
-	uint64_t now_ms = cmd_now_ms();
+	uint64_t now_ms = clock_now_ms();
 
 	if (first == NULL || first->due_ms > now_ms)
 		poll(&p, 1, first != NULL ? (int)(first->due_ms - now_ms) : -1);
@@ -275,10 +276,10 @@ wait_for_work(const struct latest *l, const struct rk_follower *f)
 static void
 take_changes(struct latest *l, struct rk_follower *f)
 {
-	const uint64_t until_ms = cmd_now_ms() + TURN_MS;
+	const uint64_t until_ms = clock_now_ms() + TURN_MS;
 	struct rk_follow_event event;
 
-	while (may_continue(l) && cmd_now_ms() < until_ms &&
+	while (may_continue(l) && clock_now_ms() < until_ms &&
 	       rk_follower_take(f, &event)) {
 		if (event.type == RK_FOLLOW_ENTRY)
 			on_change(l, event.entry);

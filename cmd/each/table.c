@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "each/each.h"
 
 /* After a change, wait until there was none for this long, but no longer than
@@ -293,20 +294,20 @@ poll_once(struct table *t, uint64_t wait_ms, bool *has_changed,
 static enum rk_code
 wait_for_changes(struct table *t, struct rk_error *err)
 {
-	uint64_t now_ms = cmd_now_ms();
+	uint64_t now_ms = clock_now_ms();
 	uint64_t until_ms = t->failures == 0
 				    ? UINT64_MAX
 				    : now_ms + failure_pause_ms(t->failures);
 	bool has_changed = false;
 	uint64_t left_ms;
 
-	for (; !has_changed && now_ms < until_ms; now_ms = cmd_now_ms()) {
+	for (; !has_changed && now_ms < until_ms; now_ms = clock_now_ms()) {
 		left_ms = until_ms - now_ms;
 		if (poll_once(t, left_ms < POLL_MS ? left_ms : POLL_MS,
 			      &has_changed, err))
 			return err->code;
 	}
-	while (has_changed && cmd_now_ms() < now_ms + GATHER_MS) {
+	while (has_changed && clock_now_ms() < now_ms + GATHER_MS) {
 		if (skip_to_end(t, err))
 			return err->code;
 		cmd_nap(QUIET_MS);

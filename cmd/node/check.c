@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "node/check.h"
 #include "node/harness.h"
 #include "raftkit_machine.h"
@@ -399,7 +400,7 @@ static bool
 is_same_later(const struct comparison *c, const struct instance *a,
 	      struct instance *later, uint64_t begin_ms, struct rk_error *err)
 {
-	while (cmd_now_ms() < begin_ms + LATER_MS &&
+	while (clock_now_ms() < begin_ms + LATER_MS &&
 	       !harness_is_stopped(c->harness))
 		cmd_nap(10);
 	return harness_begin(later, c->harness, c->program, err) &&
@@ -415,7 +416,7 @@ compare(struct harness *h, const struct rk_program *program, enum compared how,
 {
 	const struct comparison c = {h, program, entries, count, why};
 	struct instance a = {0}, b = {0}, third = {0};
-	uint64_t begin_ms = cmd_now_ms();
+	uint64_t begin_ms = clock_now_ms();
 	struct rk_error err = {0};
 	bool ok;
 

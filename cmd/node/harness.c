@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/thread.h"
 #include "node/harness.h"
 #include "node/program.h"
@@ -33,7 +34,7 @@ begin_call(struct instance *instance, uint64_t limit_ms, bool is_last)
 	h->is_late = false;
 	h->is_stopping = is_last; /* The machine may be gone then. */
 	h->machine = instance->machine;
-	h->deadline_ms = cmd_now_ms() + limit_ms;
+	h->deadline_ms = clock_now_ms() + limit_ms;
 	pthread_mutex_unlock(&h->lock);
 }
 
@@ -279,7 +280,7 @@ harness_has_ended(const struct harness *h)
 static bool
 script_wait(struct script *o, size_t lines, uint64_t ms)
 {
-	uint64_t end_ms = cmd_now_ms() + ms;
+	uint64_t end_ms = clock_now_ms() + ms;
 	bool is_last = false;
 
 	for (;;) {
@@ -289,7 +290,7 @@ script_wait(struct script *o, size_t lines, uint64_t ms)
 		if (is_last)
 			return false;
 		/* Read once more: it may have written just before it exited. */
-		is_last = cmd_now_ms() >= end_ms ||
+		is_last = clock_now_ms() >= end_ms ||
 			  harness_has_ended(o->harness) ||
 			  harness_is_stopped(o->harness);
 		if (!is_last)
@@ -419,7 +420,7 @@ harness_probe_whole(struct harness *h, const struct rk_program *program,
 	static const char script[] = "ulimit -f 131072; out=$1; shift; \"$@\" "
 				     "<\"$0\" >\"$out\"; echo";
 	const struct rk_entry none = {.data = "", .len = 0};
-	uint64_t begin_ms = cmd_now_ms();
+	uint64_t begin_ms = clock_now_ms();
 	struct instance instance;
 	struct rk_error err;
 	struct script o;
@@ -446,7 +447,7 @@ harness_probe_whole(struct harness *h, const struct rk_program *program,
 	script_end(&instance, &o);
 	h->limit_ms = LIMIT_MS;
 	if (lines >= 0)
-		h->limit_ms += 10 * (cmd_now_ms() - begin_ms);
+		h->limit_ms += 10 * (clock_now_ms() - begin_ms);
 	return lines;
 }
 
@@ -460,7 +461,7 @@ harness_probe_whole(struct harness *h, const struct rk_program *program,
 static void
 watch_call(struct harness *h)
 {
-	uint64_t now_ms = cmd_now_ms();
+	uint64_t now_ms = clock_now_ms();
 
 	if (h->signal != 0 && h->deadline_ms > now_ms)
 		h->deadline_ms = now_ms;

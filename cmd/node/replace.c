@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/clock.h"
 #include "base/path.h"
 #include "node/config.h"
 #include "node/say.h"
@@ -57,7 +58,7 @@ poll_member(struct rk_client *client, rk_id id, struct watch *w,
 	if (rk_client_status(client, &status, err))
 		return err->code;
 	if (status->term != w->term)
-		*w = (struct watch){status->term, cmd_now_ms(), false};
+		*w = (struct watch){status->term, clock_now_ms(), false};
 	for (i = 0; i < status->count; i++) {
 		if (status->members[i].id == id)
 			m = &status->members[i];
@@ -83,7 +84,7 @@ poll_member(struct rk_client *client, rk_id id, struct watch *w,
 	else if (m->has_stream && m->stream.contact_ms_ago != UINT64_MAX)
 		w->was_heard = m->stream.contact_ms_ago < SILENT_MS;
 	else /* A new leader has had no reply yet. */
-		w->was_heard = cmd_now_ms() < w->since_ms + SILENT_MS;
+		w->was_heard = clock_now_ms() < w->since_ms + SILENT_MS;
 	rk_cluster_status_free(status);
 	return rc;
 }
@@ -91,7 +92,7 @@ poll_member(struct rk_client *client, rk_id id, struct watch *w,
 static enum rk_code
 check_is_lost(struct rk_client *client, rk_id id, struct rk_error *err)
 {
-	struct watch w = {.since_ms = cmd_now_ms()};
+	struct watch w = {.since_ms = clock_now_ms()};
 	enum rk_code rc;
 	int polls;
 

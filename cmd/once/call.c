@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "once/jobs.h"
 #include "once/notice.h"
 #include "once/run.h"
@@ -42,14 +43,14 @@ static enum step
 wait_for(const struct call *c, const char *key, rk_index index)
 {
 	struct store *const store = &c->shell->store;
-	const uint64_t now_ms = cmd_unix_ms();
+	const uint64_t now_ms = clock_wall_ms();
 
 	if (now_ms >= store->end_ms)
 		return STEP_LEAVE;
 	store_wait(store, key, index,
 		   store->end_ms - now_ms < LOOK_MS ? store->end_ms - now_ms
 						    : LOOK_MS);
-	return cmd_unix_ms() < store->end_ms ? STEP_AGAIN : STEP_LEAVE;
+	return clock_wall_ms() < store->end_ms ? STEP_AGAIN : STEP_LEAVE;
 }
 
 /* ---- on another host ---- */

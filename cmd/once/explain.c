@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/path.h"
 #include "once/shell.h"
@@ -92,7 +93,7 @@ add_row(struct table *table, const struct crontab_line *line)
 {
 	const uint64_t next_ms =
 		line->has_schedule
-			? schedule_next_ms(&line->schedule, cmd_unix_ms())
+			? schedule_next_ms(&line->schedule, clock_wall_ms())
 			: 0;
 	const char *next = line->has_schedule ? "never" : "at boot";
 	const char *hosts = line->kind == LINE_JOB ? "one host" : "every host";
@@ -163,7 +164,7 @@ static void
 check_reboot(struct explanation *e, const struct crontab_line *line)
 {
 	const struct crontab_line *const found = crontab_find_line(
-		&e->crontab, line->user, line->command, cmd_unix_ms());
+		&e->crontab, line->user, line->command, clock_wall_ms());
 
 	if (found != NULL && found->kind == LINE_JOB)
 		complain(e,

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "once/jobs.h"
@@ -132,7 +133,7 @@ jobs_note_next(const struct cmd *c, const struct run_record *r,
 	int ignored;
 
 	if (call->every_ms == 0 || run_is_due(r, call, &ignored) ||
-	    next_ms <= cmd_unix_ms())
+	    next_ms <= clock_wall_ms())
 		return;
 	cmd_note(c, "calls without --force do nothing until %s",
 		 zone_time(text, next_ms));
@@ -187,7 +188,7 @@ jobs_refuse_late(const struct cmd *c, const char *name, uint64_t slot_ms)
 			     "another time zone, give --zone; to run the job "
 			     "by hand, give its "
 			     "name and --force",
-			     name, zone_time(now, cmd_unix_ms()),
+			     name, zone_time(now, clock_wall_ms()),
 			     slot_ms != 0 ? zone_time(slot, slot_ms) : "never");
 }
 
@@ -300,7 +301,7 @@ on_summary(void *user, const struct rk_work_row *row)
 static uint64_t
 cluster_now_ms(struct rk_client *client)
 {
-	uint64_t now_ms = cmd_unix_ms();
+	uint64_t now_ms = clock_wall_ms();
 	struct rk_error ignored;
 
 	rk_client_set_timeout(client, FINDINGS_MS);
@@ -405,7 +406,7 @@ judge(struct rk_client *client, const struct store_job *job)
 {
 	const struct job_facts facts =
 		judge_job_facts(&job->record, job->is_locked);
-	struct judgement j = {.job = job, .now_ms = cmd_unix_ms()};
+	struct judgement j = {.job = job, .now_ms = clock_wall_ms()};
 	struct rk_error ignored;
 	struct findings own;
 

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/hash.h"
 #include "once/notice.h"
 #include "once/round.h"
@@ -139,7 +140,7 @@ static bool
 await_change(struct shell *s, rk_index duty)
 {
 	const uint64_t end_ms = s->minute_ms + MINUTE_MS - SHELL_GAP_MS;
-	const uint64_t now_ms = cmd_unix_ms();
+	const uint64_t now_ms = clock_wall_ms();
 	struct rk_key_value value;
 	struct rk_error ignored;
 	enum rk_code rc;
@@ -151,7 +152,7 @@ await_change(struct shell *s, rk_index duty)
 			       RK_LINEARIZABLE, duty, end_ms - now_ms, &value,
 			       &ignored);
 	return (!rc || rc == RK_ABSENT) && value.index != duty &&
-	       cmd_unix_ms() < end_ms;
+	       clock_wall_ms() < end_ms;
 }
 
 /* ---- the call ---- */

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/path.h"
 #include "once/crontab.h"
@@ -65,7 +66,7 @@ open_stamp(const char *topic)
 bool
 notice_is_due(const struct notice *n)
 {
-	const uint64_t minute_ms = cmd_unix_ms() / MINUTE_MS * MINUTE_MS;
+	const uint64_t minute_ms = clock_wall_ms() / MINUTE_MS * MINUTE_MS;
 	const int fd = isatty(STDERR_FILENO) ? -1 : open_stamp(n->topic);
 	struct stamp s;
 	bool is_due;

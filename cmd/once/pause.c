@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/mem.h"
 #include "once/jobs.h"
 #include "once/store.h"
@@ -117,7 +118,7 @@ pause_name(struct pause *p, const char *name, uint64_t duration_ms,
 	if (duration_ms != 0)
 		p->until_ms =
 			duration_ms + (p->store.now_ms != 0 ? p->store.now_ms
-							    : cmd_unix_ms());
+							    : clock_wall_ms());
 	if (pause_job(p, name, &r, err) ||
 	    (may_be_crontab && r.cron[0] == '\0' &&
 	     pause_crontab(p, name, err)))

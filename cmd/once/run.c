@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "once/zone.h"
 #include "records/failure.h"
@@ -55,7 +56,7 @@ keep_lock(struct run *r)
 	struct store *const store = &r->shell->store;
 	struct rk_error ignored;
 
-	store->end_ms = cmd_unix_ms() + RENEW_S * 1000;
+	store->end_ms = clock_wall_ms() + RENEW_S * 1000;
 	if (r->lock != 0 &&
 	    store_renew(store, r->key.text, r->lock, &ignored) == STORE_CHANGED)
 		r->lock = 0;
@@ -166,7 +167,7 @@ record_end(struct run *r, uint64_t patience_ms)
 	struct rk_error err;
 	enum rk_code rc;
 
-	store->end_ms = cmd_unix_ms() + patience_ms;
+	store->end_ms = clock_wall_ms() + patience_ms;
 	for (;;) {
 		run_record_copy_result(&now, own);
 		rc = store_put_record(store, name, &now, NULL, &err);
@@ -270,7 +271,7 @@ run_overlapping(struct run *r)
 	enum rk_code rc = status == 0 ? STORE_CHANGED : RK_OK;
 	struct rk_error ignored;
 
-	store->end_ms = cmd_unix_ms() + RECORD_MS;
+	store->end_ms = clock_wall_ms() + RECORD_MS;
 	while (rc == STORE_CHANGED &&
 	       store_get_record(store, name, &r->record, &ignored) == RK_OK &&
 	       run_record_has_run(&r->record)) {

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/hash.h"
 #include "once/call.h"
 #include "once/keeper.h"
@@ -48,7 +49,7 @@ shell_get_duty(struct shell *s, struct shell_duty *d, struct rk_error *err)
 uint64_t
 shell_ahead_ms(const struct shell *s)
 {
-	const uint64_t own_ms = cmd_unix_ms(), cluster_ms = s->store.now_ms;
+	const uint64_t own_ms = clock_wall_ms(), cluster_ms = s->store.now_ms;
 
 	return cluster_ms != 0 && own_ms > cluster_ms + s->crontab.grace_ms
 		       ? own_ms - cluster_ms
@@ -142,7 +143,7 @@ shell_main(struct cmd *c, char *command)
 	const char *const user = shell_user();
 	struct shell s = {.cmd = c,
 			  .command = command,
-			  .minute_ms = cmd_unix_ms() / MINUTE_MS * MINUTE_MS};
+			  .minute_ms = clock_wall_ms() / MINUTE_MS * MINUTE_MS};
 	struct rk_error err;
 	size_t len;
 	char *text;

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/hash.h"
 #include "once/jobs.h"
 #include "once/notice.h"
@@ -294,7 +295,7 @@ not_waiting(struct once *o)
 	struct rk_error ignored;
 	struct run_record r;
 
-	o->call.made_ms = cmd_unix_ms();
+	o->call.made_ms = clock_wall_ms();
 	if (get_record(o, &r, &ignored) == RK_OK && r.state == RUN_BEGAN) {
 		jobs_describe(&r, true, text);
 		is_skipped |= run_is_old(&r, &o->call);
@@ -339,7 +340,7 @@ wait_for_other(struct once *o, int *status)
 	/* Only the holder of the lock knows the cluster's time. Too late a
 	 * guess does no harm: run() then decides. Too early a guess would skip
 	 * a run, so make none with a clock that the record contradicts. */
-	now_ms = cmd_unix_ms();
+	now_ms = clock_wall_ms();
 	if (run_is_ahead(&r, &call, now_ms))
 		return false;
 	if (now_ms < r.changed_ms)
@@ -498,8 +499,8 @@ begin_slot(struct once *o, struct run_record *r, uint64_t now_ms, bool *is_due,
 	if (r->command[0] == '\0')
 		memcpy(r->command, o->command, sizeof r->command);
 	/* One delayed run serves all calls that are waiting. */
-	if (takes_slot && cmd_unix_ms() > call.slot_ms)
-		call.slot_ms = slot_last_ms(t, cmd_unix_ms());
+	if (takes_slot && clock_wall_ms() > call.slot_ms)
+		call.slot_ms = slot_last_ms(t, clock_wall_ms());
 	*is_due = run_is_due(r, &call, status);
 	if (*is_due)
 		run_begin(r, &call, now_ms, o->hold.holder);
@@ -531,7 +532,7 @@ begin_slot(struct once *o, struct run_record *r, uint64_t now_ms, bool *is_due,
 static enum rk_code
 check_clock(const struct once *o, uint64_t now_ms, struct rk_error *err)
 {
-	const uint64_t own_ms = cmd_unix_ms();
+	const uint64_t own_ms = clock_wall_ms();
 	char age[AGE_TEXT_BYTES];
 
 	if (o->timetable == NULL ||
@@ -688,7 +689,7 @@ single_main(const struct cmd *c, const struct single_options *options)
 			 .relay.passes_sigpipe = true,
 			 .name = options->name,
 			 .call = options->call,
-			 .minute_ms = cmd_unix_ms() / MINUTE_MS * MINUTE_MS,
+			 .minute_ms = clock_wall_ms() / MINUTE_MS * MINUTE_MS,
 			 .no_wait = options->no_wait};
 	int status;
 

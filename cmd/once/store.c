@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/mem.h"
 
 /* The limits for one of the repeated requests. */
@@ -47,7 +48,7 @@ store_is_outage(enum rk_code rc)
 static struct rk_client *
 attempt(const struct store *s)
 {
-	const uint64_t now_ms = cmd_unix_ms();
+	const uint64_t now_ms = clock_wall_ms();
 	uint64_t ms = ATTEMPT_MOST_MS;
 
 	if (s->end_ms > now_ms && s->end_ms - now_ms < ms)
@@ -62,7 +63,7 @@ attempt(const struct store *s)
 static bool
 is_repeated(const struct store *s, enum rk_code rc)
 {
-	return store_is_outage(rc) && cmd_unix_ms() < s->end_ms;
+	return store_is_outage(rc) && clock_wall_ms() < s->end_ms;
 }
 
 /* ---- reading ---- */

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "shared/cmd.h"
@@ -80,7 +81,7 @@ zone_time(char text[ZONE_TEXT_BYTES], uint64_t time_ms)
 	char now[ZONE_TEXT_BYTES];
 
 	zone_date(text, time_ms);
-	zone_date(now, cmd_unix_ms());
+	zone_date(now, clock_wall_ms());
 	return strncmp(text, now, date_len) == 0 ? text + date_len : text;
 }
 

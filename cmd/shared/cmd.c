@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "shared/cmd.h"
 #include "shared/cmd_progress.h"
 #include "shared/init.h"
@@ -34,7 +35,7 @@ cmd_signals_take(struct cmd_signals *s)
 		return;
 	s->number = (int)info.ssi_signo;
 	if (s->count++ == 0)
-		s->first_ms = cmd_now_ms();
+		s->first_ms = clock_now_ms();
 }
 
 /* A service manager sends only one SIGTERM, and the reply may never come. So

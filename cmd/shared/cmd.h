@@ -245,8 +245,6 @@ size_t cmd_print_cut(FILE *to, const char *text, size_t width);
 /* On a terminal, print a blank and a horizontal bar of `width` columns. */
 void cmd_print_bar(double width);
 
-uint64_t cmd_now_ms(void); /* Monotonic. */
-uint64_t cmd_unix_ms(void);
 void cmd_nap(uint64_t ms);
 
 /* SIGINT and SIGTERM while a client waits. The first signal asks the program to

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <wchar.h>
 
+#include "base/bytes.h"
 #include "base/journal.h"
 #include "shared/cmd_progress.h"
 
@@ -58,32 +59,15 @@ cmd_protect_output(const struct cmd *c)
 			    "and its mode cannot be changed");
 }
 
-/* The length of the UTF-8 character at `p`, whose number is put in `*code`; 0
- * if the bytes are not valid UTF-8. */
+/* The length of the UTF-8 character at `p`, whose number is put in `*code`. If
+ * the bytes are not valid UTF-8, return 0, and put the first byte there. */
 static size_t
 utf8_decode(const unsigned char *p, size_t len, uint32_t *code)
 {
-	static const uint32_t smallest[] = {0, 0, 0x80, 0x800, 0x10000};
-	size_t need = p[0] < 0x80       ? 1
-		      : p[0] >> 5 == 6  ? 2
-		      : p[0] >> 4 == 14 ? 3
-		      : p[0] >> 3 == 30 ? 4
-					: 0;
-	size_t i;
+	const size_t size = bytes_utf8_length(p, len);
 
-	*code = p[0];
-	if (need <= 1 || need > len)
-		return need == 1;
-	*code &= 0x7fU >> need;
-	for (i = 1; i < need; i++) {
-		if ((p[i] & 0xc0) != 0x80)
-			return 0;
-		*code = *code << 6 | (p[i] & 0x3fU);
-	}
-	if (*code < smallest[need] || *code > 0x10ffff ||
-	    (*code >= 0xd800 && *code < 0xe000))
-		return 0;
-	return need;
+	*code = size == 0 ? p[0] : bytes_utf8_code(p, size);
+	return size;
 }
 
 /* The columns that a character occupies. Output is UTF-8 in every locale, so

@@ -15,33 +15,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/size.h"
 #include "base/thread.h"
 #include "shared/cmd.h"
 #include "shared/cmd_progress.h"
 
 /* ---- time ---- */
-
-static uint64_t
-clock_ms(clockid_t clock)
-{
-	struct timespec t;
-
-	clock_gettime(clock, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
-uint64_t
-cmd_now_ms(void)
-{
-	return clock_ms(CLOCK_MONOTONIC);
-}
-
-uint64_t
-cmd_unix_ms(void)
-{
-	return clock_ms(CLOCK_REALTIME);
-}
 
 void
 cmd_nap(uint64_t ms)
@@ -494,7 +474,7 @@ run(void *arg)
 		pthread_mutex_lock(&p.lock);
 		if (p.look != NULL)
 			p.look(p.user);
-		now_ms = cmd_now_ms();
+		now_ms = clock_now_ms();
 		work_update(&p.work, now_ms, p.done, p.total, p.unit);
 		if (p.is_working && !p.is_disabled && !p.is_mid_line &&
 		    now_ms - p.work.since_ms >= DELAY_MS && is_foreground())
@@ -537,7 +517,7 @@ cmd_progress(const struct cmd *c, const char *format, ...)
 		return false;
 	pthread_mutex_lock(&p.lock);
 	if (!p.is_working) {
-		work_begin(&p.work, cmd_now_ms());
+		work_begin(&p.work, clock_now_ms());
 		p.done = p.total = 0;
 	}
 	va_start(args, format);

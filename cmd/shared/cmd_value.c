@@ -8,6 +8,7 @@
 #include <strings.h>
 #include <time.h>
 
+#include "base/clock.h"
 #include "records/date.h"
 #include "shared/cmd.h"
 
@@ -72,7 +73,7 @@ parse_day(const char *text, time_t now, uint64_t *time_ms)
 static bool
 parse_time_of_day(const char *text, int days, uint64_t *time_ms)
 {
-	time_t now = (time_t)(cmd_unix_ms() / 1000);
+	time_t now = (time_t)(clock_wall_ms() / 1000);
 	struct date any;
 	char date[128];
 	struct tm tm;
@@ -111,7 +112,7 @@ parse_recent_time(const char *text, uint64_t *time_ms)
 uint64_t
 cmd_time_ms(const struct cmd *c, const char *what, const char *text)
 {
-	uint64_t time_ms, ago_ms, now_ms = cmd_unix_ms();
+	uint64_t time_ms, ago_ms, now_ms = clock_wall_ms();
 	char ago[64], *end;
 
 	if (strcmp(text, "now") == 0)
@@ -167,7 +168,7 @@ parse_coming_unix(const char *text, uint64_t *time_ms)
 uint64_t
 cmd_future_ms(const struct cmd *c, const char *what, const char *given)
 {
-	uint64_t time_ms, now_ms = cmd_unix_ms();
+	uint64_t time_ms, now_ms = clock_wall_ms();
 	size_t len = strlen(given);
 	char text[64] = "";
 

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "shared/cmd.h"
 #include "ship/logfile.h"
@@ -112,9 +113,9 @@ archives_sweep(struct archives *all)
 {
 	size_t i;
 
-	if (cmd_now_ms() < all->swept_ms + SWEEP_MS)
+	if (clock_now_ms() < all->swept_ms + SWEEP_MS)
 		return;
-	all->swept_ms = cmd_now_ms();
+	all->swept_ms = clock_now_ms();
 	for (i = all->count; i-- > 0;) {
 		if (all->items[i]->is_used)
 			all->items[i]->is_used = false;
@@ -282,7 +283,7 @@ step(const struct job *j, int64_t goal)
 {
 	struct cursor *const c = j->a->cursor;
 	const size_t from = (size_t)(c->at % ARCHIVE_HISTORY_BYTES);
-	const uint64_t began_ms = cmd_now_ms();
+	const uint64_t began_ms = clock_now_ms();
 	size_t len = STEP_BYTES - from % STEP_BYTES;
 	enum decoder_status status;
 	int error;
@@ -299,7 +300,7 @@ step(const struct job *j, int64_t goal)
 	error = status == DECODER_FAILED ? errno : 0;
 	c->at += (int64_t)len;
 	if (!is_small(j->a))
-		j->all->spent_ms += cmd_now_ms() - began_ms;
+		j->all->spent_ms += clock_now_ms() - began_ms;
 	j->a->step_count++;
 	/* Only damage is final: a lack of memory or a read error may pass. */
 	if (error != 0 && error != EBADMSG) {

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "shared/cmd_progress.h"
 #include "ship/route.h"
 
@@ -54,7 +55,7 @@ hold_update(struct hold *h, const struct file *live)
 		close_one(h, HOLD_FORMER);
 		h->fds[HOLD_FORMER] = h->fds[HOLD_LIVE];
 		h->former = stamp_of(h->fds[HOLD_FORMER]);
-		h->changed_ms = cmd_now_ms();
+		h->changed_ms = clock_now_ms();
 	}
 	h->fds[HOLD_LIVE] =
 		live != NULL ? route_open(live->path, O_PATH, &link) : -1;
@@ -81,9 +82,9 @@ hold_is_former_quiet(struct hold *h)
 		return false;
 	if (memcmp(&now, &h->former, sizeof now) != 0) {
 		h->former = now;
-		h->changed_ms = cmd_now_ms();
+		h->changed_ms = clock_now_ms();
 	}
-	return cmd_now_ms() >= h->changed_ms + QUIET_MS;
+	return clock_now_ms() >= h->changed_ms + QUIET_MS;
 }
 
 void

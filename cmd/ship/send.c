@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "shared/cmd_progress.h"
@@ -120,7 +121,7 @@ request(struct sender *s, struct rk_appended *done, struct rk_error *err)
 				       .only_if = ch->fence.text};
 	struct rk_batch batch = {ch->lines, 0, state->next.session,
 				 state->next.seq, false};
-	const uint64_t began_ms = cmd_now_ms();
+	const uint64_t began_ms = clock_now_ms();
 	rk_index there = RK_KEY_NO_INDEX;
 	enum rk_code rc;
 	size_t len = 0;
@@ -144,7 +145,7 @@ request(struct sender *s, struct rk_appended *done, struct rk_error *err)
 		rc = err->code;
 	} else {
 		confirm(s, batch.count, len);
-		batch_size_note(&s->size, len, cmd_now_ms() - began_ms);
+		batch_size_note(&s->size, len, clock_now_ms() - began_ms);
 	}
 	s->is_unsure |= rc == RK_UNKNOWN;
 	if ((rc == RK_UNKNOWN || done->count > 0) &&
@@ -334,7 +335,7 @@ batch_len(const struct sender *s, const struct position *p, const char *text,
 static bool
 is_turn_over(struct sender *s)
 {
-	const uint64_t now_ms = cmd_now_ms();
+	const uint64_t now_ms = clock_now_ms();
 
 	if (s->turn.began_ms == 0)
 		return false;

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "shared/cmd_progress.h"
 #include "snapshot/output.h"
 #include "snapshot/take.h"
@@ -249,7 +250,7 @@ is_orphan(int fd)
 
 	return fstat(fd, &there) == 0 && S_ISREG(there.st_mode) &&
 	       (there.st_size > 0 ||
-		(uint64_t)there.st_mtime + 60 < cmd_unix_ms() / 1000) &&
+		(uint64_t)there.st_mtime + 60 < clock_wall_ms() / 1000) &&
 	       flock(fd, LOCK_EX | LOCK_NB) == 0;
 }
 

@@ -14,7 +14,7 @@ uint64_t clock_now_us(void);
  * know how much time has passed on other machines. */
 uint64_t clock_boot_ms(void);
 
-/* Unix time, for display. The only decisions based on it are which entries and
+/* Unix time, for display. A member decides by it only which entries and
  * leftover files are too old to keep, and which delayed entries are due. */
 uint64_t clock_wall_ms(void);
 
