@@ -16,7 +16,7 @@ tools: $(LIBRARY_BIN)
 check-cmd: $(if $(filter tests/programs/library/%,$(BATS)),$(LIBRARY_BIN) $(PRELOADED))
 
 # Under the address and the thread sanitizer. The first tree is that of check-sanitize;
-# the second is quick to build.
+# the second is quick to build. SOME= takes that many files, which SEED= chooses.
 check-library:
 	@sh tests/tools/deps.sh build test full proof
 	@$(MAKE) --no-print-directory $(SANITIZED_KIND) check-library-now
@@ -36,6 +36,6 @@ $(NO_LEAK_CHECK):
 UNSANITIZED = %/install.bats $(if $(filter thread,$(SANITIZE)),%/python-work.bats)
 check-library-now: $(CMD_BIN) $(CMD_SH) $(LIBRARY_BIN) $(PRELOADED) $(NO_LEAK_CHECK)
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) --jobs $(JOBS) \
-		$(filter-out $(UNSANITIZED),$(wildcard tests/programs/library/*.bats))
+		$(call some,$(filter-out $(UNSANITIZED),$(wildcard tests/programs/library/*.bats)))
 
 .PHONY: check-library check-library-now
