@@ -1,7 +1,6 @@
 # suite.mk - tests on a fresh Debian
 #
-#   make check-distro          the packages, and what depends on libraries; SOME=
-#                              takes that many files of the latter, which SEED= chooses
+#   make check-distro          the packages, and what depends on libraries
 #   make check-distro WHO=...  `make check', perhaps with FULL=1, as root, user, container
 #                              or confined (see check.sh). It takes the last commit:
 #                              FROM=clone (shallow), or FROM=dist
@@ -18,7 +17,7 @@ distro-packages:
 	@$(ON_DISTRO) sh -c 'sh tests/tools/deps.sh build test full deb && \
 		KEEP_NETWORK=1 TEST_SECONDS=1800 $(RUN_TESTS) tests/system/distro/packages.bats && \
 		KEEP_NETWORK=1 $(RUN_TESTS) tests/system/distro/logs.bats && \
-		make check-libraries B=$D/build/plain SOME=$(SOME) SEED=$(SEED)'
+		make check-libraries B=$D/build/plain'
 
 distro-root distro-user distro-container distro-confined: distro-from-$(FROM)
 	@$(ON_DISTRO) sh tests/system/distro/check.sh $(WHO) $(DISTRO_SOURCES) $(FULL)
@@ -32,12 +31,12 @@ distro-from-dist: dist
 	@tar -x -C $(DISTRO_SOURCES) --strip-components=1 -f build/$(DIST).tar.gz
 
 # HTTP, certificates, names, clusters whose members are killed, and Rust's coreutils.
-DEPENDENT_TESTS = $(call some,$(HTTP_BIN) $(filter %_cert_dir %_client %_query,$(UNIT_BIN)) \
+DEPENDENT_TESTS = $(HTTP_BIN) $(filter %_cert_dir %_client %_query,$(UNIT_BIN)) \
 	$(foreach part,inbound outbound,\
 		$(filter $B/tests/test_$(part)%,$(UNIT_BIN))) \
 	$(addprefix tests/programs/,client-trust.bats cluster-addresses.bats cluster-failover.bats \
 		cluster-names.bats cluster-transfer.bats http.bats listen.bats \
-		operations.bats operations-members.bats other-systems.bats tls.bats))
+		operations.bats operations-members.bats other-systems.bats tls.bats)
 
 check-libraries:
 	@sh tests/tools/deps.sh build test full

@@ -206,6 +206,35 @@ setup() {
 	end
 }
 
+@test "setup: after a restore, the manual's steps bring back a rule of keep, and a shipper" {
+	on_unrelated ash birch cedar laptop <<-'end'
+		three ash birch cedar --share-key
+		on birch 'raft-setup invite app' | on laptop 'raft-setup client -'
+		ship='raft-ship --many -k logs --state=/root/state /mnt/app.log'
+		echo saved >mnt/app.log
+		on laptop "$ship"
+		on ash 'raft-snapshot save -o /root/x.snap && raft-setup authority save >/root/a.tar'
+		echo lost >>mnt/app.log
+		on laptop "$ship"
+		for name in ash birch cedar; do on "$name" 'raft-setup reset'; done
+
+		on ash 'raft-setup restore --authority=/root/a.tar /root/x.snap'
+		on ash 'conf=$(echo /etc/raftkit/[0-9]*.conf) && echo "keep = 30d" >>$conf &&
+			systemctl restart raftkit@$(basename $conf .conf) && raft-setup invite' >said
+		on birch "$(next_line)" >said
+		on cedar "$(next_line)"
+		on cedar 'raft-status --wait=healthy && grep "^keep" /etc/raftkit/[0-9]*.conf'
+
+		echo later >>mnt/app.log
+		fails 8 laptop "$ship" 2>said
+		ship+=" $(grep -om 1 -e '--cluster-id=[0-9a-f]*' said)"
+		on laptop "$ship"
+		echo last >>mnt/app.log
+		on laptop "$ship"
+		[ "$(on laptop 'raft-dump --raw -k "logs/*"' | xargs)" = 'saved later last' ]
+	end
+}
+
 @test "setup: a name that the others do not know is corrected; a lost disk begins no cluster" {
 	on_unrelated ash birch cedar <<-'end'
 		on ash 'ip address add 10.8.0.1/24 dev eth0'

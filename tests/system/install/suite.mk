@@ -1,7 +1,7 @@
 # suite.mk - what users install: packages, a tarball, a clone; and the service
 #
 # SOME= takes that many tests, which SEED= chooses, and always README's three commands.
-INSTALL_BATS = $(patsubst %,tests/system/install/%.bats,install setup playbook architectures)
+INSTALL_BATS = $(patsubst %,tests/system/install/%.bats,install setup upgrade playbook architectures)
 
 check-install:
 	@sh tests/tools/deps.sh build test full system install
