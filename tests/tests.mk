@@ -25,14 +25,14 @@ MAIN_BATS = $(patsubst %,tests/programs/%.bats,raft-append raft-append-keys raft
 MAIN_UNIT_BIN = $(filter-out %/test_outbound_lost,$(UNIT_BIN))
 # These take longest, and mostly wait for timers or the disk. So they begin first, and
 # what computes runs beside them.
-LONGEST = $(foreach name,operations-setup wrapped late-routes ship-moments renewal \
-	raft-each-leases cluster-full ship-moments-copies cluster-transfer cluster-stress \
+LONGEST = $(foreach name,raft-once-crontab operations-setup wrapped late-routes ship-moments \
+	renewal raft-each-leases cluster-full ship-moments-copies cluster-transfer cluster-stress \
 	half-alive operations-recover machine-faults raft-bench raft-each-queue raft-lock-lost \
 	interface cluster-membership raft-node-check session log-repair progress torn-write \
 	signers stalls ship-archives raft-each-retries \
 	raft-once time-limits lock-waiters cluster-snapshot raft-append raft-member \
 	raft-lock-kept cluster-failover,$(filter %/$(name).bats,$(TESTS))) \
-	$(foreach name,keep_older keep_keys outbound_name client_read client_hang \
+	$(foreach name,keep_older keep_keys old_group outbound_name client_read client_hang \
 		server_recover_fault,$(filter %/test_$(name),$(TESTS))) \
 	$(filter %/http-abuse %/model-call,$(TESTS))
 
