@@ -7,6 +7,7 @@ load site
 passes_change() { # BEGIN MINUTES
 	BEGIN=$1 MINUTES=$2 with_cron <<-'end'
 		ZONE=Europe/Berlin
+		OWN_CLOCK=host2
 		site_begin "$BEGIN"
 		on host3 'ln -sf /usr/share/zoneinfo/Europe/London /etc/localtime'
 		share <<-'jobs'

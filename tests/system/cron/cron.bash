@@ -4,16 +4,18 @@
 # add a line to mnt/runs; each mail is a file mnt/mail/HOST.*.
 # shellcheck disable=SC2016 # Commands are for the hosts' shells.
 
-CRONS='' MINUTE=0 ZONE=UTC
+CRONS='' MINUTE=0 ZONE=UTC OWN_CLOCK=''
 declare -A AHEAD_S
 
 # ---- the clock ----
 
+# The hosts share one clock, so no job begins while the leader is still in the previous minute.
+# Only the host $OWN_CLOCK has another one, which AHEAD_S may advance.
 set_clocks() { # UNIX-TIME
-	local host
-	for host in client host1 host2 host3; do
-		ln -s "$(($1 + ${AHEAD_S[$host]-0} - EPOCHSECONDS))s" mnt/clock.new
-		mv -T mnt/clock.new "mnt/clock.$host"
+	local name
+	for name in shared $OWN_CLOCK; do
+		ln -s "$(($1 + ${AHEAD_S[$name]-0} - EPOCHSECONDS))s" mnt/clock.new
+		mv -T mnt/clock.new "mnt/clock.$name"
 	done
 }
 
@@ -141,6 +143,8 @@ make_programs() {
 }
 
 furnish_host() { # HOST
+	local clock=shared
+	[ "$1" != "$OWN_CLOCK" ] || clock=$1
 	on "$1" "set -e
 		mount -t tmpfs none /var/spool; mount -t tmpfs -o mode=777 none /var/backups
 		mkdir -p /var/spool/cron/crontabs /srv/sbin /srv/shop /etc/systemd/system/raftkit@${1#host}.service.d
@@ -152,7 +156,7 @@ furnish_host() { # HOST
 		rm -f /etc/cron.d/* /etc/crontab; ln -sf /usr/share/zoneinfo/$ZONE /etc/localtime
 		printf '%s\n' '@include common-auth' 'account sufficient pam_permit.so' \
 			'session required pam_env.so' >/etc/pam.d/cron
-		printf '%s\n' LD_PRELOAD=/mnt/skewed.so SKEWED_DAYS=/mnt/clock.$1 TMPDIR=/run/lock >/etc/environment
+		printf '%s\n' LD_PRELOAD=/mnt/skewed.so SKEWED_DAYS=/mnt/clock.$clock TMPDIR=/run/lock >/etc/environment
 		printf '%s\n' '[Service]' EnvironmentFile=/etc/environment >/etc/systemd/system/raftkit@${1#host}.service.d/clock.conf
 		export \$(cat /etc/environment); unset RAFT_SOCKET_DIR; set +e"
 }
