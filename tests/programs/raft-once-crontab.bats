@@ -27,9 +27,10 @@ share() {
 	prints_nothing keep web1
 }
 
-# The --crontab line of a host that stands by, in the last seconds of a minute.
+# The --crontab line of a host that stands by, which waits for the end of the minute. The call
+# must begin in this minute, and get its replies by second 50.
 stand_by() { # HOST TIME
-	at "$2:58"
+	at "$2:40"
 	keep "$1"
 }
 
