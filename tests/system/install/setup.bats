@@ -220,14 +220,16 @@ setup() {
 
 		on ash 'raft-setup restore --authority=/root/a.tar /root/x.snap'
 		on ash 'conf=$(echo /etc/raftkit/[0-9]*.conf) && echo "keep = 30d" >>$conf &&
-			systemctl restart raftkit@$(basename $conf .conf) && raft-setup invite' >said
-		on birch "$(next_line)" >said
+			systemctl restart raftkit@$(basename $conf .conf) && raft-setup invite' >invitation
+		on birch 'raft-setup join -' <invitation >said
 		on cedar "$(next_line)"
 		on cedar 'raft-status --wait=healthy && grep "^keep" /etc/raftkit/[0-9]*.conf'
 
 		echo later >>mnt/app.log
 		fails 8 laptop "$ship" 2>said
-		ship+=" $(grep -om 1 -e '--cluster-id=[0-9a-f]*' said)"
+		id=$(cluster_of ash | cut -d '"' -f 4)
+		grep "$id" said
+		ship+=" --cluster-id=$id"
 		on laptop "$ship"
 		echo last >>mnt/app.log
 		on laptop "$ship"

@@ -36,12 +36,13 @@ setup() {
 		holder=$!
 		nightly='raft-once --every=1d nightly -- sh -c "echo ran >>/mnt/nightly"'
 		on web "$nightly"
-		on web 'until raft-each -g work --failed --raw | grep -x 2; do sleep 0.2; done'
+		on web "until raft-each -g work --failed -J | grep '\"data\":\"2\"'; do sleep 0.2; done"
 
 		on ash 'raft-snapshot save -o /mnt/before.snap && raft-setup authority save >/mnt/authority.tar'
 		saved=$(on ash 'raft-dump -k jobs --raw /mnt/before.snap' | wc -l)
 		take() { # DIR HOST
-			on "$2" "raft-status | grep 'any one member may fail'"
+			# Only a terminal gets that line.
+			on "$2" "until script -qec raft-status /dev/null | grep 'any one member may fail'; do sleep 1; done"
 			on "$2" "apt-get install -y --allow-downgrades /$1/*.deb >/dev/null"
 			on "$2" 'raft-status --wait=healthy'
 			has_version_of "$1" "$2"
@@ -92,6 +93,6 @@ setup() {
 		on cedar "$(next_line) --witness"
 		on web 'raft-status --wait=healthy'
 		[ "$(on web 'raft-dump -k jobs --raw' | wc -l)" -eq "$saved" ]
-		on web 'raft-each -g work --failed --raw | grep -x 2'
+		on web "raft-each -g work --failed -J | grep '\"data\":\"2\"'"
 	end
 }
