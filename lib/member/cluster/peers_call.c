@@ -18,6 +18,9 @@
 /* How often within a request timeout the progress of an append is checked. */
 #define PROGRESS_CHECKS 16
 
+/* Enough for a few no-ops and configurations. */
+#define OWN_LINES_BYTES 2048
+
 /* A request that was sent. */
 struct peer_call {
 	struct node *node;
@@ -279,6 +282,18 @@ on_reply(void *user, struct outbound_call *call,
 	mem_free(c);
 }
 
+/* The room for the lines of an append. The core's own entries have size 0, so
+ * they get an allowance. */
+static size_t
+body_room(const struct message_append *a)
+{
+	size_t bytes = OWN_LINES_BYTES;
+
+	for (uint64_t i = 0; i < a->count; i++)
+		bytes += a->sizes[i];
+	return bytes;
+}
+
 /* Build the body of an append, its canonical lines. All streams can share
  * it. */
 static struct payload *
@@ -297,6 +312,10 @@ append_body(struct node *n, const struct message_append *a,
 	    p->body_term == term)
 		return payload_ref(p->body);
 	body = tail_share(&n->tail, from, to);
+	/* Allocate once: a buffer that grows is copied, and leaves holes in
+	 * the heap. */
+	if (body == NULL)
+		bytes_reserve(&lines, body_room(a));
 	while (body == NULL && next < to) {
 		rc = node_read_lines(n, next, to, SIZE_MAX, &lines, &next, err);
 		if (rc) {
