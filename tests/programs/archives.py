@@ -70,8 +70,16 @@ class Archive:
             "packed twice": lambda: self.pack(self.kind, data) if data.startswith(self.magic) else data,
         }[change]()
 
+    def unpack(self, data: bytes) -> sp.CompletedProcess[bytes]:
+        return sp.run([PACKERS[self.kind][0].split()[0], "-dc"], input=data, capture_output=True)
+
+    def is_only_padded(self) -> bool:
+        """Whether the decompressor accepts the file without some of the NULs at its end."""
+        ends = range(len(self.data.rstrip(b"\0")), len(self.data))
+        return any(not self.unpack(self.data[:end]).stderr for end in ends)
+
     def fault(self, arrived: list[bytes], messages: str) -> str | None:
-        real = sp.run([PACKERS[self.kind][0].split()[0], "-dc"], input=self.data, capture_output=True)
+        real = self.unpack(self.data)
         is_named = re.search(rf"/{re.escape(self.path.name)}\b.*({CAUSES})", messages) is not None
         written = iter(self.lines)
         if not all(line in written for line in arrived):
@@ -81,9 +89,8 @@ class Archive:
         if b"".join(arrived) != real.stdout:
             return f"{len(arrived)} lines have arrived, unlike those of its decompressor"
         # A decompressor drops what follows the last stream, but says so. That may be mere NULs,
-        # if a cut has removed the later streams.
-        may_be_padding = self.data.endswith(b"\0") and any("cut" in c for c in self.changes)
-        if real.stderr and len(arrived) < len(self.lines) and not may_be_padding:
+        # if a cut has removed the later streams, or a skippable frame of zstd now covers them.
+        if real.stderr and len(arrived) < len(self.lines) and not self.is_only_padded():
             return f"no message names it, although its decompressor says {real.stderr!r}"
         return None
 
