@@ -11,6 +11,7 @@ It needs a cluster, and writes into the current directory.
 import dataclasses
 import fcntl
 import json
+import multiprocessing
 import os
 import pty
 import re
@@ -23,7 +24,6 @@ import sys
 import termios
 import time
 import tty
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Optional
 
@@ -295,9 +295,11 @@ def check(wrapper: str, number: int, row: str, column: str) -> list[str]:
 def main(wrapper: str) -> int:
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # As under nohup(1).
     cells = [(row, column) for row, columns in ROWS.items() for column in columns]
-    with ThreadPoolExecutor(3) as pool:
-        results = pool.map(lambda n: check(wrapper, n, *cells[n]), range(len(cells)))
-        faults = [fault for result in results for fault in result]
+    # Use processes, not threads: until its exec, the child of one thread has the descriptors
+    # of all, and keeps a pipe open whose reader has left.
+    with multiprocessing.get_context("fork").Pool(3) as pool:
+        results = pool.starmap(check, [(wrapper, n, *cell) for n, cell in enumerate(cells)], 1)
+    faults = [fault for result in results for fault in result]
     print(*faults, f"{len(cells)} cells, {len(faults)} faults", sep="\n")
     return 1 if faults else 0
 
