@@ -102,9 +102,10 @@ export RAFTKIT_CC = $(CC) $(SANITIZE:%=-fsanitize=%)
 # Everything that tests prints TAP, and this adds it up.
 RUN_TESTS = python3 -B $(CURDIR)/tests/tools/run_tests.py
 
-# `make check' takes a sample of long enumerations, with the seed SAMPLE.
+# `make check' takes a sample of long enumerations, with the seed SAMPLE. With FULL=1,
+# it does so only if SAMPLE is given.
 NEW_SEED = $(shell awk 'BEGIN { srand(); printf "%d", 1 + rand() * 999999 }')
-check-now: override SAMPLE := $(if $(FULL),,$(or $(SAMPLE),$(NEW_SEED)))
+check-now: override SAMPLE := $(or $(SAMPLE),$(if $(FULL),,$(NEW_SEED)))
 MAIN_TESTS = $(MAIN_BATS) $(MAIN_RELEASED) $(MAIN_UNIT_BIN) $(MODEL_BIN) $(SCENARIOS)
 check-now: TESTS = $(if $(FULL),$(BATS) $(RELEASED) $(UNIT_BIN) $(HTTP_BIN) $(MODEL_BIN) \
 	$(SCENARIOS),$(MAIN_TESTS))

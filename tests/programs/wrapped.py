@@ -5,7 +5,8 @@ outputs go. Each cell compares the exit status, the number of runs, what the com
 seen, its output, and how much of that had arrived at the exit. Exits 1 if a cell differs
 that DIFFERENCES does not list, or if a failed run has the wrong message.
 
-It needs a cluster, and writes into the current directory.
+It needs a cluster, and writes into the current directory. With the seed $SAMPLE, it takes a
+quarter of the cells.
 """
 
 import dataclasses
@@ -14,6 +15,7 @@ import json
 import multiprocessing
 import os
 import pty
+import random
 import re
 import select
 import signal
@@ -295,6 +297,8 @@ def check(wrapper: str, number: int, row: str, column: str) -> list[str]:
 def main(wrapper: str) -> int:
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # As under nohup(1).
     cells = [(row, column) for row, columns in ROWS.items() for column in columns]
+    if seed := os.environ.get("SAMPLE"):
+        cells = random.Random(f"{seed} {sys.argv[1:]}").sample(cells, len(cells) // 4)
     # Use processes, not threads: until its exec, the child of one thread has the descriptors
     # of all, and keeps a pipe open whose reader has left.
     with multiprocessing.get_context("fork").Pool(3) as pool:
