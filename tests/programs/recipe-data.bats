@@ -272,7 +272,7 @@ lists_records() {
 	with_each_shell lists_records
 	save-audit
 	save-audit
-	cat mnt/audit/*.jsonl | cmp - <(jq -c . listing)
+	cat mnt/audit/*.jsonl | cmp - <(command jq -c . listing)
 	cp -a mnt/audit good
 
 	patience=$RAFT_TIMEOUT

@@ -77,7 +77,7 @@ ship_many() {
 
 @test "0.9.0: its jobs and queues have the same problems" {
 	serve_judged alone
-	get /v1/work | jq -c '(.jobs[], .queues[]) | {name, warn_after_ms, unstarted: .unstarted.host,
+	get /v1/work | command jq -c '(.jobs[], .queues[]) | {name, warn_after_ms, unstarted: .unstarted.host,
 		problems: [.problems[] | {kind, limit_ms}]}' | diff expected/verdicts -
 	run -1 raft-status -q --work -J
 	holds 'select(.name == "down").problems[0].kind == "outage"' <<<"$output"
