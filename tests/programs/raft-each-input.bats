@@ -116,6 +116,7 @@ add_bytes() { # COUNT
 		'while IFS= read -r job || [ -n "$job" ]; do :; done' \
 		'grep . | while read -r job; do :; done' \
 		'grep . | cat | while read -r job; do :; done' \
+		'cat -- /dev/null | while read -r job; do :; done' \
 		'while read -r a; do while read -r b; do :; done </dev/null; done </dev/null' \
 		$'grep . | \\\n  while read -r job; do :; done'; do
 		echo "$script" >script
@@ -125,6 +126,9 @@ add_bytes() { # COUNT
 	for script in \
 		'while read job; do :; done' \
 		'cat | while read -r job; do :; done' \
+		'cat - | while read -r job; do :; done' \
+		'cat /dev/stdin | while read -r job; do :; done' \
+		'cd / && cat | while read -r job; do :; done' \
 		'while read -r job; do while read -r host; do :; done </dev/null; done' \
 		$'set -e\n\twhile IFS= read -r job\ndo\n\t: || exit\ndone' \
 		'true || while read -r job; do :; done <"${1:-/dev/stdin}"'; do
