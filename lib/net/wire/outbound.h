@@ -184,10 +184,9 @@ size_t outbound_address_count(struct outbound *out, const char *url);
 /* Close the idle connections to `url`; NULL: all. */
 void outbound_close_idle(struct outbound *out, const char *url);
 
-/* Whether the process has used half of its descriptors. A client then closes
- * its idle connections whenever it opens one. The other half is for what the
- * program and its workers have yet to open. */
-bool outbound_is_short_of_descriptors(void);
+/* Whether the process has used so many quarters of its descriptors. From three
+ * on, a client closes its idle connections whenever it opens one. */
+bool outbound_has_used_quarters(unsigned quarters);
 
 /* The wrong server has answered at `url`. If that has a name, close the idle
  * connections to it, and look it up again. Returns whether it has other
