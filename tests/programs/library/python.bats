@@ -172,6 +172,12 @@ call() { # FUNCTION
 	call too_many_queues
 }
 
+@test "python: with half of the descriptors in use, only eight clients search for a member" {
+	cluster_start 3 "$STEADY"
+	lead_by 1
+	call crowded_searches
+}
+
 @test "python: a process that is short of descriptors still leaves a member that hangs" {
 	cluster_start 3
 	lead_by 1
