@@ -170,7 +170,9 @@ pause_after_rotation() {
 	seq -f %09999.0f 6000 | tee app.log | sed s/0/1/ | gzip -1 >app.log.1.gz
 	ASAN_OPTIONS=quarantine_size_mb=0 follow
 	wait_for raft-dump -i 12001
-	[ "$(awk '/^VmHWM/ { print $2 }' "/proc/$follower/status")" -lt 50000 ]
+	# Without the code of the program, which has 30 MB with sanitizers.
+	[ "$(awk '/^VmHWM/ { n += $2 } /^RssFile/ { n -= $2 } END { print n }' \
+		"/proc/$follower/status")" -lt 40000 ]
 }
 
 # Leave a pending batch that is in the log, as after a lost reply.
