@@ -99,8 +99,9 @@ export RAFT_CONFIG := /dev/null
 export RAFT_SOCKET_DIR :=
 # What makes programs that link the library.
 export RAFTKIT_CC = $(CC) $(SANITIZE:%=-fsanitize=%)
-# Everything that tests prints TAP, and this adds it up.
-RUN_TESTS = python3 -B $(CURDIR)/tests/tools/run_tests.py
+# Everything that tests prints TAP, and this adds it up. The system's python3 runs it, as the
+# shim of a version manager would put its own, slower python3 first in the tests' PATH.
+RUN_TESTS = $(or $(wildcard /usr/bin/python3),python3) -B $(CURDIR)/tests/tools/run_tests.py
 
 # `make check' takes a sample of long enumerations, with the seed SAMPLE. With FULL=1,
 # it does so only if SAMPLE is given.
