@@ -108,10 +108,11 @@ RUN_TESTS = $(or $(wildcard /usr/bin/python3),python3) -B $(CURDIR)/tests/tools/
 NEW_SEED = $(shell awk 'BEGIN { srand(); printf "%d", 1 + rand() * 999999 }')
 check-now: override SAMPLE := $(or $(SAMPLE),$(if $(FULL),,$(NEW_SEED)))
 MAIN_TESTS = $(MAIN_BATS) $(MAIN_RELEASED) $(MAIN_UNIT_BIN) $(MODEL_BIN) $(SCENARIOS)
-# SOME_BATS=N takes only N files of program tests, of those that `make check' does not run whole.
-NOT_MAIN_BATS = $(filter-out $(shell grep -L 'tags=.*full' $(MAIN_BATS)),$(BATS))
+# With FULL=1, SOME_BATS=N runs only N files of program tests. They are chosen from the files
+# that have a test which `make check' leaves out.
+BATS_BEYOND_MAIN = $(filter-out $(shell grep -L 'tags=.*full' $(MAIN_BATS)),$(BATS))
 FULL_BATS = $(if $(SOME_BATS),$(shell sh tests/tools/sample.sh '$(SAMPLE)' $(SOME_BATS) \
-	$(NOT_MAIN_BATS)),$(BATS))
+	$(BATS_BEYOND_MAIN)),$(BATS))
 check-now: TESTS = $(if $(FULL),$(FULL_BATS) $(RELEASED) $(UNIT_BIN) $(HTTP_BIN) $(MODEL_BIN) \
 	$(SCENARIOS),$(MAIN_TESTS))
 check-now: export WITHOUT_FULL = $(if $(FULL),,1)
