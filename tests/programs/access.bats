@@ -505,22 +505,26 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	expect_status 1 raft-each -g web -k db/pay --drain --message -- sh -c 'cat >&2; exit 1'
 	raft-each -g web --retry "$two"
 	web raft-append -k web/a mine
-	as web "$at/v1/log?"{all,raw,keys} "$at/v1/keys?"{all,raw,prefix=web/failed/} >seen
+	as web "$at/v1/log?"{all,raw,keys} "$at/v1/keys?"{all,raw,prefix=web/} >seen
 	grep mine seen
 	run -1 grep -E 'secret|db/' seen
 	gets 403 web "$at/v1/log/$(raft-dump -k "web/failed/$one" --format=%i)"
 	for key in "web/failed/$one" "@each-job/web/$one" "@each-retry/web/$two"; do
 		gets 403 web "$at/v1/keys/$key"
 		gets 403 web "$at/v1/keys/$key?reserved=1" -X PUT -d forged
-		gets 200 group "$at/v1/keys/$key"
+		gets 403 group "$at/v1/keys/$key"
 		gets 200 source "$at/v1/keys/$key"
 	done
 	gets 200 named "$at/v1/keys/web/failed/$one"
-	lacks 8 web raft-each -g web --failed
-	run -0 raft-each --tls="$RAFT_TLS/group" -g web --failed -J "$one"
-	holds '.data == "secret1" and .key == null' <<<"$output"
+	run -8 web raft-each -g web --failed
+	run -8 raft-each --tls="$RAFT_TLS/group" -g web --failed
+	[[ $output == *'group lacks keys that the group web works on'* ]]
+	run -8 raft-each --tls="$RAFT_TLS/group" -g web --failed "$one"
+	as group "$at/v1/jobs/web?state=failed&brief" |
+		holds '.number == 1 and .key == null and .message == null'
 	run -0 raft-each --tls="$RAFT_TLS/source" -g web --failed -J "$one"
 	holds '.data == "secret1" and .key == "db/pay"' <<<"$output"
+	raft-each --tls="$RAFT_TLS/group" -g web --drop "$one"
 }
 
 @test "access: raft-cert lists patterns, and refuses those that cannot work" {

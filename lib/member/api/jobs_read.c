@@ -46,6 +46,7 @@ struct pass {
 	struct job_source source;
 	struct job_gap gap;
 	struct jobs_rights rights;
+	struct entry_reader entries; /* For the rights to each job. */
 	unsigned states;
 };
 
@@ -132,6 +133,13 @@ wants_only_set_back(const struct pass *p)
 	return (p->states & ~JOB_LIST_SET_BACK) == 0;
 }
 
+/* Whether the reply can do without anything from the entries of jobs. */
+static bool
+needs_no_entries(const struct pass *p)
+{
+	return p->jobs->is_brief || p->jobs->counts;
+}
+
 /* Whether the client may make this request; examine() checks each job, too. If
  * not, the request is refused. */
 static bool
@@ -140,13 +148,12 @@ check_rights(struct pass *p)
 	const struct jobs_choice *const c = &p->jobs->choice;
 	struct inbound_request *const r = p->read->held.request;
 
-	if (p->rights.has_keys || (c->jobs != NULL && c->states == 0) ||
-	    (p->rights.has_records &&
-	     (c->jobs != NULL || wants_only_set_back(p))))
+	if (p->rights.has_keys ||
+	    (c->jobs != NULL && (c->states == 0 || p->rights.has_records)))
 		return true;
-	if (wants_only_set_back(p))
+	if (wants_only_set_back(p) && needs_no_entries(p))
 		return queue_call_check_name(p->node, r, p->jobs->group);
-	queue_call_refuse_keys(p->node, r, p->jobs->group);
+	rights_refuse_selection(p->node, r, slice_of(p->jobs->group));
 	return false;
 }
 
@@ -172,18 +179,27 @@ check_group(struct pass *p)
 	return false;
 }
 
-/* A failed or waiting job may be from a key that the group had before. */
+/* Whether the client may see the job's key, data and message. The job may be
+ * from a key that the group had before. */
 static bool
-may_read_key(struct pass *p, rk_index job)
+may_read(struct pass *p, rk_index job)
 {
-	struct job_beginning o;
-	struct rk_error ignored;
+	struct rk_error err;
+	const enum rk_code rc = rights_allow_job(
+		&p->entries, p->rights.client.keys, p->jobs->group, job, &err);
 
-	if (p->rights.client.keys[0] == '\0')
-		return true;
-	job_source_origin(&p->source, job, &o);
-	return rights_allow_key(p->node, p->rights.client.keys, slice_of(o.key),
-				&ignored) == RK_OK;
+	if (rc && rc != RK_DENIED)
+		p->source.error = err;
+	return !rc;
+}
+
+/* Whether the client may see the state of a job that it may not read. It needs
+ * that to retry or drop the job. */
+static bool
+may_see_state(const struct pass *p, enum job_state state)
+{
+	return needs_no_entries(p) && p->rights.has_records &&
+	       (p->rights.has_keys || has_state(JOB_LIST_SET_BACK, state));
 }
 
 /* Examine a job. With PROGRESS_GOES_ON, `*state` is JOB_STATE_ABSENT if the
@@ -194,27 +210,28 @@ examine(struct pass *p, rk_index job, enum job_state *state,
 {
 	const struct jobs_choice *const c = &p->jobs->choice;
 	struct inbound_request *const r = p->read->held.request;
-	bool is_shown;
+	bool is_wanted, is_readable;
 
 	*state = job_list_state(&p->source, job);
-	is_shown = has_state(p->states, *state);
-	*fields =
-		(struct job_fields){.has_key = is_shown && may_read_key(p, job),
-				    .has_data = !p->jobs->is_brief,
-				    .has_message = p->rights.has_records};
+	is_wanted = has_state(p->states, *state);
+	is_readable = is_wanted && may_read(p, job);
+	*fields = (struct job_fields){
+		.has_key = is_readable,
+		.has_data = is_readable && !p->jobs->is_brief,
+		.has_message = is_readable && p->rights.has_records};
 	if (*state == JOB_STATE_UNREAD || p->source.error.code)
 		return PROGRESS_UNREAD;
-	if (fields->has_key ||
-	    (is_shown && p->rights.has_records &&
-	     (p->rights.has_keys || has_state(JOB_LIST_SET_BACK, *state))))
+	if (is_readable || (is_wanted && may_see_state(p, *state)))
 		return PROGRESS_GOES_ON;
 	*state = JOB_STATE_ABSENT;
-	if (c->jobs == NULL || c->states != 0)
+	if (c->jobs == NULL || (c->states != 0 && !is_wanted))
 		return PROGRESS_GOES_ON;
-	if (p->rights.has_keys)
-		jobs_request_refuse_absent(p->node, r, &p->source, job);
+	if (!p->rights.has_keys)
+		rights_refuse_selection(p->node, r, slice_of(p->jobs->group));
+	else if (is_wanted)
+		rights_refuse_job(p->node, r, p->jobs->group, job);
 	else
-		queue_call_refuse_keys(p->node, r, p->jobs->group);
+		jobs_request_refuse_absent(p->node, r, &p->source, job);
 	return PROGRESS_ANSWERED;
 }
 
@@ -376,7 +393,8 @@ advance(struct pass *p)
 static enum progress
 make_pass(struct node *n, struct read *read, struct rk_error *err)
 {
-	struct pass p = {.node = n, .read = read, .jobs = read->jobs};
+	struct pass p = {
+		.node = n, .read = read, .jobs = read->jobs, .entries.node = n};
 	enum progress progress;
 
 	if (jobs_request_rights(n, read->held.request, p.jobs->group, &p.rights,
@@ -392,6 +410,7 @@ make_pass(struct node *n, struct read *read, struct rk_error *err)
 		error_set(err, RK_NO_LEADER,
 			  "this member is still reading its jobs");
 	job_source_close(&p.source);
+	entry_reader_close(&p.entries);
 	return progress;
 }
 

@@ -66,19 +66,6 @@ queue_call_check_name(struct node *n, struct inbound_request *r,
 	       rights_check_pattern(n, r, &client, &folder, true);
 }
 
-void
-queue_call_refuse_keys(struct node *n, struct inbound_request *r,
-		       const char *group)
-{
-	struct who client;
-
-	inbound_client(r, &client);
-	reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
-		      "%s lacks keys that the group %s works on",
-		      client.name[0] != '\0' ? client.name : "the client",
-		      group);
-}
-
 bool
 queue_call_check_selection(struct node *n, struct inbound_request *r,
 			   const char *group)
@@ -92,7 +79,7 @@ queue_call_check_selection(struct node *n, struct inbound_request *r,
 		return true;
 	rc = rights_allow_selection(n, client.keys, slice_of(group), &err);
 	if (rc == RK_DENIED)
-		queue_call_refuse_keys(n, r, group);
+		rights_refuse_selection(n, r, slice_of(group));
 	else if (rc)
 		reply_error(n, r, PROBLEM_NO_LEADER, &err);
 	return !rc;

@@ -53,10 +53,6 @@ bool queue_call_check_name(struct node *n, struct inbound_request *r,
 bool queue_call_check_selection(struct node *n, struct inbound_request *r,
 				const char *group);
 
-/* Answer that the client lacks keys that the group selects. */
-void queue_call_refuse_keys(struct node *n, struct inbound_request *r,
-			    const char *group);
-
 /* Read a parameter that is a count or a duration of at most `most`. If it is
  * missing, `*value` stays. */
 RK_CHECKED enum rk_code queue_call_read(const struct inbound_request *r,

@@ -12,6 +12,8 @@
 #include "entry/older_copy.h"
 #include "member/history/key_table.h"
 #include "member/queue/group_list.h"
+#include "member/queue/job_key.h"
+#include "member/queue/queue_record.h"
 #include "member/reply/reply.h"
 #include "net/tls/secret.h"
 #include "records/duty.h"
@@ -19,6 +21,10 @@
 /* How many bytes of a hash stand for a client, and for a long session id. */
 #define TAG_BYTES 8
 #define ID_BYTES  20
+
+/* A group may work on the failed jobs of another. The rights to a job are
+ * followed through so many groups, and denied beyond. */
+#define SOURCE_GROUPS 8
 
 /* The prefixes that a name follows; of two that overlap, the longer first. */
 static const struct tree {
@@ -204,11 +210,79 @@ allow_job(struct node *n, const char *patterns, struct slice key,
 	return rights_allow_selection(n, patterns, name, err);
 }
 
-/* ---- lines ---- */
+/* ---- entries that have the data of a job ---- */
 
-enum rk_code
-rights_allow_key(struct node *n, const char *patterns, struct slice key,
-		 struct rk_error *err)
+struct job_name {
+	char group[LIMIT_KEY_BYTES + 1];
+	rk_index index;
+};
+
+/* Whether an entry of `key` may have the data of a job, or quote them, so that
+ * the client needs that job's key, too. `*job` then names the job. */
+static bool
+needs_job(const char *patterns, struct slice key, struct job_name *job)
+{
+	struct group_key k;
+
+	key = final_key(key);
+	if (!group_key_parse(key.data, key.len, &k) || names_job(patterns, key))
+		return false;
+	snprintf(job->group, sizeof job->group, "%.*s", (int)k.group_len,
+		 k.group);
+	job->index = k.job;
+	return true;
+}
+
+/* Copy the key that the job's record names. `*len` stays if there is none. */
+static enum rk_code
+recall_key(struct entry_reader *reader, const struct job_name *job,
+	   char key[LIMIT_KEY_BYTES + 1], size_t *len, struct rk_error *err)
+{
+	char why[KEY_TABLE_WHY_BYTES];
+	struct bytes text = {0};
+	struct queue_record r;
+	struct line line;
+
+	if (key_table(reader->node) == NULL)
+		return error_set(err, RK_NO_LEADER, "%s",
+				 key_table_why(reader->node, why));
+	if (entry_reader_key(reader, job->group, GROUP_KEY_RECORD, job->index,
+			     &line, err))
+		return err->code == RK_ABSENT ? RK_OK : err->code;
+	if (line.type == RK_ENTRY_DATA)
+		line_decode_data(&line, &text);
+	queue_record_parse(&r, (struct slice){text.data, text.len});
+	if (key_is_valid(r.key.data, r.key.len)) {
+		memcpy(key, r.key.data, r.key.len);
+		*len = r.key.len;
+	}
+	bytes_close(&text);
+	return RK_OK;
+}
+
+/* Copy the key of the job's entry. `*len` is 0 if that has none, or is unknown.
+ */
+static enum rk_code
+find_key(struct entry_reader *reader, const struct job_name *job,
+	 char key[LIMIT_KEY_BYTES + 1], size_t *len, struct rk_error *err)
+{
+	struct machine *const m = reader->node->machine;
+
+	*len = 0;
+	if (job->index < history_first(machine_history(m)))
+		return recall_key(reader, job, key, len, err);
+	if (job->index > machine_applied(m))
+		return RK_OK;
+	if (entry_reader_step(reader, job->index, err))
+		return err->code;
+	if (reader->line.key.len != 0)
+		*len = line_key(&reader->line, key);
+	return RK_OK;
+}
+
+static enum rk_code
+allow_key(struct node *n, const char *patterns, struct slice key,
+	  struct rk_error *err)
 {
 	struct group_key ignored;
 
@@ -217,16 +291,49 @@ rights_allow_key(struct node *n, const char *patterns, struct slice key,
 	return allow_job(n, patterns, key, &ignored, err);
 }
 
+enum rk_code
+rights_allow_job(struct entry_reader *reader, const char *patterns,
+		 const char *group, rk_index index, struct rk_error *err)
+{
+	struct job_name job = {.index = index};
+	char text[LIMIT_KEY_BYTES + 1];
+	struct slice key = {(const uint8_t *)text, 0};
+
+	if (patterns[0] == '\0')
+		return RK_OK;
+	memcpy(job.group, group, strlen(group) + 1);
+	for (unsigned i = 0; i < SOURCE_GROUPS; i++) {
+		enum rk_code rc = find_key(reader, &job, text, &key.len, err);
+
+		if (!rc)
+			rc = allow_key(reader->node, patterns, key, err);
+		if (rc || !needs_job(patterns, key, &job))
+			return rc;
+	}
+	return RK_DENIED;
+}
+
+/* ---- lines ---- */
+
 static enum rk_code
 allow_key_of(struct node *n, const char *patterns, const struct line *line,
 	     struct rk_error *err)
 {
 	char text[LIMIT_KEY_BYTES + 1];
 	struct slice key = {(const uint8_t *)text, 0};
+	struct entry_reader reader = {.node = n};
+	struct job_name job;
+	enum rk_code rc;
 
 	if (line->key.len != 0)
 		key.len = line_key(line, text);
-	return rights_allow_key(n, patterns, key, err);
+	rc = allow_key(n, patterns, key, err);
+	if (rc || line->type != RK_ENTRY_DATA ||
+	    !needs_job(patterns, key, &job))
+		return rc;
+	rc = rights_allow_job(&reader, patterns, job.group, job.index, err);
+	entry_reader_close(&reader);
+	return rc;
 }
 
 enum rk_code
@@ -281,6 +388,33 @@ refuse(struct node *n, struct inbound_request *r, const struct who *client,
 	bytes_close(&hint);
 }
 
+void
+rights_refuse_selection(struct node *n, struct inbound_request *r,
+			struct slice group)
+{
+	struct who client;
+
+	inbound_client(r, &client);
+	reply_problem(n, r, PROBLEM_OTHER_KEYS,
+		      "add the keys of the group's -k to the --keys of the "
+		      "client's certificate or token",
+		      "%s lacks keys that the group %.*s works on",
+		      client.name[0] != '\0' ? client.name : "the client",
+		      (int)group.len, group.data);
+}
+
+void
+rights_refuse_job(struct node *n, struct inbound_request *r, const char *group,
+		  rk_index index)
+{
+	reply_problem(n, r, PROBLEM_OTHER_KEYS,
+		      "add that key to the client's --keys, or remove the job "
+		      "with raft-each --cancel or --drop",
+		      "job %" PRIu64 " of the group %s has a key that the "
+		      "client lacks, or that is no longer known",
+		      index, group);
+}
+
 static void
 postpone(struct node *n, struct inbound_request *r, const struct rk_error *why)
 {
@@ -329,6 +463,25 @@ rights_check_key(struct node *n, struct inbound_request *r,
 }
 
 bool
+rights_check_write(struct node *n, struct inbound_request *r,
+		   const struct who *client, struct slice key, bool deletes)
+{
+	struct slice ignored;
+	const enum job_key_kind kind = job_key_read(key, &ignored);
+
+	if (!rights_check_key(n, r, client, key))
+		return false;
+	if (kind != JOB_KEY_GROUP && kind != JOB_KEY_JOB &&
+	    (kind != JOB_KEY_LEASE || deletes))
+		return true;
+	reply_problem(n, r, PROBLEM_FORBIDDEN,
+		      "upgrade raftkit on this host, and restart its workers; "
+		      "see raftkit-upgrade(7)",
+		      "only the leader writes %.*s", (int)key.len, key.data);
+	return false;
+}
+
+bool
 rights_check_entry(struct node *n, struct inbound_request *r,
 		   const char *patterns, const struct line *line)
 {
@@ -339,6 +492,30 @@ rights_check_entry(struct node *n, struct inbound_request *r,
 		reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
 			      "entry %" PRIu64 " has none of the client's keys",
 			      line->index);
+	else if (rc)
+		postpone(n, r, &err);
+	return !rc;
+}
+
+/* If `prefix` selects the failed keys of a group whose jobs the client may not
+ * read, answer `r` and return false. An empty list would say that no job has
+ * failed. */
+static bool
+check_failed_keys(struct node *n, struct inbound_request *r,
+		  const struct who *client, struct slice prefix)
+{
+	const size_t tail = strlen(KEY_FAILED);
+	struct rk_error err;
+	enum rk_code rc;
+
+	if (n->settings.witness != 0 || prefix.len <= tail ||
+	    memcmp(prefix.data + prefix.len - tail, KEY_FAILED, tail) != 0 ||
+	    names_job(client->keys, prefix))
+		return true;
+	prefix.len -= tail;
+	rc = rights_allow_selection(n, client->keys, prefix, &err);
+	if (rc == RK_DENIED)
+		rights_refuse_selection(n, r, prefix);
 	else if (rc)
 		postpone(n, r, &err);
 	return !rc;
@@ -358,7 +535,7 @@ rights_check_pattern(struct node *n, struct inbound_request *r,
 	if (!wanted->is_prefix)
 		return rights_check_key(n, r, client, text);
 	if (have(client->keys, text, needs_all ? EXTENT_ALL : EXTENT_SOME))
-		return true;
+		return check_failed_keys(n, r, client, text);
 	refuse(n, r, client, text, true);
 	return false;
 }

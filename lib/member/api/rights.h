@@ -2,7 +2,10 @@
  *
  * Its patterns match keys, and the names in the keys of raftkit's programs: who
  * has a key also has the lock, the job and the group of that name, and its
- * delayed entries and kept copies. `patterns` are those of struct who. */
+ * delayed entries and kept copies. `patterns` are those of struct who.
+ *
+ * The keys of a job (records/group_key.h) are named after its group, but their
+ * data come from the job's entry. To read them, a client needs both. */
 
 #ifndef MEMBER_API_RIGHTS_H
 #define MEMBER_API_RIGHTS_H
@@ -10,6 +13,7 @@
 #include "entry/key.h"
 #include "entry/line.h"
 #include "member/node/node.h"
+#include "member/queue/entry_reader.h"
 
 /* Whether the patterns match `key`. Unlike the other functions here, this does
  * not keep a client from the jobs of a group that is not its own. */
@@ -32,9 +36,13 @@ RK_CHECKED enum rk_code rights_allow_line(struct node *n, const char *patterns,
 					  const struct line *line,
 					  struct rk_error *err);
 
-/* Like rights_allow_line(), for an entry with this key; empty: without one. */
-RK_CHECKED enum rk_code rights_allow_key(struct node *n, const char *patterns,
-					 struct slice key,
+/* Like rights_allow_line(), for the entry `index`, and for all that `group` has
+ * of that job: its data, its key and its message. Only the group's record knows
+ * the key of a forgotten entry; without the record, the job is denied.
+ * `patterns` may be empty, which allows all. */
+RK_CHECKED enum rk_code rights_allow_job(struct entry_reader *reader,
+					 const char *patterns,
+					 const char *group, rk_index index,
 					 struct rk_error *err);
 
 /* Like rights_allow_line(), for all entries that the group `name` selects. */
@@ -47,6 +55,21 @@ RK_CHECKED enum rk_code rights_allow_selection(struct node *n,
  * entry without a key. If not, answer `r` with the pattern that is missing. */
 bool rights_check_key(struct node *n, struct inbound_request *r,
 		      const struct who *client, struct slice key);
+
+/* Likewise, to write or delete the key. The keys that only the leader writes
+ * are refused even before their group exists: they say which entries are jobs.
+ */
+bool rights_check_write(struct node *n, struct inbound_request *r,
+			const struct who *client, struct slice key,
+			bool deletes);
+
+/* Answer that the client lacks keys that the group selects. */
+void rights_refuse_selection(struct node *n, struct inbound_request *r,
+			     struct slice group);
+
+/* Answer that rights_allow_job() has denied a job. */
+void rights_refuse_job(struct node *n, struct inbound_request *r,
+		       const char *group, rk_index index);
 
 /* Whether rights_allow_line() lets the client read this entry. If not, answer
  * `r`. */

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/json.h"
+#include "member/api/rights.h"
 #include "member/queue/old_group.h"
 #include "member/reply/reply.h"
 #include "records/failure.h"
@@ -16,6 +17,9 @@ struct take_reply {
 	const struct job_range *first; /* Of the claim; NULL: there is none. */
 	uint64_t now_ms;
 	struct bytes body;
+	struct who client;
+	struct entry_reader entries; /* For the rights to each job. */
+	rk_index denied;             /* A job that the client may not read. */
 };
 
 /* The worker's first range from `from` on; or NULL. */
@@ -87,6 +91,22 @@ pause_ms(const struct take_reply *t)
 }
 
 static void
+put_job(struct take_reply *t, rk_index job)
+{
+	struct rk_error err;
+	enum rk_code rc;
+
+	if (!job_source_put_line(&t->source, job, &t->body))
+		return;
+	rc = rights_allow_job(&t->entries, t->client.keys,
+			      t->source.group->name, job, &err);
+	if (rc == RK_DENIED)
+		t->denied = job;
+	else if (rc)
+		t->source.error = err;
+}
+
+static void
 put_jobs(struct take_reply *t)
 {
 	for (const struct job_range *r = t->first; r != NULL;
@@ -94,7 +114,7 @@ put_jobs(struct take_reply *t)
 		rk_index job = r->is_cancelled ? 0 : r->first;
 
 		while (job != 0 && job <= r->last) {
-			job_source_put_line(&t->source, job, &t->body);
+			put_job(t, job);
 			job = r->is_due ? job + 1
 					: next_entry(t, job + 1, r->last);
 		}
@@ -250,14 +270,18 @@ refuse_idle(struct node *n, const struct queue_call *c,
 static void
 send_claim(struct node *n, const struct queue_call *c, struct take_reply *t)
 {
+	inbound_client(c->http, &t->client);
 	put_first_line(t);
 	if (c->request.take.most > 0)
 		put_jobs(t);
 	if (t->source.error.code)
 		reply_error(n, c->http, PROBLEM_NO_LEADER, &t->source.error);
+	else if (t->denied != 0)
+		rights_refuse_job(n, c->http, c->group, t->denied);
 	else
 		reply_send_long(n, c->http, "application/x-ndjson", &t->body);
 	bytes_close(&t->body);
+	entry_reader_close(&t->entries);
 }
 
 void
@@ -265,7 +289,8 @@ take_reply_send(struct node *n, const struct queue_call *c)
 {
 	const struct queue_take *const take = &c->request.take;
 	struct take_reply t = {.request = &c->request,
-			       .now_ms = clocks_now_ms(n)};
+			       .now_ms = clocks_now_ms(n),
+			       .entries.node = n};
 	struct rk_error err;
 	const enum rk_code rc =
 		queues_open_source(n, c->group, &t.source, &err);

@@ -144,6 +144,22 @@ job_source_record(struct job_source *s, rk_index job, struct queue_record *r,
 	return true;
 }
 
+/* Whether the log has the entry `job`, and that is or was a job of the group.
+ * A row is no proof, as a client can write a failed key with any index. A job
+ * from before --new-key waits for a try, or its record has its time. */
+static bool
+has_own_entry(struct job_source *s, rk_index job)
+{
+	struct queue_record r;
+	uint64_t ignored;
+
+	if (!has_entry(s, job) ||
+	    entry_reader_step(&s->entries, job, &s->error))
+		return false;
+	return is_job(s) || (job_source_record(s, job, &r, &ignored) &&
+			     (r.state == RECORD_WAITING || r.time_ms != 0));
+}
+
 bool
 job_source_data(struct job_source *s, rk_index job, bool is_failed,
 		struct line *line)
@@ -158,7 +174,7 @@ job_source_data(struct job_source *s, rk_index job, bool is_failed,
 				      is_failed ? GROUP_KEY_FAILED
 						: GROUP_KEY_RETRY,
 				      job, line, &s->error);
-	else if (!is_failed && has_entry(s, job))
+	else if (!is_failed && has_own_entry(s, job))
 		rc = entry_reader_scan(&s->entries, job, line, &s->error);
 	else
 		return false;
@@ -192,8 +208,11 @@ recall_origin(struct job_source *s, rk_index job, struct job_beginning *o)
 	if (!job_source_record(s, job, &r, &ignored))
 		return;
 	o->time_ms = r.time_ms;
-	if (selection == NULL || !key_is_valid(r.key.data, r.key.len) ||
-	    !key_pattern_has(&selection->keys, r.key.data, r.key.len))
+	if (!key_is_valid(r.key.data, r.key.len))
+		return;
+	if (r.state == RECORD_OLD &&
+	    (selection == NULL ||
+	     !key_pattern_has(&selection->keys, r.key.data, r.key.len)))
 		return;
 	memcpy(o->key, r.key.data, r.key.len);
 	o->key[r.key.len] = '\0';
@@ -206,12 +225,12 @@ job_source_origin(struct job_source *s, rk_index job, struct job_beginning *o)
 
 	o->key[0] = '\0';
 	o->time_ms = 0;
-	if (!has_entry(s, job)) {
+	if (has_entry(s, job) && entry_reader_step(&s->entries, job, &s->error))
+		return;
+	if (!has_entry(s, job) || !is_job(s)) {
 		recall_origin(s, job, o);
 		return;
 	}
-	if (entry_reader_step(&s->entries, job, &s->error) || !is_job(s))
-		return;
 	o->time_ms = line->time_ms;
 	if (line->key.len != 0)
 		line_key(line, o->key);
@@ -262,9 +281,7 @@ job_source_put_line(struct job_source *s, rk_index job, struct bytes *out)
 			return true;
 		}
 	}
-	if (!has_entry(s, job) ||
-	    entry_reader_step(&s->entries, job, &s->error) ||
-	    s->entries.line.type != RK_ENTRY_DATA ||
+	if (!has_own_entry(s, job) || s->entries.line.type != RK_ENTRY_DATA ||
 	    line_is_marked(s->entries.text, &s->entries.line))
 		return false;
 	bytes_append(out, s->entries.text, s->entries.line.len);

@@ -1,7 +1,8 @@
 /* job_source.h - a group's view, with its jobs from the history.
  *
  * The data of a job are those of its copy if it has one, or else those of its
- * entry. A failed job has them under its failed key. */
+ * entry. A failed job has them under its failed key. Nothing here checks a
+ * client's rights: ask rights_allow_job() before a reply gets such data. */
 
 #ifndef MEMBER_QUEUE_JOB_SOURCE_H
 #define MEMBER_QUEUE_JOB_SOURCE_H
