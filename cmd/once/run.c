@@ -121,12 +121,12 @@ handle_signals(void (*handler)(int number))
 }
 
 static struct cmd_result
-supervise(struct run *r, const struct relay *relay)
+supervise(struct run *r, struct relay *relay)
 {
 	const struct timespec pause = {.tv_sec = RENEW_S};
 	const bool has_lock = r->lock != 0;
 	struct cmd_task task = {.input = -1,
-				.errors = relay->errors,
+				.errors = relay_begin(relay),
 				.merges_output = relay->merges_output};
 	struct cmd_result result = {.status = 0};
 	char *words[4];
@@ -140,6 +140,8 @@ supervise(struct run *r, const struct relay *relay)
 	memset(r->shell->command, 0, strlen(words[2]));
 	result.error = cmd_job_start_task(&task, words, &pid);
 	mem_free(words[2]);
+	if (task.errors != 0)
+		close(task.errors);
 	command_pid = pid;
 	handle_signals(pass_signal);
 	sigemptyset(&child);
@@ -198,8 +200,8 @@ record_end_later(struct run *r, const struct relay *relay)
 	null = open("/dev/null", O_RDWR);
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
 		dup2(null, fd);
-	if (relay->errors != 0)
-		close(relay->errors);
+	if (relay->socket != 0)
+		close(relay->socket);
 	_exit(record_end(r, RECORD_BACKGROUND_MS) == RK_OK ? 0 : 1);
 }
 
@@ -245,7 +247,7 @@ run_recorded(struct run *r)
 	uint64_t end_ms;
 
 	if (r->shell->crontab.stores_message && !relay_open(&relay))
-		relay = (struct relay){.errors = 0};
+		relay = (struct relay){.socket = 0};
 	result = supervise(r, &relay);
 	end_ms = r->record.since_ms + (cmd_guard_boot_ms() - began_ms);
 	note_result(r, &result, &relay);
@@ -266,7 +268,7 @@ run_overlapping(struct run *r)
 	struct store *const store = &r->shell->store;
 	const char *const name = r->shell->line->name;
 	const struct cmd_result result =
-		supervise(r, &(struct relay){.errors = 0});
+		supervise(r, &(struct relay){.socket = 0});
 	const int status = cmd_job_result_status(&result);
 	enum rk_code rc = status == 0 ? STORE_CHANGED : RK_OK;
 	struct rk_error ignored;

@@ -388,11 +388,13 @@ static void
 execute(struct once *o, struct run_record *r)
 {
 	const struct cmd_task task = {.input = -1,
-				      .errors = o->relay.errors,
+				      .errors = relay_begin(&o->relay),
 				      .merges_output = o->relay.merges_output};
 	struct cmd_hold *h = &o->hold;
 
 	r->status = cmd_hold_run(h, &task);
+	if (task.errors != 0)
+		close(task.errors);
 	cmd_hold_await_signal(h);
 	if (h->result.error != 0) {
 		snprintf(r->message, sizeof r->message, "%s: %s",

@@ -1,8 +1,6 @@
 /* guard.c - the process that terminates a command before its lease expires. */
 
 #include <assert.h>
-#include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -17,7 +15,9 @@
 #include <unistd.h>
 
 #include "shared/cmd.h"
+#include "shared/descendants.h"
 #include "shared/guard.h"
+#include "shared/packet.h"
 
 /* ---- the clock ---- */
 
@@ -49,201 +49,22 @@ cmd_guard_timer_set(int fd, uint64_t at_ms)
 	timerfd_settime(fd, TFD_TIMER_ABSTIME, &when, NULL);
 }
 
-/* ---- descendants ---- */
-
-/* A process can leave its process group, but remains a descendant: the guard is
- * a subreaper, and adopts orphans. Processes that a service starts on request,
- * such as systemd or a container runtime, are not descendants. */
-
-#define KILL_AGAIN_MS 10
-
-struct process {
-	pid_t pid, parent, group;
-};
-
-/* All processes of this machine, sorted by pid. */
-struct processes {
-	struct process *rows;
-	size_t count, capacity;
-};
-
-struct survivors {
-	size_t all;
-	size_t foreign; /* No signal reaches those of other users. */
-};
-
-/* False: all threads of the process have ended. It may still be a zombie. */
-static bool
-read_process(const char *pid, struct process *p)
-{
-	char path[32], text[512];
-	int parent, group, threads;
-	const char *rest;
-	FILE *file;
-	char state;
-
-	snprintf(path, sizeof path, "/proc/%.10s/stat", pid);
-	file = fopen(path, "re");
-	if (file == NULL)
-		return false;
-	/* `PID (NAME) STATE PARENT GROUP ...`, and the name may have any
-	 * character, even a newline. Field 20 is the number of threads. */
-	text[fread(text, 1, sizeof text - 1, file)] = '\0';
-	fclose(file);
-	rest = strrchr(text, ')');
-	if (rest == NULL ||
-	    sscanf(rest,
-		   ") %c %d %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
-		   "%*s %*s %d",
-		   &state, &parent, &group, &threads) != 4)
-		return false;
-	*p = (struct process){atoi(pid), parent, group};
-	/* The state is that of the main thread, which may end first. */
-	return threads > 1 || (state != 'Z' && state != 'X');
-}
-
-static int
-compare(const void *a, const void *b)
-{
-	const struct process *p = a, *q = b;
-
-	return (p->pid > q->pid) - (p->pid < q->pid);
-}
-
-/* In a container /proc may be that of the host, where the same numbers are
- * other processes. */
-static bool
-has_own_proc(void)
-{
-	char self[16] = "";
-
-	return readlink("/proc/self", self, sizeof self - 1) >= 0 &&
-	       atoi(self) == getpid();
-}
-
-static void
-list_processes(struct processes *all)
-{
-	const struct dirent *entry;
-	DIR *dir = has_own_proc() ? opendir("/proc") : NULL;
-
-	*all = (struct processes){.rows = NULL};
-	if (dir == NULL)
-		return;
-	while ((entry = readdir(dir)) != NULL) {
-		if (!isdigit((unsigned char)entry->d_name[0]))
-			continue;
-		if (all->count == all->capacity) {
-			all->capacity = all->capacity * 2 + 64;
-			all->rows = reallocarray(all->rows, all->capacity,
-						 sizeof *all->rows);
-			if (all->rows == NULL)
-				abort();
-		}
-		all->count +=
-			read_process(entry->d_name, &all->rows[all->count]);
-	}
-	closedir(dir);
-	if (all->count > 0)
-		qsort(all->rows, all->count, sizeof *all->rows, compare);
-}
-
-static bool
-descends(const struct processes *all, const struct process *p, pid_t root)
-{
-	struct process key = {0, 0, 0};
-	size_t steps = 0;
-
-	/* The list is not read atomically, so it could have a cycle. */
-	while (p != NULL && p->parent != root && steps++ < all->count) {
-		key.pid = p->parent;
-		p = bsearch(&key, all->rows, all->count, sizeof key, compare);
-	}
-	return p != NULL && p->parent == root;
-}
-
-/* Send a signal to the process group `group` (0: none), and to the descendants
- * of `root` outside that group. Returns the number of descendants. */
-static struct survivors
-signal_descendants(pid_t root, pid_t group, int number)
-{
-	struct survivors count = {0, 0};
-	struct processes all;
-	size_t i;
-	/* Without /proc only the group is known. Otherwise it is signalled only
-	 * if it has a descendant: an empty group's id may have been reused. */
-	bool has_group;
-
-	list_processes(&all);
-	has_group = all.count == 0 && group != 0;
-	for (i = 0; i < all.count; i++) {
-		if (!descends(&all, &all.rows[i], root))
-			continue;
-		count.all++;
-		count.foreign += kill(all.rows[i].pid, 0) < 0 && errno == EPERM;
-		/* A group from outside this PID namespace has the id 0. */
-		if (group != 0 && all.rows[i].group == group)
-			has_group = true;
-		else
-			kill(all.rows[i].pid, number);
-	}
-	if (has_group)
-		kill(-group, number);
-	free(all.rows);
-	return count;
-}
-
-/* Kill the children of this process. False: it has none that a signal reaches.
- * A search of all processes misses one that keeps forking and exiting; but a
- * subreaper always has a child then, if only a zombie. */
-static bool
-kill_children(void)
-{
-	FILE *file = has_own_proc() ? fopen("/proc/thread-self/children", "re")
-				    : NULL;
-	bool has_killed = false;
-	int pid;
-
-	if (file == NULL)
-		return false;
-	while (fscanf(file, "%d", &pid) == 1)
-		has_killed |= kill(pid, SIGKILL) == 0;
-	fclose(file);
-	return has_killed;
-}
-
-/* Kill all descendants, and return when none is left. But those of other users
- * must not delay `cleanup` beyond the lease. It may be NULL. */
-static void
-kill_descendants(pid_t root, pid_t group, const struct cmd_cleanup *cleanup)
-{
-	struct survivors left;
-	bool has_killed;
-
-	for (;;) {
-		left = signal_descendants(root, group, SIGKILL);
-		has_killed = root == getpid() && kill_children();
-		if (!has_killed &&
-		    left.all ==
-			    (cmd_cleanup_is_due(cleanup) ? left.foreign : 0))
-			return;
-		cmd_nap(KILL_AGAIN_MS);
-		while (waitpid(-1, NULL, WNOHANG) > 0)
-			continue;
-	}
-}
-
 /* Call this when the command's processes are gone. `cleanup` may be NULL. */
 static void
 clean_up(struct cmd_cleanup *cleanup)
 {
 	if (cleanup != NULL && !cmd_cleanup_run(cleanup))
-		kill_descendants(getpid(), 0, cleanup);
+		descendants_kill(getpid(), 0, cleanup);
 }
 
 /* ---- requests from the program to the guard ---- */
 
-/* The guard replies to REQUEST_START with a struct cmd_result. */
+/* The guard's reply to REQUEST_START. */
+struct report {
+	struct cmd_result result;
+	pid_t guard; /* The process that takes the next request. */
+};
+
 struct request {
 	enum {
 		REQUEST_START,
@@ -257,56 +78,46 @@ struct request {
 	struct cmd_task task;
 };
 
-/* Space for the descriptors that a request may have: `task.input`, and then
- * `task.life`. */
-union control {
-	struct cmsghdr align;
-	char bytes[CMSG_SPACE(2 * sizeof(int))];
-};
+/* Point to the fields of the request that have a descriptor to pass on, and
+ * return their number. */
+static size_t
+find_descriptors(struct request *r, int *fields[PACKET_DESCRIPTORS])
+{
+	size_t count = 0;
+
+	if (r->type != REQUEST_START)
+		return 0;
+	if (r->task.input >= 0)
+		fields[count++] = &r->task.input;
+	if (r->task.errors > 0)
+		fields[count++] = &r->task.errors;
+	if (r->task.life > 0)
+		fields[count++] = &r->task.life;
+	return count;
+}
 
 static void
 send_request(const struct cmd_guard *g, struct request *r)
 {
-	const int fds[] = {r->task.input, r->task.life};
-	const socklen_t fds_len = r->task.life > 0 ? sizeof fds : sizeof *fds;
-	struct iovec part = {r, sizeof *r};
-	struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
-	union control control = {.bytes = {0}};
-	struct cmsghdr *head;
+	int *fields[PACKET_DESCRIPTORS], fds[PACKET_DESCRIPTORS] = {0};
+	const size_t count = find_descriptors(r, fields);
 
-	if (r->type == REQUEST_START && r->task.input >= 0) {
-		message.msg_control = control.bytes;
-		message.msg_controllen = (socklen_t)CMSG_SPACE(fds_len);
-		head = CMSG_FIRSTHDR(&message);
-		head->cmsg_level = SOL_SOCKET;
-		head->cmsg_type = SCM_RIGHTS;
-		head->cmsg_len = (socklen_t)CMSG_LEN(fds_len);
-		memcpy(CMSG_DATA(head), fds, fds_len);
-	}
+	for (size_t i = 0; i < count; i++)
+		fds[i] = *fields[i];
 	/* If the guard has died, cmd_guard_poll() finds out. */
-	(void)sendmsg(g->fd, &message, MSG_NOSIGNAL);
+	packet_send(g->fd, r, sizeof *r, fds, count, 0);
 }
 
 /* False: the program has exited. */
 static bool
 receive_request(int fd, struct request *r)
 {
-	struct iovec part = {r, sizeof *r};
-	union control control;
-	struct msghdr message = {.msg_iov = &part,
-				 .msg_iovlen = 1,
-				 .msg_control = control.bytes,
-				 .msg_controllen = sizeof control.bytes};
-	const struct cmsghdr *head;
-	int fds[] = {-1, 0};
+	int *fields[PACKET_DESCRIPTORS], fds[PACKET_DESCRIPTORS];
 
-	if (recvmsg(fd, &message, MSG_CMSG_CLOEXEC) != sizeof *r)
+	if (!packet_receive(fd, r, sizeof *r, fds))
 		return false;
-	head = CMSG_FIRSTHDR(&message);
-	if (head != NULL && head->cmsg_type == SCM_RIGHTS)
-		memcpy(fds, CMSG_DATA(head), head->cmsg_len - CMSG_LEN(0));
-	r->task.input = fds[0];
-	r->task.life = fds[1];
+	for (size_t i = find_descriptors(r, fields); i-- > 0;)
+		*fields[i] = fds[i];
 	return true;
 }
 
@@ -324,8 +135,13 @@ enum state { IDLE, RUNNING, ENDING };
  * has died. */
 #define GRACE_MS 5000
 
+/* How often to look for terminated processes that are not the guard's children.
+ */
+#define LEFTOVERS_POLL_MS 50
+
 struct guard {
 	int program, signals, timer;
+	int lifeline; /* See struct cmd_guard; -1: all runs share the guard. */
 	enum state state;
 	struct cmd_job job;
 	struct cmd_cleanup *cleanup;
@@ -337,15 +153,79 @@ struct guard {
 	bool is_told;   /* The command was told to exit. */
 };
 
+/* Reap the children that have ended, and return whether any is left. */
+static bool
+reap_ended(void)
+{
+	pid_t pid;
+
+	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
+		continue;
+	return pid == 0;
+}
+
+/* Wait until a child ends, `fd` is readable, or `wait_ms` have passed; -1: no
+ * descriptor, or no limit. Returns whether `fd` is readable. */
+static bool
+await_child(const struct guard *g, int fd, int wait_ms)
+{
+	struct pollfd polls[] = {{g->signals, POLLIN, 0}, {fd, POLLIN, 0}};
+	struct signalfd_siginfo info;
+
+	poll(polls, 2, wait_ms);
+	(void)!read(g->signals, &info, sizeof info);
+	reap_ended();
+	return polls[1].revents != 0;
+}
+
+/* Stay with the processes that a run has left, until they or the program end.
+ * The later guards are descendants, too, and have this process group. */
+_Noreturn static void
+keep_leftovers(const struct guard *g)
+{
+	bool is_over = false;
+	uint64_t end_ms;
+	char byte;
+
+	close(g->program);
+	while (!is_over && descendants_signal_other_groups(0) > 0)
+		is_over = await_child(g, g->lifeline, -1);
+	if (recv(g->lifeline, &byte, 1, MSG_PEEK | MSG_DONTWAIT) != 0)
+		_exit(0);
+	descendants_signal_other_groups(SIGTERM);
+	end_ms = cmd_guard_boot_ms() + GRACE_MS;
+	while (descendants_signal_other_groups(SIGCONT) > 0 &&
+	       cmd_guard_boot_ms() < end_ms)
+		await_child(g, -1, LEFTOVERS_POLL_MS);
+	descendants_signal_other_groups(SIGKILL);
+	_exit(0);
+}
+
+/* If the run has left processes, go on as a new guard, of which they are no
+ * descendants. Otherwise the end of a later run would terminate them, too. */
+static void
+leave_leftovers(const struct guard *g)
+{
+	if (g->lifeline < 0 || !reap_ended())
+		return;
+	if (fork() > 0)
+		keep_leftovers(g);
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+}
+
 static void
 report(struct guard *g)
 {
+	struct report r = {.result = g->result};
+
 	clean_up(g->cleanup);
 	if (g->life > 0)
 		close(g->life);
+	leave_leftovers(g);
 	g->state = IDLE;
+	r.guard = getpid();
 	/* If this fails, the program has exited, which the next poll shows. */
-	(void)send(g->program, &g->result, sizeof g->result, MSG_NOSIGNAL);
+	(void)send(g->program, &r, sizeof r, MSG_NOSIGNAL);
 }
 
 static void
@@ -364,6 +244,8 @@ start(struct guard *g, const struct request *r)
 		g->result.error = cmd_job_start(&g->job, g->fence, &r->task);
 	if (r->task.input >= 0)
 		close(r->task.input);
+	if (r->task.errors > 0)
+		close(r->task.errors);
 	if (g->job.pid == 0)
 		report(g);
 }
@@ -373,9 +255,9 @@ terminate(struct guard *g)
 {
 	assert(g->state == RUNNING);
 	g->state = ENDING;
-	signal_descendants(getpid(), g->job.group, SIGTERM);
+	descendants_signal(getpid(), g->job.group, SIGTERM);
 	/* A stopped process does not handle signals. */
-	signal_descendants(getpid(), g->job.group, SIGCONT);
+	descendants_signal(getpid(), g->job.group, SIGCONT);
 }
 
 static void
@@ -402,7 +284,7 @@ finish(struct guard *g)
 {
 	assert(g->state == ENDING);
 	if (cmd_guard_boot_ms() >= g->deadlines.kill_ms)
-		kill_descendants(getpid(), g->job.group, g->cleanup);
+		descendants_kill(getpid(), g->job.group, g->cleanup);
 	else if (has_children())
 		return;
 	if (g->job.pid != 0)
@@ -510,9 +392,10 @@ step(struct guard *g)
 
 /* Be the guard until the other end of `fd` is closed. */
 _Noreturn static void
-serve(const struct cmd_guard *options, int fd)
+serve(const struct cmd_guard *options, int fd, int lifeline)
 {
 	struct guard g = {.program = fd,
+			  .lifeline = lifeline,
 			  .timer = cmd_guard_timer_open(),
 			  .cleanup = options->cleanup};
 	sigset_t set;
@@ -541,17 +424,24 @@ serve(const struct cmd_guard *options, int fd)
 bool
 cmd_guard_open(struct cmd_guard *g)
 {
-	int ends[2];
+	const int type = SOCK_SEQPACKET | SOCK_CLOEXEC;
+	int ends[2], line[] = {-1, -1};
 
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
+	if (socketpair(AF_UNIX, type, 0, ends) < 0 ||
+	    (g->separates_runs && socketpair(AF_UNIX, type, 0, line) < 0))
 		return false;
 	g->fd = ends[0];
-	g->pid = fork();
+	g->lifeline = line[1];
+	g->group = g->pid = fork();
 	if (g->pid == 0) {
 		close(ends[0]);
-		serve(g, ends[1]);
+		if (g->separates_runs)
+			close(line[1]);
+		serve(g, ends[1], line[0]);
 	}
 	close(ends[1]);
+	if (g->separates_runs)
+		close(line[0]);
 	if (g->pid < 0) {
 		close(g->fd);
 		return false;
@@ -594,9 +484,16 @@ cmd_guard_signal(const struct cmd_guard *g, int number)
 bool
 cmd_guard_poll(struct cmd_guard *g, struct cmd_result *result)
 {
-	ssize_t len = recv(g->fd, result, sizeof *result, MSG_DONTWAIT);
+	struct report r;
+	const ssize_t len = recv(g->fd, &r, sizeof r, MSG_DONTWAIT);
 
-	if (len == sizeof *result) {
+	if (len == sizeof r) {
+		*result = r.result;
+		/* Reap the earlier guards that have ended. */
+		while (r.guard != g->pid &&
+		       waitpid(-g->group, NULL, WNOHANG) > 0)
+			continue;
+		g->pid = r.guard;
 		/* The guard may have found the cleanup reserved. */
 		clean_up(g->cleanup);
 		return true;
@@ -604,7 +501,7 @@ cmd_guard_poll(struct cmd_guard *g, struct cmd_result *result)
 	if (len < 0 && (errno == EAGAIN || errno == EINTR))
 		return false;
 	if (g->cleanup == NULL || cmd_cleanup_reserve(g->cleanup))
-		kill_descendants(getpid(), 0, g->cleanup);
+		descendants_kill(getpid(), 0, g->cleanup);
 	/* Once the guard is reaped, its children are those of this process. */
 	cmd_guard_close(g);
 	clean_up(g->cleanup);
@@ -618,10 +515,18 @@ cmd_guard_kill_command(const struct cmd_guard *g)
 	bool may_run = g->cleanup == NULL || cmd_cleanup_reserve(g->cleanup);
 
 	if (may_run)
-		kill_descendants(g->pid, 0, g->cleanup);
+		descendants_kill(g->pid, 0, g->cleanup);
 	/* cmd_guard_poll() then runs the cleanup in the guard's place. */
 	kill(g->pid, may_run && g->cleanup != NULL ? SIGKILL : SIGCONT);
 	return may_run;
+}
+
+void
+cmd_guard_spare_leftovers(const struct cmd_guard *g)
+{
+	/* No guard reads the byte, so all of them see it. */
+	if (g->separates_runs && g->fd >= 0)
+		(void)send(g->lifeline, "", 1, MSG_NOSIGNAL);
 }
 
 void
@@ -634,5 +539,9 @@ cmd_guard_close(struct cmd_guard *g)
 	send_request(g, &r);
 	close(g->fd);
 	g->fd = -1;
+	if (g->separates_runs)
+		close(g->lifeline);
 	waitpid(g->pid, NULL, 0);
+	while (g->separates_runs && waitpid(-g->group, NULL, 0) > 0)
+		continue;
 }

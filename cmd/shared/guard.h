@@ -38,9 +38,15 @@ struct cmd_guard {
 	void (*orphaned)(void *user, const char *fence);
 	void *user;
 	struct cmd_cleanup *cleanup; /* NULL: none. Only for a single run. */
+	/* The processes that a run leaves belong to no later run. They get a
+	 * guard of their own, which terminates them when the program ends. */
+	bool separates_runs;
 
 	int fd; /* Readable when cmd_guard_poll() has a result; -1: closed. */
-	pid_t pid;
+	pid_t pid;   /* Of the guard for the current or the next run. */
+	pid_t group; /* The process group of all guards. */
+	/* With `separates_runs`, the earlier guards wait for its end. */
+	int lifeline;
 };
 
 /* Start the guard. Call this before there are threads or connections, and block
@@ -69,7 +75,12 @@ bool cmd_guard_poll(struct cmd_guard *g, struct cmd_result *result);
  * False: the command had ended, and its cleanup has started. */
 bool cmd_guard_kill_command(const struct cmd_guard *g);
 
-/* End the guard. Background processes of the command keep running. */
+/* With `separates_runs`: let the processes that runs have left outlive the
+ * program. */
+void cmd_guard_spare_leftovers(const struct cmd_guard *g);
+
+/* End the guard. Without `separates_runs`, background processes of the command
+ * keep running. */
 void cmd_guard_close(struct cmd_guard *g);
 
 #endif /* SHARED_GUARD_H */

@@ -644,8 +644,10 @@ cmd_hold_open(struct cmd_hold *h, const struct cmd *c, const char *tree,
 	h->cmd = c;
 	h->deadline_ms = CMD_NEVER;
 	init_lease(h, tree, name);
-	h->guard = (struct cmd_guard){
-		.command = command, .orphaned = release_orphaned, .user = h};
+	h->guard = (struct cmd_guard){.command = command,
+				      .orphaned = release_orphaned,
+				      .user = h,
+				      .separates_runs = h->is_borrower};
 	h->signals = open_signals(&h->guard.mask);
 	if (h->lease.after != NULL)
 		h->guard.cleanup = cmd_cleanup_new(
@@ -672,6 +674,8 @@ cmd_hold_exit(struct cmd_hold *h, int status)
 	if (WIFSIGNALED(h->result.status) && !h->result.is_lost)
 		number = WTERMSIG(h->result.status);
 	rk_lock_close(h->lease.lock);
+	if (h->idle_signal == 0)
+		cmd_guard_spare_leftovers(&h->guard);
 	cmd_guard_close(&h->guard);
 	rk_client_close(h->lease.client);
 	status = cmd_finish(h->cmd, status);

@@ -21,12 +21,10 @@
 
 /* The input of a single run of a command. */
 struct cmd_task {
-	int input; /* Its standard input; -1: that of the program. */
-	/* Its standard error, which was open before the guard started; 0: that
-	 * of the program. */
-	int errors;
+	int input;  /* Its standard input; -1: that of the program. */
+	int errors; /* Its standard error; 0: that of the program. */
 	/* The guard keeps this open until the command has ended, if it is above
-	 * 0. It needs an `input`. */
+	 * 0. */
 	int life;
 	bool merges_output; /* `errors` is its standard output, too. */
 	/* `input` is a file of further arguments, each followed by NUL. It is

@@ -106,3 +106,62 @@ cancel() { # INDEX [WAIT]
 	fails kill -0 "$(<pid)"
 	grep "entry $index was cancelled" said
 }
+
+# A job is `service NAME', which leaves a process and its pid in NAME, or `slow NAME'.
+SERVICES='set -- $1
+	if [ "$1" = service ]; then
+		(setsid sleep 1000 </dev/null >/dev/null 2>&1 & echo $! >"$2")
+	else
+		setsid sleep 1000 & echo $! >"$2"; wait
+	fi'
+
+is_gone() { # PID_FILE
+	! grep -qs '^State:.[^Z]' "/proc/$(<"$1")/status"
+}
+
+# Whether the worker has so many guards, which share the process group of the first.
+has_guards() { # COUNT GROUP
+	[ "$(pgrep -c -r R,S,D -g "$2")" -eq "$1" ]
+}
+
+@test "cancel: the processes that earlier jobs have left end only with the worker" {
+	local index
+	add 'service one' 'service two'
+	index=$(raft-append -k jobs 'slow own')
+	start_worker --arg -- sh -c "$SERVICES" sh
+	wait_for test -s own
+	[ "$(cancel "$index")" -eq 200 ]
+	is_gone own
+	fails is_gone one
+	fails is_gone two
+	kill "$worker"
+	wait "$worker" || [ $? -eq 143 ]
+	is_gone one
+	is_gone two
+}
+
+@test "cancel: the guard of an earlier job's processes ends with them, or with a killed worker" {
+	local index group
+	add 'service one' 'service two' 'service three' 'slow own'
+	start_worker --arg -- sh -c "$SERVICES" sh
+	wait_for test -s own
+	group=$(pgrep -P "$worker" raft-guard)
+	has_guards 4 "$group"
+	kill "$(<two)"
+	wait_for has_guards 3 "$group"
+	kill "$(<one)"
+	wait_for has_guards 2 "$group"
+	fails is_gone three
+	kill -9 "$worker"
+	wait_for is_gone own
+	wait_for is_gone three
+	wait_for has_guards 0 "$group"
+}
+
+@test "cancel: a worker that has drained its group leaves the processes of its jobs alone" {
+	add 'service one' 'service two'
+	raft-each -g g -k jobs --arg --drain -- sh -c "$SERVICES" sh
+	fails is_gone one
+	fails is_gone two
+	kill "$(<one)" "$(<two)"
+}

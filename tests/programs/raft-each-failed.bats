@@ -257,3 +257,14 @@ keys_of_jobs() {
 	kill "$worker"
 	[ "$(paste -sd, "$OUT")" = a0,b5,a10,c1 ]
 }
+
+@test "raft-each: --message quotes no background process of an earlier job, but copies its output" {
+	cd "$BATS_TEST_TMPDIR"
+	cluster_start 1
+	raft-append -k jobs --print=none \
+		'(until [ -e began ]; do sleep 0.1; done; echo first job >&2; touch wrote) &' \
+		'touch began; until [ -e wrote ]; do sleep 0.1; done; exit 1' 'echo own >&2; exit 1'
+	run -1 --separate-stderr raft-each -q -k jobs -g g --message --newline --drain -- sh
+	[[ $stderr == 'first job'* ]]
+	[ "$(raft-each -g g --failed -J | jq -c .message | xargs)" = 'null own' ]
+}
