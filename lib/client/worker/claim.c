@@ -393,6 +393,17 @@ claim_must_report(struct claim *c)
 	return must;
 }
 
+bool
+claim_has_outcomes(struct claim *c)
+{
+	bool has;
+
+	pthread_mutex_lock(&c->mutex);
+	has = c->outcome_count != 0 || c->done_from < c->at;
+	pthread_mutex_unlock(&c->mutex);
+	return has;
+}
+
 /* ---- runs ---- */
 
 const struct queued_entry *

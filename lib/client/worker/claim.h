@@ -94,6 +94,9 @@ RK_CHECKED enum rk_code claim_report(struct claim *c, struct rk_client *client,
  * or many outcomes have gathered. */
 bool claim_must_report(struct claim *c);
 
+/* Whether a run has ended, and no reply has confirmed that yet. */
+bool claim_has_outcomes(struct claim *c);
+
 /* ---- runs ---- */
 
 /* Make the next entries the current run, unless there is one. Returns its first

@@ -743,6 +743,19 @@ rk_worker_done(struct rk_client *c, struct rk_worker *worker,
 	return finish(w, was_cancelled, err);
 }
 
+enum rk_code
+rk_worker_flush(struct rk_client *c, struct rk_worker *worker,
+		struct rk_error *err)
+{
+	struct worker *w = worker_of(worker);
+
+	if (enter(c, w, false, err))
+		return err->code;
+	if (!claim_has_outcomes(&w->claim))
+		return RK_OK;
+	return w->is_broken ? leave(w, err) : finish(w, true, err);
+}
+
 /* Count a failed try, and return whether to report it at once. The rest of the
  * claim is returned if the leader may now want other jobs to come first. */
 static bool

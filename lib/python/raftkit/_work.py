@@ -114,12 +114,14 @@ class Job:
         self.failures: int = job.failures
         self.lock = Lock(c_void_p(job.lock))
 
-    def _end(self, function: Any, *args: Any) -> None:
+    def _end(self, function: Any, *args: Any, waits: bool = False) -> None:
         with self.lock._mutex():
             self.__enter__()
             self.lock._forget()
             try:
                 self._worker.call(function, *args)
+                if waits:
+                    self._worker.call(lib.rk_worker_flush)
             except UsageError:
                 raise
             except Error as error:
@@ -167,26 +169,31 @@ class Job:
         if self.lock._was_refused:
             self._give_back()
         else:
-            self.done()
+            self._end(lib.rk_worker_done)
 
     def done(self) -> None:
-        self._end(lib.rk_worker_done)
+        """Record that the job is done, and wait until the cluster has stored that."""
+        self._end(lib.rk_worker_done, waits=True)
 
     def fail(self, message: str = "", status: int = 1) -> None:
         """Use up a try. The message is kept if the job is set aside."""
         if not 1 <= status <= 255:
             raise UsageError(f"status={status!r} is not from 1 to 255")
-        self._fail(_c.JOB_STATUS, status, message)
+        self._fail(_c.JOB_STATUS, status, message, waits=True)
 
-    def _fail(self, end: int, status: int, message: str) -> None:
+    def _fail(self, end: int, status: int, message: str, waits: bool = False) -> None:
         text = message.replace("\0", "").encode(errors="replace")
-        self._end(lib.rk_worker_failed, end, status, text)
+        self._end(lib.rk_worker_failed, end, status, text, waits=waits)
 
     def _fail_with(self, error: Exception) -> None:
         causes = _causes(error)
         is_final = any(isinstance(cause, NoRetry) for cause in causes)
-        lines = [f"{type(cause).__name__}: {cause}".partition("\n")[0] for cause in causes]
-        self._fail(_c.JOB_NO_RETRY if is_final else _c.JOB_STATUS, 1, "; ".join(lines))
+        # An exception may quote a password. Only the text of NoRetry was written to be stored.
+        shown = [self._worker.stores_message or isinstance(c, NoRetry) for c in causes]
+        text = "; ".join(type(cause).__name__ + (f": {cause}".partition("\n")[0] if is_shown else "")
+                         for cause, is_shown in zip(causes, shown))
+        self._fail(_c.JOB_NO_RETRY if is_final else _c.JOB_STATUS, 1,
+                   text if all(shown) else f"{text} (message=True stores the text)")
 
     def __enter__(self) -> "Job":
         if self._has_ended():
@@ -214,9 +221,11 @@ class Worker:
     through it before it goes on.
     """
 
-    def __init__(self, pool: Pool, group: bytes | None, options: _c.WorkerOptions) -> None:
+    def __init__(self, pool: Pool, group: bytes | None, options: _c.WorkerOptions,
+                 stores_message: bool) -> None:
         log()  # Load `logging` now: a job that fails may leave no descriptor for that.
         self._pool, self._group, self.options = pool, group, options
+        self.stores_message = stores_message
         # No Python code may run in the callback; see _connection.py.
         self._notices: list[bytes] = []
         options.notice, options.user = _c.NOTICE(list.insert), self._notices

@@ -16,6 +16,14 @@ call() { # FUNCTION
 	call failed_fields
 }
 
+@test "python: the text of an exception is not stored by default" {
+	call secret_exception
+}
+
+@test "python: the cluster has the result of a job when done() or fail() returns" {
+	call explicit_end
+}
+
 @test "python: jobs are listed, counted, awaited and cancelled" {
 	call followed_jobs
 }
@@ -28,7 +36,7 @@ call() { # FUNCTION
 	cluster_start 1
 	awk '/^### Following a job/ { on = 1 } on && /^```/ && ++on > 2 { exit } on == 2 && !/^```/' \
 		"$ROOT/man/raftkit-python.7.md" >follow.py
-	raft-each -g greeters -k names --drain -- true
+	raft-each -g greeters -k names --drain --no-newline -- true
 	[ "$(python3 follow.py)" = cancelled ]
 }
 
@@ -57,8 +65,8 @@ call() { # FUNCTION
 	awk '/^### Failed jobs/ { on = 1 } on && /^```/ && ++on > 2 { exit } on == 2 && !/^```/' \
 		"$ROOT/man/raftkit-python.7.md" >tidy.py
 	raft-append -k names TimeoutError ValueError KeyError
-	run raft-each -g greeters -k names --tries=1 --drain --message -- sh -c 'cat >&2; exit 1'
+	run raft-each -g greeters -k names --tries=1 --drain --message --no-newline -- sh -c 'cat >&2; exit 1'
 	[ "$(python3 tidy.py | xargs)" = '1 put back 2 dropped' ]
 	[ "$(python3 tidy.py | xargs)" = '0 put back 0 dropped' ]
-	[ "$(raft-each -g greeters -k names --drain -- cat)" = TimeoutError ]
+	[ "$(raft-each -g greeters -k names --drain --no-newline -- cat)" = TimeoutError ]
 }

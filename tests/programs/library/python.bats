@@ -136,7 +136,7 @@ call() { # FUNCTION
 		"$ROOT/man/raftkit-python.7.md" >worker.py
 	[ "$(wc -l <worker.py)" -le 10 ]
 	raft-append -k names ann
-	[ "$(raft-each -g greeters -k names --drain -- cat)" = ann ]
+	[ "$(raft-each -g greeters -k names --drain --no-newline -- cat)" = ann ]
 	raft-append -k names bob
 	python3 worker.py 3>&- 2>said &
 	pid=$!

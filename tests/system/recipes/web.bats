@@ -100,7 +100,7 @@ only_refusal_is_final() { # HOST
 	rm "$MNT/hold.2"
 	wait_for has_received {1..20}
 	wait_for is_serving host2
-	refuse_and_retry host2 21 'HTTPError: HTTP Error 500'
+	refuse_and_retry host2 21 HTTPError
 	refuse_and_retry host2 23 'redirected to' 302
 	only_refusal_is_final host2
 
@@ -120,7 +120,7 @@ only_refusal_is_final() { # HOST
 	wait_for has_received {1..12}
 	[ "$(wc -l <"$MNT/tried")" -eq 12 ]
 	[ "$(wc -l <"$MNT/links")" -lt 12 ]
-	refuse_and_retry host1 13 'ClientResponseError: 500'
+	refuse_and_retry host1 13 ClientResponseError
 
 	touch "$MNT/hold.14"
 	order host1 14
@@ -131,7 +131,7 @@ only_refusal_is_final() { # HOST
 	wait_for on host2 "[ \$(raft-dump -J --latest -k '@each/@workers/*' | wc -l) -eq 1 ]"
 	rm "$MNT/hold.14"
 	wait_for on host1 '! systemctl is-active shop-worker'
-	prints_nothing on host2 'raft-each -g shop/senders -k shop/orders --drain -- cat'
+	prints_nothing on host2 'raft-each -g shop/senders -k shop/orders --drain --no-newline -- cat'
 	has_received {1..14}
 
 	on host1 'systemctl start shop-worker'
