@@ -770,6 +770,7 @@ configure(struct append *a, const char *session)
 
 	cmd_configure(&a->cmd);
 	resume_open(&a->cmd, session, &a->resume);
+	resume_check_key(&a->resume, &a->keyed.keyed);
 	if (!is_given && a->resume.file.cluster[0] != '\0')
 		a->cmd.client.cluster = a->resume.file.cluster;
 	if (!is_given && conditions_cluster(&a->keyed.conditions) != NULL)
@@ -834,7 +835,7 @@ parse(struct append *a, int argc, char **argv)
 	    (a->resume.file.path != NULL || isatty(STDERR_FILENO)))
 		note_file_name(&a->cmd, argv);
 	check_keyed(&a->cmd, &a->keyed, argv + optind);
-	a->keyed.later.is_whole = a->is_whole || a->keyed.is_single;
+	a->keyed.later.is_whole = a->is_whole;
 	configure(a, session);
 }
 

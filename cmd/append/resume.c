@@ -79,6 +79,45 @@ resume_open(const struct cmd *c, const char *session, struct resume *r)
 			  r->file.session, session);
 }
 
+/* The options for a `key` of the file. */
+static const char *
+describe_key(const char *key, char text[RK_KEY_BYTES + 4])
+{
+	if (strcmp(key, RESUME_NO_KEY) == 0)
+		return "neither -k nor -K";
+	if (strcmp(key, RESUME_SPLIT_KEYS) == 0)
+		return "-K";
+	snprintf(text, RK_KEY_BYTES + 4, "-k %s", key);
+	return text;
+}
+
+void
+resume_check_key(struct resume *r, const struct rk_keyed *keyed)
+{
+	const char *const key = keyed->key != NULL         ? keyed->key
+				: keyed->separator != NULL ? RESUME_SPLIT_KEYS
+							   : RESUME_NO_KEY;
+	struct resume_file *const f = &r->file;
+	char before[RK_KEY_BYTES + 4], now[RK_KEY_BYTES + 4];
+	struct rk_error err;
+
+	if (f->key[0] != '\0' && f->acknowledged > 0 &&
+	    strcmp(f->key, key) != 0) {
+		cmd_error(&err, RK_REJECTED,
+			  "to append the whole input under the new key, use "
+			  "another file; to append only the rest, delete the "
+			  "file's line `key'",
+			  "%s belongs to runs with %s, but this run has %s",
+			  f->path, describe_key(f->key, before),
+			  describe_key(key, now));
+		exit(cmd_fail(r->cmd, &err));
+	}
+	snprintf(f->key, sizeof f->key, "%s", key);
+	/* If this fails, the next save of a run that appends reports it. */
+	if (f->acknowledged > 0)
+		(void)!resume_save(r, &err);
+}
+
 enum rk_code
 resume_save(struct resume *r, struct rk_error *err)
 {

@@ -63,6 +63,10 @@ struct resume {
  * session. */
 void resume_open(const struct cmd *c, const char *session, struct resume *r);
 
+/* Record the key of this run in the file of --resume, if there is one. Exits if
+ * earlier runs have appended entries under another key. */
+void resume_check_key(struct resume *r, const struct rk_keyed *keyed);
+
 /* Watch the input. If it pauses before all entries that are in the log have
  * been read again, print a warning: it may be a different input. A last line
  * without a newline gets a request of its own, unless the entries have a

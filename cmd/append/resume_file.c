@@ -46,6 +46,21 @@ parse_number(const char *text, const char *name, uint64_t *value)
 	return end == 0 ? text : text + end + (text[end] == '\n');
 }
 
+/* Read the line about the key, which may be missing. */
+static const char *
+parse_key(const char *text, struct resume_file *f)
+{
+	static const char name[] = "key ";
+	const size_t len = strcspn(text, "\n");
+
+	f->key[0] = '\0';
+	if (strncmp(text, name, strlen(name)) != 0 ||
+	    len - strlen(name) >= sizeof f->key)
+		return text;
+	snprintf(f->key, len - strlen(name) + 1, "%s", text + strlen(name));
+	return text + len + (text[len] == '\n');
+}
+
 static bool
 parse(const char *text, struct resume_file *f)
 {
@@ -66,7 +81,7 @@ parse(const char *text, struct resume_file *f)
 	text = parse_number(text, "fragment ", &f->fragment);
 	text = parse_number(text, "pending ", &f->pending);
 	text = parse_number(text, "replaced ", &f->replaced);
-	text = parse_number(text, "sent ", &f->sent);
+	text = parse_key(parse_number(text, "sent ", &f->sent), f);
 	/* sscanf() accepts the text without its last newline, too. */
 	return text[0] == '\0' && text[-1] == '\n' &&
 	       f->acknowledged <= CMD_NUMBER_MAX &&
@@ -115,6 +130,9 @@ format(const struct resume_file *f, char text[RESUME_FILE_BYTES])
 	put_number(text, "pending", f->pending);
 	put_number(text, "replaced", f->replaced);
 	put_number(text, "sent", f->sent > f->acknowledged ? f->sent : 0);
+	if (f->key[0] != '\0')
+		snprintf(text + strlen(text), RESUME_FILE_BYTES - strlen(text),
+			 "key %s\n", f->key);
 }
 
 /* ---- the lock ---- */

@@ -1,7 +1,7 @@
 /* resume_file.h - the file of raft-append --resume, and its lock.
  *
- * It is a small text file. resume.h says what the lines after `input` prevent;
- * each of them is left out if its number is 0.
+ * It is a small text file. resume.h says what the numbers after `input`
+ * prevent; each of them is left out if its number is 0.
  *
  *   raft-append resume 1
  *   session ID
@@ -14,6 +14,8 @@
  *   pending N
  *   replaced N
  *   sent N
+ *   key KEY             of -k, or one of the two marks below; a file of 0.11.0
+ *                       or older lacks it, and gets that of the next run
  *
  * One run at a time uses a file: a slower one would overwrite what a faster one
  * has saved. The lock is that of fcntl(2), on the open file itself. To replace
@@ -23,9 +25,14 @@
 #ifndef APPEND_RESUME_FILE_H
 #define APPEND_RESUME_FILE_H
 
+#include "raftkit_keys.h"
 #include "shared/cmd.h"
 
-#define RESUME_FILE_BYTES 512
+#define RESUME_FILE_BYTES 1024
+
+/* In place of a key, which has no `*`: for runs without -k, and with -K. */
+#define RESUME_NO_KEY     "*"
+#define RESUME_SPLIT_KEYS "*K"
 
 struct resume_file {
 	const char *path; /* NULL: the run has no file. */
@@ -38,6 +45,7 @@ struct resume_file {
 	uint64_t pending;
 	uint64_t replaced;
 	uint64_t sent;
+	char key[RK_KEY_BYTES + 1]; /* Empty: not known. */
 
 	const struct cmd *cmd;
 	int fd; /* It holds the lock. */

@@ -49,30 +49,43 @@ has_field(const json_t *line, const char *name)
 	return value != NULL && !json_is_null(value);
 }
 
-/* `has_key`: the line has a key, and that takes effect. */
+/* A field that raft-dump -J prints. `has_key`: the line has a key, and that
+ * takes effect. */
 static const struct json_stray *
-find_stray(const json_t *line, bool has_key)
+find_stray_of_dump(const json_t *line, bool has_key)
 {
 	static const struct json_stray key = {
 		"key", "POST /v1/keys takes the same body"};
 	static const struct json_stray type = {
 		"type", "a deletion needs the field key, and POST /v1/keys"};
-	static const struct json_stray others[] = {
-		{"ttl_ms", "remove it; POST /v1/keys?ttl=10s gives a lease"},
-		{"ttl", "remove it; POST /v1/keys?ttl=10s gives a lease"},
-		{"if", "remove it; POST /v1/keys?if=KEY=INDEX has a condition"},
-		{"at", "remove it; POST /v1/later?at=TIME delays entries"},
-		{"in", "remove it; POST /v1/later?in=90s delays entries"},
-	};
-	size_t i;
+	static const struct json_stray lease = {
+		"ttl_ms", "remove it; POST /v1/keys?ttl=10s gives a lease"};
 
 	if (!has_key && has_field(line, key.name))
 		return &key;
 	if (!has_key && json_lines_is_deletion(line))
 		return &type;
-	for (i = 0; i < LEN(others); i++) {
-		if (has_field(line, others[i].name))
-			return &others[i];
+	return has_field(line, lease.name) ? &lease : NULL;
+}
+
+/* A field that asks for what only a whole request can have. */
+static const struct json_stray *
+find_stray_option(const json_t *line)
+{
+	static const struct json_stray options[] = {
+		{"ttl", "remove it; raft-append --ttl, or POST "
+			"/v1/keys?ttl=10s, gives a lease"},
+		{"if", "remove it; raft-append --if, or POST "
+		       "/v1/keys?if=KEY=INDEX, has a condition"},
+		{"at", "remove it; raft-append --at, or POST "
+		       "/v1/later?at=TIME, delays entries"},
+		{"in", "remove it; raft-append --in, or POST "
+		       "/v1/later?in=90s, delays entries"},
+	};
+
+	for (size_t i = 0; i < LEN(options); i++) {
+		if (has_field(line, options[i].name))
+			return &options[i];
 	}
 	return NULL;
 }
@@ -91,10 +104,12 @@ add_entry(struct json_lines *j, const json_t *root, struct rk_error *err)
 	if (has_key && (json_get_data(root, "key", &key, err) ||
 			key_check(key.data, key.len, err)))
 		return error_hint(err, "correct the key, or leave it out");
-	if (j->stray == NULL) {
-		j->stray = find_stray(root, has_key);
-		j->stray_number = j->number;
-	}
+	if (j->option.field == NULL)
+		j->option =
+			(struct json_find){find_stray_option(root), j->number};
+	if (j->of_dump.field == NULL)
+		j->of_dump = (struct json_find){
+			find_stray_of_dump(root, has_key), j->number};
 	bytes_append(&j->keys, key.data, key.len);
 	j->entries =
 		mem_grow(j->entries, &j->cap, j->count + 1, sizeof *j->entries);

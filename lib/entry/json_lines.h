@@ -21,6 +21,12 @@ struct json_stray {
 	const char *hint; /* What to send instead. */
 };
 
+/* The first line with such a field. */
+struct json_find {
+	const struct json_stray *field; /* NULL: there is none. */
+	uint64_t number;
+};
+
 /* Initialize the first three fields, and the others with zeros. */
 struct json_lines {
 	struct slice rest; /* What is not read yet. */
@@ -30,9 +36,9 @@ struct json_lines {
 	uint64_t number; /* Of the last line that was read. */
 	/* Why the line `number` is not valid; its code is RK_OK if it is. */
 	struct rk_error error;
-	bool lacks_data; /* The error is about the field `data`. */
-	const struct json_stray *stray; /* The first one; NULL: none. */
-	uint64_t stray_number;          /* Of its line. */
+	bool lacks_data;          /* The error is about the field `data`. */
+	struct json_find option;  /* Such as `if`. */
+	struct json_find of_dump; /* One that raft-dump -J prints. */
 	struct json_entry *entries;
 	size_t count;
 	size_t cap;

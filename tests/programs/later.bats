@@ -43,7 +43,7 @@ is_due_at() { # TIME SAME
 	repeat_after 22 curl -sSf -d four -H 'Idempotency-Key: curl/1' \
 		"$url/v1/later?key=mail/4&in=300ms"
 	wait_for raft-dump --latest -k mail/4
-	[ "$(raft-each -k 'mail/*' -g g --drain -- awk 1 | xargs)" = 'one two three four' ]
+	[ "$(raft-each -k 'mail/*' -g g --drain --no-newline -- awk 1 | xargs)" = 'one two three four' ]
 	[ "$(waiting)" = "@later/$index/2999-01-01T00:00:00.000Z/mail/0 never" ]
 	RAFT_IF=lock=7 run -7 raft-append --cancel "$index"
 	run -3 raft-append --cancel 1 "$index"
@@ -76,6 +76,17 @@ is_due_at() { # TIME SAME
 	raft-append --session=raftkit-later-1 once
 	raft-append --session=raftkit-later-1 once
 	[ "$(raft-dump --raw)" = once ]
+}
+
+@test "later: a condition on the entry's own key is refused, and a session schedules it once" {
+	cluster_start 1
+	run -2 raft-append -k digest/7 --if=0 --in=1h job
+	[[ $output == *--session* ]]
+	run -2 raft-append -K= --if=digest/7=0 --in=1h --all-or-nothing other=job digest/7=job
+	run -22 curl -fsS -d job "$(url_of 1)/v1/later?key=digest/7&if=digest/7=0&in=1h"
+	nothing_waits
+	for _ in 1 2; do raft-append -k digest/7 --if=other=0 --session=digest-7 --in=1h job; done
+	[ "$(waiting | wc -l)" = 1 ]
 }
 
 @test "later: times are read as people type them" {

@@ -35,6 +35,22 @@ setup() {
 	[ "$(wc -l <second)" -eq 1 ]
 }
 
+@test "raft-append --resume: another key is refused, and an older file takes that of its next run" {
+	local options
+	raft-append --resume=ck -k typo </dev/null
+	seq 2 | raft-append --resume=ck -k odrers
+	for options in '-k orders' '' -K=; do
+		# shellcheck disable=SC2086 # None, one or two words.
+		run -7 raft-append --resume=ck $options < <(seq 2)
+		[[ $output == *'ck belongs to runs with -k odrers'* ]]
+	done
+	sed -i '/^key /d' ck
+	seq 2 | raft-append --resume=ck -k orders
+	run -7 raft-append --resume=ck -k odrers < <(seq 3)
+	seq 3 | raft-append --resume=ck -k orders
+	[ "$(raft-dump --format='%k=%d\n' | xargs)" = 'odrers=1 odrers=2 orders=3' ]
+}
+
 @test "raft-append --resume: it does not wait for flock(1) on its file" {
 	echo 1 | raft-append --resume=ck
 	seq 2 | flock ck timeout 20 raft-append --resume=ck

@@ -300,7 +300,9 @@ last" ]
 	cluster_start 1 --sync=off
 	raft-append --resume=same -k k/same 1
 	raft-append --resume=changed -k k/a 1
+	sed -i '/^key /d' changed
 	raft-append --resume=changed -k k/b 1 2
+	sed -i '/^key /d' changed
 	expire_behind_others
 	downloads_little raft-append --resume=same -k k/same 1 2
 	raft-append --resume=changed -k k/a 1 2 3
@@ -338,7 +340,7 @@ last" ]
 @test "session: locks and workers use one for many writes" {
 	cluster_start 1 --sync=off
 	seq 100 | raft-append -k jobs --print=none
-	run raft-each -k jobs -g g --drain -- false
+	run raft-each -k jobs -g g --drain --no-newline -- false
 	[ "$(raft-each -g g --failed | grep -c .)" -ge 100 ]
 	raft-lock L -- true
 	curl -fsS "$(url_of 1)/metrics" | grep '^raftkit_sessions_recent.* [1-9]'

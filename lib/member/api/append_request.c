@@ -86,8 +86,8 @@ split_at(struct splitter *c, struct slice text, char end)
 }
 
 /* Whether the request has the headers of the library's appends. The library
- * sends its caller's lines whole, also with the fields that it is documented to
- * ignore. A member that forwards a request keeps these headers. */
+ * sends its caller's lines whole, also with the fields of raft-dump -J that
+ * have no effect. A member that forwards a request keeps these headers. */
 static bool
 is_of_library(const struct inbound_request *r)
 {
@@ -101,6 +101,10 @@ is_of_library(const struct inbound_request *r)
 static bool
 add_json_entries(struct splitter *c, const struct json_lines *j)
 {
+	const struct json_find stray =
+		j->option.field != NULL || is_of_library(c->request)
+			? j->option
+			: j->of_dump;
 	struct body_keys *k = &c->body->keys;
 	size_t at = 0, key_at = 0, i;
 
@@ -122,11 +126,11 @@ add_json_entries(struct splitter *c, const struct json_lines *j)
 		key_at += e->key_len;
 	}
 	c->is_other = c->may_be_other && (j->error.code || j->count == 0);
-	if (!j->error.code && j->stray != NULL && !is_of_library(c->request)) {
+	if (!j->error.code && stray.field != NULL) {
 		reply_refuse_entry(c->node, c->request, PROBLEM_BAD_REQUEST,
-				   j->stray->hint, REPLY_LINE, j->stray_number,
+				   stray.field->hint, REPLY_LINE, stray.number,
 				   "field \"%s\" has no effect here",
-				   j->stray->name);
+				   stray.field->name);
 		return false;
 	}
 	if (!j->error.code || c->is_other)
