@@ -80,7 +80,7 @@ is_delivered() {
 	raft-dump -J -n 400 |
 		holds -s 'length == 400 and all((.by | length) == (.data | length))'
 
-	as alice raft-member remove "$id"
+	as alice raft-member remove --certificate=keep "$id"
 	[[ $(authors -y configuration) == *alice* ]]
 }
 

@@ -99,7 +99,7 @@ grow() { # [OPTION OF THE FIRST...]
 more" ]
 	# It stays down, whoever starts it again.
 	run -7 raft-node serve -D d1 --id=1 -l "$(at 1)" --new-cluster
-	[[ $output == *"raft-member remove 1, empty the directory"* ]]
+	[[ $output == *"raft-member remove 1 --certificate=keep, empty the directory"* ]]
 	# As that says.
 	repeat_after 6,7 raft-member remove 1
 	rm -r d1
@@ -119,7 +119,7 @@ more" ]
 	see_end 1
 	rm pid-1 d1/log/*.seg d1/machine/history.ndjson
 	run -9 raft-node serve -D d1 --id=1 -l "$(at 1)"
-	[[ $output == *'raft-member remove 1, empty the directory'*--join* ]]
+	[[ $output == *'raft-member remove 1 --certificate=keep, empty the directory'*--join* ]]
 }
 
 @test "founding: who knew the cluster finds it beside one that began anew" {
@@ -245,7 +245,7 @@ two" ]
 	end 1
 	rm -r d1
 	run -7 raft-node serve -D d1 --id=1 -l "$(at 1)" --join="$(at 2)"
-	[[ $output == *"raft-member remove 1, then start this again"* ]]
+	[[ $output == *"raft-member remove 1 --certificate=keep, then start this again"* ]]
 	[ ! -e d1/identity.json ]
 	serve 1 --cluster="$list"
 	sleep 2

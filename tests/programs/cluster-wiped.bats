@@ -14,7 +14,7 @@ load members
 	raft-cluster restart 3
 	wait_for has_role "$(url_of 3)" replaced
 	status_at 3 | jq -r .error |
-		grep -q 'raft-member remove 3, then raft-member add 3'
+		grep -q 'raft-member remove 3 --certificate=keep, then raft-member add 3'
 	reports_problem 3 replaced
 	# Its acknowledgements count for nothing, nor does its vote.
 	[ "$(field_of 3 last)" = 0 ]

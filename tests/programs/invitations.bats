@@ -182,7 +182,7 @@ add() { # ID
 	as_app raft-append -k k one
 	printf '%s\n' "$one" "$address" | cmp - members
 	cp members for-status
-	raft-member remove 1
+	raft-member remove --certificate=keep 1
 	kill -9 "$(<1.pid)"
 	as_app raft-append -k k two
 	[ "$(<members)" = "$address" ]
@@ -287,7 +287,7 @@ add() { # ID
 	# It does not depend on the file.
 	rm members
 	kill -STOP "$follower"
-	raft-member remove 1
+	raft-member remove --certificate=keep 1
 	kill -9 "$(<1.pid)"
 	kill -CONT "$follower"
 	raft-append --tls=tls2 -e "$address" two

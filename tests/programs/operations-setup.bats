@@ -116,7 +116,7 @@ load ../system/operations/on_hosts
 		on host3 "cp -r $tls /mnt/three"
 		on host1 "raft-cert client $tls ann && cp -r $tls/ann /mnt"
 		on host1 'raft-setup authority save 2>/mnt/told >/dev/null && [ ! -s /mnt/told ]'
-		on host1 'raft-member remove 3 && raft-member transfer 2 && systemctl stop raftkit@1'
+		on host1 'raft-member remove --certificate=keep 3 && raft-member transfer 2 && systemctl stop raftkit@1'
 		on host1 "raft-cert revoke --offline $tls ann && raft-setup authority save 2>/mnt/told >/mnt/saved"
 		grep 'may lack the newest revocations' mnt/told
 		on host2 'raft-dump --stale -e only=host2 --tls=/mnt/ann'
@@ -147,7 +147,7 @@ load ../system/operations/on_hosts
 		on host2 'raft-setup remove 1; [ $? = 3 ]'
 		page='curl -s --unix-socket /run/raftkit/2.sock -H "Accept: text/html" localhost'
 		on host2 "raft-status --wait=leader && $page | grep 'raft-setup remove 1'"
-		on host2 'raft-member remove 1 && raft-status --wait=healthy'
+		on host2 'raft-member remove --certificate=keep 1 && raft-status --wait=healthy'
 		on host2 'raft-status -t 60s --plugin | grep "^RAFT WARNING.*no member can sign"'
 		on host2 "$page | grep 'raft-setup authority load &lt;'"
 		on host2 'raft-setup authority load </mnt/authority.tar && raft-status -t 60s --plugin'

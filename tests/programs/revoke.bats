@@ -383,28 +383,37 @@ serve() { # ID OPTION...
 	run -2 raft-cert list --offline certs
 }
 
-@test "revoke: the removal of a member names the command that ends its rights" {
-	local one advice
-	SAFE=1 cluster_start 4 "$STEADY"
+@test "revoke: a member is removed only with a decision about its certificate" {
+	local one
+	SAFE=1 cluster_start 5 "$STEADY"
 	lead_by 1
 	one=$(url_of 1)
 	run -0 --separate-stderr raft-member remove --dry-run 4
 	[ -z "$stderr" ]
-	run -0 --separate-stderr raft-member remove 4
-	[ "$output" = 'quorum 3 of 4 -> 2 of 3' ]
-	[[ $stderr == *"member 4 keeps all its rights"*"run: raft-cert revoke DIR 'member 4'" ]]
+	run -2 raft-member remove -q 5
+	[[ $output == *'member 5 would still let its host read and append'*=revoke*=keep* ]]
+	run -2 raft-member set 1="$one" 2="$(url_of 2)" 3="$(url_of 3)" 5="$(url_of 5)"
+	[[ $output == *'member 4 would still'* ]]
+	run -2 raft-member --tls="$RAFT_TLS/member-2" remove 5 --certificate=revoke
+	[[ $output == *'needs the key of the CA'* ]]
+	raft-member list -J | holds -s 'length == 5'
+
+	run -0 --separate-stderr raft-member remove 5 --certificate=keep
+	[ "$output" = 'quorum 3 of 5 -> 3 of 4' ]
+	answers 200 "$RAFT_TLS/member-5" 1
+	RAFT_ENDPOINTS=$one
+	raft-member remove 5 --certificate=revoke
+	answers 403 "$RAFT_TLS/member-5" 1
 	answers 200 "$RAFT_TLS/member-4" 1
-	advice=${stderr##*run: }
-	eval "${advice/DIR/\"\$RAFT_TLS\"}"
-	answers 403 "$RAFT_TLS/member-4" 1
-	run -0 --separate-stderr raft-member remove 4
-	[ -z "$stderr" ]
-	run -0 --separate-stderr raft-member set -e "$one" 1="$one" 2="$(url_of 2)"
-	[[ $stderr == *"left a member out"*"raft-cert revoke DIR 'member ID'" ]]
+	raft-member set --certificate=revoke 1="$one" 2="$(url_of 2)"
+	answers 403 "$RAFT_TLS/member-3" 1
+	answers 403 "$RAFT_TLS/member-4" 2
+	answers 200 "$RAFT_TLS/member-2" 1
+
 	raft-cluster kill 3
-	raft-cert member -q "$RAFT_TLS" 5 127.0.0.1
+	raft-cert member -q "$RAFT_TLS" 6 127.0.0.1
 	raft-member add -q --learner -e "$one" 3 "$(url_of 3)"
-	raft-node serve -D d5 --id=5 -l 0 --tls="$RAFT_TLS/member-5" --join="$one" --replace=3 \
+	raft-node serve -D d6 --id=6 -l 0 --tls="$RAFT_TLS/member-6" --join="$one" --replace=3 \
 		2>trace 3>&- &
 	echo $! >>pids
 	wait_for grep -F "run: raft-cert revoke DIR 'member 3'" trace
@@ -415,7 +424,7 @@ serve() { # ID OPTION...
 	SAFE=1 cluster_start 3 "$STEADY"
 	for name in alice bob; do raft-cert client -q "$RAFT_TLS" "$name"; done
 	lead_by 1
-	raft-member remove 3
+	raft-member remove --certificate=keep 3
 	wait_for answers 200 "$RAFT_TLS/alice" 3 "$stale"
 	RAFT_ENDPOINTS=$(url_of 1),$(url_of 2)
 	raft-cert revoke "$RAFT_TLS" alice
@@ -433,7 +442,7 @@ serve() { # ID OPTION...
 	SAFE=1 cluster_start 3
 	raft-cert client -q "$RAFT_TLS" bob
 	raft-cluster kill 3
-	repeat_after 6,7 raft-member remove 3
+	repeat_after 6,7 raft-member remove --certificate=keep 3
 	raft-cert revoke "$RAFT_TLS" 'member 3'
 	raft-cluster restart 3
 	wait_for answers 200 "$RAFT_TLS/bob" 3 /v1/status
@@ -451,7 +460,7 @@ serve() { # ID OPTION...
 	raft-cert client -q "$RAFT_TLS" bob
 	lead_by 1
 	RAFT_ENDPOINTS=$(url_of 1),$(url_of 2),$(url_of 3)
-	for id in 4 5; do raft-member remove "$id"; done
+	for id in 4 5; do raft-member remove --certificate=keep "$id"; done
 	for id in 4 5; do raft-cert revoke "$RAFT_TLS" "member $id"; done
 	for id in 4 5; do wait_for answers 403 "$RAFT_TLS/bob" "$id" "$stale"; done
 }

@@ -95,7 +95,7 @@ follows_until_expiry() {
 		--join="$leader" 2>trace 3>&- &
 	echo "$!" >>pids
 	wait_for quorum_is '3 of 4, 4 up'
-	raft-member remove 4
+	raft-member remove --certificate=keep 4
 	is_sent_away() {
 		curl -sS "${as[@]}" "https://127.0.0.1:$port/v1/log" | jq -r .hint |
 			grep -F "$leader"
@@ -198,7 +198,7 @@ follows_until_expiry() {
 	export RAFT_TLS=others
 	for command in "append x" dump status "member list" "member transfer" \
 		"member invite 2 h:1" "forget --yes --before=1" "snapshot take" \
-		"snapshot save -o x" "bench -N 1"; do
+		"snapshot save -o x" "bench --read -N 1"; do
 		# shellcheck disable=SC2086 # They are several words.
 		run_census 8 raft-$command --cacert=certs/ca.pem
 	done
@@ -533,7 +533,7 @@ expire_connected_member() { # learner|voter
 	echo $! >>pids
 	wait_for quorum_is '2 of 2, 2 up'
 	if [ "$1" = learner ]; then
-		repeat_after 7 raft-member remove 2
+		repeat_after 7 raft-member remove --certificate=keep 2
 		raft-member add --learner 2 "127.0.0.1:$port"
 	fi
 	wait_for raft-dump -e "127.0.0.1:$port" --stale -i "$(raft-append first)"

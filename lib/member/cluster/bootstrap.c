@@ -218,7 +218,8 @@ refuse_to_run(const struct node *n, const char *old, struct rk_error *err)
 		"if only the address is wrong, remove %.100s/" OLD_CLUSTER
 		" and start it at its own. To return to the old cluster: save "
 		"what only this one has (raft-dump), raft-member remove "
-		"%" PRIu64 ", empty the directory, " MEMBERS_JOIN_ADVICE
+		"%" PRIu64 MEMBERS_KEEP_ADVICE
+		", empty the directory, " MEMBERS_JOIN_ADVICE
 		". To keep the new one: end all members of the old one, "
 		"then remove that file",
 		n->dir, n->self.id);

@@ -166,7 +166,8 @@ check_id_is_free(const struct node *n, const struct membership *m,
 		  member->id, node_show_url(n, a->url).text, member->dir);
 	return error_hint(err,
 			  "choose another id; or, if its directory is lost: "
-			  "raft-member remove %" PRIu64 ", then start this "
+			  "raft-member remove %" PRIu64 MEMBERS_KEEP_ADVICE
+			  ", then start this "
 			  "again",
 			  member->id);
 }

@@ -10,6 +10,9 @@
 #define MEMBERS_JOIN_ADVICE                                                    \
 	"start it with --join and -l, without --members or --new-cluster"
 
+/* What follows `raft-member remove ID` if that member is to come back. */
+#define MEMBERS_KEEP_ADVICE " --certificate=keep"
+
 struct members *members_new(void);
 void members_free(struct members *m);
 

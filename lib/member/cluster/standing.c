@@ -7,6 +7,7 @@
 #include "core/configuration.h"
 #include "member/cluster/diverged.h"
 #include "member/cluster/incarnations.h"
+#include "member/cluster/members.h"
 #include "member/cluster/members_parts.h"
 #include "member/cluster/standing.h"
 
@@ -114,6 +115,7 @@ explain_replacement(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 			 "the cluster knows member %" PRIu64 " by another "
 			 "data directory%s%s, and this one is new; to "
 			 "add it: raft-member remove %" PRIu64
+				 MEMBERS_KEEP_ADVICE
 			 ", then raft-member add %" PRIu64 " %s",
 			 id, known_as[0] != '\0' ? ", incarnation " : "",
 			 known_as, id, id,

@@ -247,6 +247,7 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 			err,
 			"it knows of no other voter. If there are "
 			"others: raft-member remove %" PRIu64
+				MEMBERS_KEEP_ADVICE
 			", empty the directory, and " MEMBERS_JOIN_ADVICE
 			". If not, try raft-snapshot restore "
 			"with this directory, or with a backup",
@@ -256,11 +257,12 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 		return RK_OK;
 	error_set(err, RK_CORRUPT,
 		  "%.380s; both copies of term and vote are lost", damage.text);
-	return error_hint(err,
-			  "it could vote twice. While the others have a "
-			  "leader: raft-member remove %" PRIu64
-			  ", empty the directory, and " MEMBERS_JOIN_ADVICE,
-			  n->self.id);
+	return error_hint(
+		err,
+		"it could vote twice. While the others have a "
+		"leader: raft-member remove %" PRIu64 MEMBERS_KEEP_ADVICE
+		", empty the directory, and " MEMBERS_JOIN_ADVICE,
+		n->self.id);
 }
 
 enum rk_code

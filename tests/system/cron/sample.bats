@@ -73,7 +73,7 @@ load site
 		on host1 'exits 8 www-data raft-once --remove shop/backup/other'
 		on host1 'exits 125 www-data raft-once --force shop/backup/other true'
 		on host1 'exits 125 www-data raft-lock --no-wait shop/crontab true'
-		on host1 'exits 8 www-data raft-member remove 3'
+		on host1 'exits 8 www-data raft-member remove 3 --certificate=keep'
 		on host1 'exits 1 www-data cat /etc/raftkit/users/$(id -u backup)/tls/key.pem'
 		on host1 'exits 8 nobody raft-once --list'
 		on host1 'exits 0 www-data raft-once --pause=1h shop/www-data/own'

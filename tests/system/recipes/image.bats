@@ -64,7 +64,7 @@ is_healthy() {
 	follow 'raft-append -k jobs'
 	wait_for is_done hello host4
 	run -8 on host4 'raft-append -k other x'
-	run -8 on host4 'raft-member remove 3'
+	run -8 on host4 'raft-member remove 3 --certificate=keep'
 
 	host_kill host4
 	host_kill host2
