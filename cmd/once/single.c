@@ -182,54 +182,76 @@ fail(const struct once *o, const struct rk_error *err)
 	return CMD_STATUS_FAILED;
 }
 
-/* Whether the shell has probably emptied a file for the command's output, or
- * has started a program that waits for it. cron gives both outputs one file. */
-static bool
-is_output_redirected(void)
+/* What standard output is, unless standard error is the same, as under cron. */
+enum output {
+	OUTPUT_HARMLESS,
+	OUTPUT_PIPE,        /* A program may wait for the command's output. */
+	OUTPUT_OVERWRITTEN, /* The shell has emptied a file for it. */
+};
+
+static enum output
+find_output(void)
 {
 	struct stat out, errors;
 
 	if (fstat(STDOUT_FILENO, &out) < 0 ||
 	    fstat(STDERR_FILENO, &errors) < 0 ||
 	    (out.st_dev == errors.st_dev && out.st_ino == errors.st_ino))
-		return false;
-	return S_ISFIFO(out.st_mode) ||
-	       (S_ISREG(out.st_mode) &&
-		(fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND) == 0);
+		return OUTPUT_HARMLESS;
+	if (S_ISFIFO(out.st_mode))
+		return OUTPUT_PIPE;
+	return S_ISREG(out.st_mode) &&
+			       (fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND) == 0
+		       ? OUTPUT_OVERWRITTEN
+		       : OUTPUT_HARMLESS;
 }
 
-static void
-note_redirection(const struct once *o)
+/* False after a message: the caller would take an empty file for the result. A
+ * pipe is no proof of a mistake, as ssh and Ansible give one to every call. */
+static bool
+check_output(const struct once *o)
 {
-	if (is_periodic(o) && is_output_redirected())
-		cmd_note(o->cmd,
-			 "%s was not run here, but its output goes to a pipe "
-			 "or a "
-			 "file, which the shell may have emptied\n  put the "
-			 "whole "
-			 "line into -c '...', so that only the host that runs "
-			 "it "
-			 "does so",
-			 o->name);
+	const enum output output = find_output();
+
+	if (output == OUTPUT_OVERWRITTEN)
+		cmd_warn(
+			o->cmd,
+			"%s was not run here, but its output goes to a file "
+			"that the shell has emptied\n  put the whole line into "
+			"-c '...'; or for a log file, use >> or add 2>&1",
+			o->name);
+	else if (output == OUTPUT_PIPE && is_periodic(o))
+		cmd_note(
+			o->cmd,
+			"%s was not run here, but its output goes to a pipe\n  "
+			"put the whole line into -c '...', so that only the "
+			"host that runs the job starts the pipe's reader",
+			o->name);
+	return output != OUTPUT_OVERWRITTEN;
 }
 
-/* A line may have been copied without changing its name. Between hosts, and
- * between the frequent calls of --min-interval, arguments may rightly differ.
- */
-static void
-note_other_command(const struct once *o, const struct run_record *r)
+/* False after a message: a line may have been copied without changing its name,
+ * and would never run. Between hosts, and between the frequent calls of
+ * --min-interval, arguments may rightly differ. */
+static bool
+check_command(const struct once *o, const struct run_record *r)
 {
 	const size_t len = strcspn(o->hold.holder, " ");
+	const bool has_run_here = run_record_has_run(r) && r->forced_ms == 0 &&
+				  strlen(r->host) == len &&
+				  memcmp(r->host, o->hold.holder, len) == 0;
 
-	if (is_periodic(o) && o->call.interval_ms == 0 && r->forced_ms == 0 &&
-	    run_record_has_run(r) && r->command[0] != '\0' &&
-	    strcmp(r->command, o->command) != 0 && strlen(r->host) == len &&
-	    memcmp(r->host, o->hold.holder, len) == 0)
-		cmd_note(o->cmd,
-			 "%s was not run, as this host has just run it with "
-			 "other "
-			 "arguments\n  give each job its own name",
-			 o->name);
+	if (o->cmd->quiet || !is_periodic(o) || o->call.interval_ms != 0 ||
+	    !has_run_here || r->command[0] == '\0' ||
+	    strcmp(r->command, o->command) == 0)
+		return true;
+	cmd_warn(
+		o->cmd,
+		"%s was not run, as this host has just run it with other "
+		"arguments\n  give each job its own name; if the arguments may "
+		"change, add -q",
+		o->name);
+	return false;
 }
 
 /* Store a changed --every or --grace at once, or the job could become overdue
@@ -249,7 +271,7 @@ put_period(struct once *o, const struct run_record *r)
 
 /* Say why the command is not run; returns the exit status, usually `status`. */
 static int
-not_due(struct once *o, const struct run_record *r, int status)
+explain_not_due(const struct once *o, const struct run_record *r, int status)
 {
 	/* A line in a crontab may lack --every by mistake. */
 	const bool is_for_good = !is_periodic(o) && r->ok_ms != 0;
@@ -257,9 +279,6 @@ not_due(struct once *o, const struct run_record *r, int status)
 		o->timetable != NULL || (status == 0 && !is_for_good);
 	char text[JOBS_TEXT_BYTES], until[ZONE_TEXT_BYTES];
 
-	put_period(o, r);
-	note_redirection(o);
-	note_other_command(o, r);
 	if (o->timetable != NULL && o->call.slot_ms < r->paused_ms) {
 		if (notice_is_watched(o->cmd))
 			cmd_note(o->cmd,
@@ -285,6 +304,19 @@ not_due(struct once *o, const struct run_record *r, int status)
 	return status;
 }
 
+/* End a call that is not due; returns the exit status. */
+static int
+not_due(struct once *o, const struct run_record *r, int status)
+{
+	bool is_right;
+
+	put_period(o, r);
+	is_right = check_output(o);
+	is_right &= check_command(o, r);
+	status = explain_not_due(o, r, status);
+	return is_right || status != 0 ? status : CMD_STATUS_FAILED;
+}
+
 /* With --no-wait, another host holds the lock. It is not routine if that costs
  * a run. The local clock will do for a message. */
 static int
@@ -303,8 +335,7 @@ not_waiting(struct once *o)
 	if (is_skipped || notice_is_watched(o->cmd))
 		cmd_note(o->cmd, "%s: %s", is_skipped ? "skipped" : "not due",
 			 text);
-	note_redirection(o);
-	return 0;
+	return check_output(o) ? 0 : CMD_STATUS_FAILED;
 }
 
 static enum rk_code

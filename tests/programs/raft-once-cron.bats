@@ -126,26 +126,32 @@ begin() {
 	[ "$(zcat db.gz | wc -l)" -eq 50000 ]
 }
 
-@test "raft-once: a call that is not due warns if the shell may have emptied a file" {
+@test "raft-once: a call that is not due fails if the shell has emptied a file for it" {
 	local skip=(on web2 raft-once --every=1d dump true)
 	begin
 	on web1 raft-once --every=1d dump true >file 2>said
 	"${skip[@]}" >>file 2>>said
 	"${skip[@]}" >/dev/null 2>>said
-	on web2 raft-once -q --every=1d dump true >file 2>>said
 	"${skip[@]}" >both 2>&1
 	prints_nothing cat said both
-	"${skip[@]}" >file 2>said
+	expect_status 125 "${skip[@]}" >file 2>said
 	grep "put the whole line into -c" said
+	expect_status 125 on web2 raft-once -q --every=1d dump true >file 2>said
+	grep "the shell has emptied" said
+	raft-once for-good true
+	expect_status 125 raft-once for-good true >file 2>said
+	set -o pipefail
 	"${skip[@]}" 2>said | cat
 	grep "put the whole line into -c" said
 }
 
-@test "raft-once: a call that is not due warns if its own host has run other arguments" {
+@test "raft-once: a call that is not due fails if its own host has run other arguments" {
 	begin
 	on web1 raft-once --every=1d backup touch shop
-	run -0 on web1 raft-once --every=1d backup touch blog
+	run -125 on web1 raft-once --every=1d backup touch blog
 	[[ $output == *'backup was not run, as this host has just run it with other arguments'* ]]
+	run -0 on web1 raft-once -q --every=1d backup touch blog
+	[ -z "$output" ]
 	run -0 on web2 raft-once --every=1d backup touch blog
 	[ -z "$output" ]
 	run -0 on web1 raft-once --every=1d --min-interval=20h backup touch blog

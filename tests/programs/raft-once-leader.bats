@@ -30,7 +30,7 @@ entries() {
 	[ "$(entries)" = \
 		'data:@once/@running/job data:@once/job data:@once/job delete:@once/@running/job' ]
 	last=$(field_of 1 applied)
-	raft-once --every=1d job -- false
+	raft-once -q --every=1d job -- false
 	[ "$(begin 86400000-0-1)" = "412 done $(uname -n)" ]
 	[ "$(field_of 1 applied)" -eq "$last" ]
 }

@@ -190,7 +190,7 @@ run_commands() { # HOST1
 cron_runs() { # HOST FILE
 	on "$1" "env -i -S \"HOME=/root LOGNAME=root SHELL=/bin/sh PATH=/usr/bin:/bin \
 		\$(sed -En 's/^[A-Z_]+=.*/\"&\"/p' $2)\" \
-		sh -c \"\$(sed -En 's/^([^ ]+ +){5}root +//p' $2)\""
+		sh -c \"\$(sed -En 's/^([^ ]+ +){5}root +//p' $2)\" >&2"
 }
 
 # Append 1, 2, 3, ... from a host of its own, until load_end.
