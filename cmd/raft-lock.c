@@ -1,5 +1,6 @@
 /* raft-lock.c - run a command while this host holds a lock. */
 
+#include <ctype.h>
 #include <string.h>
 #include <syslog.h>
 #include <unistd.h>
@@ -41,9 +42,8 @@ static const struct cmd_option options[] = {
 	 "run this shell command when COMMAND has ended, before another host "
 	 "gets the lock"},
 	{OPTION_SLOTS, "slots", "N", "allow N holders at a time (1)"},
-	{OPTION_UNTIL_BACK, "until-back", "[DUR]",
-	 "keep the lock through a reboot, until --release or for DUR (1h), "
-	 "which may be 'forever'"},
+	{OPTION_UNTIL_BACK, "until-back", "forever|DUR",
+	 "keep the lock through a reboot, until --release, or for at most DUR"},
 	{OPTION_RELEASE, "release", NULL,
 	 "run nothing; release the lock if this host took it with --until-back "
 	 "before it rebooted"},
@@ -74,8 +74,8 @@ static const struct cmd_spec spec = {
 	.examples = "  raft-lock deploy -- ./deploy.sh\n"
 		    "  raft-lock --no-wait report -- make report\n"
 		    "  raft-lock --data=10.0.0.5:80 web -- ./serve\n"
-		    "  raft-lock --slots=2 --until-back reboot -- systemctl "
-		    "reboot\n"
+		    "  raft-lock --slots=2 --until-back=forever reboot -- "
+		    "systemctl reboot\n"
 		    "  raft-status --work\n",
 };
 
@@ -87,7 +87,6 @@ struct lock {
 	uint64_t wait_ms; /* CMD_NEVER: for ever. */
 	unsigned slots;
 	bool has_ttl;
-	bool has_duration; /* --until-back has a value. */
 	bool releases;
 	const char *broken_host; /* The value of --break; or NULL. */
 	struct reboot reboot;
@@ -99,10 +98,15 @@ parse_until_back(struct lock *l, const char *text)
 	struct cmd_lease *lease = &l->hold.lease;
 	uint64_t ms = CMD_TTL_MOST_MS;
 
-	l->has_duration = text != NULL;
 	lease->is_kept = true;
-	lease->is_endless = text != NULL && strcmp(text, FOREVER) == 0;
-	if (text != NULL && !lease->is_endless)
+	lease->is_endless = strcmp(text, FOREVER) == 0;
+	/* Without a value, the option has taken the next word. */
+	if (!lease->is_endless && !isdigit((unsigned char)text[0]))
+		cmd_usage(&l->cmd,
+			  "--until-back needs a value: --until-back=" FOREVER
+			  " keeps the lock until this host is back, and "
+			  "--until-back=1h frees it after an hour in any case");
+	if (!lease->is_endless)
 		ms = cmd_duration_ms(&l->cmd, "--until-back", text);
 	if (ms < CMD_TTL_LEAST_MS || ms > CMD_TTL_MOST_MS)
 		cmd_usage(&l->cmd, "--until-back is not between 3s and 1h; "
@@ -114,20 +118,12 @@ static void
 check_options(const struct lock *l)
 {
 	const struct cmd_lease *lease = &l->hold.lease;
-	struct rk_error ignored;
-	uint64_t ms;
 
 	if (lease->after != NULL &&
 	    lease->after[strspn(lease->after, " \t\r\n")] == '\0')
 		cmd_usage(&l->cmd, "--after is empty");
 	if (!lease->is_kept)
 		return;
-	/* `--until-back 30m reboot` would run reboot(8) under the wrong lock.
-	 */
-	if (!l->has_duration &&
-	    (strcmp(l->name, FOREVER) == 0 ||
-	     rk_quantity_read(RK_DURATION, l->name, &ms, &ignored) == RK_OK))
-		cmd_usage(&l->cmd, "did you mean --until-back=%s?", l->name);
 	if (l->has_ttl)
 		cmd_usage(&l->cmd, "--until-back=DUR sets the lease time; "
 				   "leave out --ttl");

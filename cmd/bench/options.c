@@ -1,6 +1,7 @@
 /* options.c - the command line of raft-bench. */
 
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -264,12 +265,14 @@ static const struct cmd_spec spec = {
 	.usage = "Usage: raft-bench [OPTION]...\n"
 		 "Append or read entries as fast as a cluster allows, and "
 		 "print throughput\n"
-		 "and latency. The appended entries stay in the log.\n",
+		 "and latency. The entries stay in the log, so appends need -e "
+		 "or raft-cluster.\n",
 	.examples =
 		"  raft-cluster run -- raft-bench -c 64\n"
-		"  raft-bench -c 8 --batch=500 -d 5s\n"
+		"  raft-bench -e host2:7400 -c 8 --batch=500 -d 5s\n"
 		"  raft-bench --read --level=stale --any -e host2:7400 -c 64\n"
-		"  raft-bench -r 1000 -c 32 --assert='p99<20ms && errors==0'\n",
+		"  raft-cluster run -- raft-bench -r 1000 "
+		"--assert='p99<20ms'\n",
 };
 
 /* The directory of the local cluster, if there is one; else one for large
@@ -323,12 +326,35 @@ check_options(struct bench *b, uint64_t count)
 	s->timeout_ms = b->cmd.client.timeout_ms;
 }
 
+/* Whether the first of $RAFT_ENDPOINTS is a member of raft-cluster(1). */
+static bool
+is_under_raft_cluster(void)
+{
+	const char *const dir = getenv("RAFT_CLUSTER_DIR");
+	const char *const endpoints = getenv("RAFT_ENDPOINTS");
+	const char *const scheme =
+		endpoints != NULL ? strstr(endpoints, "://") : NULL;
+	char path[PATH_MAX], line[CMD_URL_BYTES], members[4096] = "";
+	FILE *file;
+
+	if (dir == NULL || scheme == NULL)
+		return false;
+	snprintf(path, sizeof path, "%s/members", dir);
+	snprintf(line, sizeof line, "%.*s\n", (int)strcspn(scheme, ","),
+		 scheme);
+	file = fopen(path, "re");
+	if (file == NULL)
+		return false;
+	(void)!fread(members, 1, sizeof members - 1, file);
+	fclose(file);
+	return strstr(members, line) != NULL;
+}
+
 void
 options_of_bench(struct bench *b, int argc, char **argv)
 {
 	uint64_t count = 0;
 	int option;
-	bool is_named;
 
 	cmd_begin(&b->cmd, &spec);
 	while ((option = cmd_option(&b->cmd, argc, argv)) != -1) {
@@ -393,10 +419,16 @@ options_of_bench(struct bench *b, int argc, char **argv)
 	}
 	if (argv[optind] != NULL)
 		cmd_usage(&b->cmd, "unexpected argument '%s'", argv[optind]);
-	is_named = b->cmd.client.endpoints != NULL ||
-		   getenv("RAFT_ENDPOINTS") != NULL;
+	/* Under a size limit, its entries would push out the real ones. */
+	if ((b->settings.what == LOAD_APPEND || b->writers > 0) &&
+	    b->cmd.client.endpoints == NULL && !is_under_raft_cluster())
+		cmd_usage(
+			&b->cmd,
+			"the entries would stay in this host's cluster; use "
+			"a temporary one, with raft-cluster run -- raft-bench, "
+			"or name the cluster with -e");
 	cmd_configure(&b->cmd);
-	b->is_local = !is_named && b->cmd.client.endpoints != NULL &&
+	b->is_local = b->cmd.client.endpoints != NULL &&
 		      !cmd_is_encrypted(&b->cmd.tls) &&
 		      strncmp(b->cmd.client.endpoints, "unix:", 5) == 0;
 	check_options(b, count);

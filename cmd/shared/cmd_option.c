@@ -651,6 +651,28 @@ refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 	exit_usage(c, &m, name);
 }
 
+/* Exit if the long option that getopt has just accepted was abbreviated to the
+ * whole name of another program's option, which the user has probably meant. */
+static void
+refuse_foreign(const struct cmd *c, const struct option *option, char **argv)
+{
+	const char *const word =
+		argv[optind - 1 - (optarg == argv[optind - 1])];
+	char name[NAME_BYTES];
+	const char *hint;
+
+	snprintf(name, sizeof name, "%.*s", (int)strcspn(word, "="), word);
+	if (strcmp(name + 2, option->name) == 0 || !hints_is_foreign(name))
+		return;
+	hint = hints_find(c->spec->name, name);
+	if (hint != NULL)
+		cmd_usage(c, "unknown option %s; %s", name, hint);
+	cmd_usage(c,
+		  "unknown option %s, which another program of raftkit has; "
+		  "did you mean --%s?",
+		  name, option->name);
+}
+
 /* ---- handling options ---- */
 
 void
@@ -772,7 +794,9 @@ cmd_option(struct cmd *c, int argc, char **argv)
 	}
 	opterr = 0;
 	for (;;) {
-		option = getopt_long(argc, argv, o.letters, o.longs, NULL);
+		int row = -1;
+
+		option = getopt_long(argc, argv, o.letters, o.longs, &row);
 		/* With an optional value, -hv would not be two options. */
 		if (option == '?' && optopt == 'h' &&
 		    strcmp(argv[optind - 1], "--help=all") == 0) {
@@ -789,6 +813,8 @@ cmd_option(struct cmd *c, int argc, char **argv)
 		if (option == '?')
 			refuse_option(c, &o,
 				      optopt != 0 ? "" : argv[optind - 1]);
+		if (row >= 0)
+			refuse_foreign(c, &o.longs[row], argv);
 		if (option != -1)
 			remember_value(c, &o, option);
 		else if (!c->spec->runs_command)

@@ -25,6 +25,9 @@ static const struct hint {
 	 "the command's last argument"},
 	{"raft-each", " -n -L --max-args ",
 	 "each command gets one job; --batch=N gives it N"},
+	{"raft-each", " --wait ",
+	 "--await INDEX waits for a job, --drain for all jobs, and --waiting "
+	 "lists those that wait for a try"},
 	{"raft-dump", " -r --reverse ",
 	 "the newest first: raft-dump | tac; only the data: --raw"},
 	{"raft-dump", " -c --cursor --cursor-file --after-cursor ",
@@ -49,21 +52,36 @@ static const struct hint {
 	 "line as it is, leave out -J"},
 };
 
+/* Whether `word` is among the `words` of a hint. */
+static bool
+has_word(const char *words, const char *word)
+{
+	const size_t len = strlen(word);
+
+	for (const char *at = words + 1; *at != '\0';
+	     at = strchr(at, ' ') + 1) {
+		if (strcspn(at, " ") == len && strncmp(at, word, len) == 0)
+			return true;
+	}
+	return false;
+}
+
 const char *
 hints_find(const char *program, const char *word)
 {
-	const size_t len = strlen(word);
-	const struct hint *h;
-	const char *at;
-
-	for (h = hints; h < hints + sizeof hints / sizeof *hints; h++) {
-		if (strcmp(h->program, program) != 0)
-			continue;
-		for (at = h->words + 1; *at != '\0'; at = strchr(at, ' ') + 1) {
-			if (strcspn(at, " ") == len &&
-			    strncmp(at, word, len) == 0)
-				return h->text;
-		}
+	for (size_t i = 0; i < sizeof hints / sizeof *hints; i++) {
+		if (strcmp(hints[i].program, program) == 0 &&
+		    has_word(hints[i].words, word))
+			return hints[i].text;
 	}
 	return NULL;
+}
+
+/* tests/programs/hints.bats checks this list against every program's help. */
+bool
+hints_is_foreign(const char *option)
+{
+	return has_word(" --all --data --for --group --in --key --list --one "
+			"--print --read --remove --until --wait ",
+			option);
 }

@@ -16,7 +16,8 @@ teardown() {
 
 # Let the group set its jobs aside, with their data as the message.
 fail_jobs() { # GROUP KEY
-	expect_status 1 raft-each -q -g "$1" -k "$2" --drain --message -- sh -c 'cat >&2; exit 1' 2>/dev/null
+	expect_status 1 raft-each -q -g "$1" -k "$2" --drain --message --no-newline -- \
+		sh -c 'cat >&2; exit 1' 2>/dev/null
 }
 
 forget_all() {
@@ -33,7 +34,7 @@ is_delivered() { # KEY
 
 # Start a worker whose command notes its job in `out`, waits for `go`, and fails.
 start_worker() { # OPTION...
-	raft-each -g g -k jobs --drain "$@" --message -- sh -c \
+	raft-each -g g -k jobs --drain "$@" --message --no-newline -- sh -c \
 		'tee -a out >&2; until [ -e go ]; do sleep 0.1; done; exit 1' 2>err 3>&- &
 	worker=$!
 	wait_for test -s out
@@ -61,8 +62,8 @@ finish_worker() {
 	[[ $stderr == *'derived entries'* ]]
 	wait_for no_file_has secret
 	raft-each -g h --retry
-	[ "$(raft-each -g g -k jobs --drain -- cat)" = public ]
-	[ "$(raft-each -g h -k jobs --drain -- cat)" = public ]
+	[ "$(raft-each -g g -k jobs --drain --no-newline -- cat)" = public ]
+	[ "$(raft-each -g h -k jobs --drain --no-newline -- cat)" = public ]
 }
 
 @test "erase: a chain from a delayed entry, of which only copies are left" {
@@ -91,7 +92,7 @@ finish_worker() {
 	raft-forget --erase "$failed"
 	wait_for is_erased_key "@each-retry/g/$job"
 	[ "$(raft-dump --all --format='%i %d\n' | grep secret)" = "$job secret" ]
-	prints_nothing raft-each -g g -k jobs --drain -- cat
+	prints_nothing raft-each -g g -k jobs --drain --no-newline -- cat
 }
 
 @test "erase: a key that only looks like that of a failed job stays, or is named" {
@@ -104,7 +105,8 @@ finish_worker() {
 	raft-forget -J --erase "$job" | holds '.remaining == []'
 	wait_for no_file_has secret
 	# Now there is nothing to compare it with.
-	run -0 --separate-stderr raft-forget --erase "$job"
+	run -7 raft-forget --dry-run --erase "$job"
+	run -7 --separate-stderr raft-forget --erase "$job"
 	[[ $stderr == *"entry $own keeps its data"* ]]
 	[ "$(raft-dump --raw -i "$own")" = mine ]
 }
@@ -131,7 +133,7 @@ finish_worker() {
 	{ yes short | head -n 7 && echo slow; } | raft-append --print=none -k jobs
 	job=$(raft-append -k jobs secret)
 	raft-append --print=none -k jobs last
-	raft-each -g g -k jobs --drain -- sh -c 'data=$(cat); echo "$data" >>out
+	raft-each -g g -k jobs --drain --no-newline -- sh -c 'data=$(cat); echo "$data" >>out
 		[ "$data" != slow ] || until sleep 1 && [ -e go ]; do :; done' 3>&- &
 	worker=$!
 	wait_for grep slow out
@@ -144,7 +146,7 @@ finish_worker() {
 @test "erase: the leader refuses to take an erased job back from a worker" {
 	local job key
 	cluster_start 1
-	raft-each -g g -k jobs --drain -- true
+	raft-each -g g -k jobs --drain --no-newline -- true
 	make_group_old g jobs
 	job=$(raft-append -k jobs secret)
 	leave_failed_key builds "$job" mine

@@ -11,20 +11,22 @@ setup() {
 	local group="it's; touch ran"
 	cluster_start 1
 	raft-append --print=none -k a x
-	raft-each -g "$group" -k a --drain -- true
-	run ! --separate-stderr raft-each -g "$group" -k b --drain -- true
-	sh -c "${stderr_lines[1]#*position: }"
+	raft-each -g "$group" -k a --drain --arg -- true
+	erase_key "@each/$group"
+	run ! --separate-stderr raft-each -g "$group" -k a --drain --arg -- true
+	sh -c "${stderr_lines[1]#*finished jobs: }"
 	[ ! -e ran ]
-	raft-each -g "$group" -k b --drain -- true
+	raft-each -g "$group" -k b --drain --arg -- true
 }
 
 @test "hints: a command gets the options that chose the cluster" {
 	SAFE=1 cluster_start 1
 	cp -r "$RAFT_TLS" 'my tls'
 	raft-append --print=none -k a x
-	raft-each -g g -k a --drain -- true
+	raft-each -g g -k a --drain --arg -- true
+	erase_key @each/g
 	run ! --separate-stderr raft-each -e "$RAFT_ENDPOINTS" --tls='my tls' \
-		-g g -k b --drain -- true
+		-g g -k a --drain --arg -- true
 	[ "${stderr_lines[2]#*options: }" = "--endpoints=$RAFT_ENDPOINTS --tls='my tls'" ]
 }
 
@@ -62,10 +64,33 @@ setup() {
 	local name=$'a\302\2332J\342\200\256b' shown='a\xc2\x9b2J\xe2\x80\xaeb'
 	cluster_start 1
 	raft-append --print=none -k q x
-	raft-each -g "$name" -k q --drain -- true
+	raft-each -g "$name" -k q --drain --arg -- true
 	run -0 raft-status --groups
 	[[ ${lines[1]} == "$shown "* ]]
 	raft-once "$name|" -- true
 	run -0 raft-once --check "$name|"
 	[[ $output == "RAFT OK - $shown?: "* ]]
+}
+
+options_of() { # PROGRAM
+	"$1" --complete - | grep -oE -e '^--[a-z-]+'
+}
+
+@test "options: the name of another program's option is no abbreviation" {
+	local program name count=0
+	local programs=(raft-{append,bench,cert,dump,each,forget,lock,member,node,once,ship,snapshot,status})
+	for program in "${programs[@]}"; do options_of "$program" | sort -u -o "$program"; done
+	for program in "${programs[@]}"; do
+		while read -r name; do
+			[ "$(grep -c -e "^$name" "$program")" = 1 ] || continue
+			# If the option is accepted, one of the two requests for help takes effect.
+			run ! "$program" "$name" --help --help
+			[[ $output == *"$name"* ]]
+			count=$((count + 1))
+		done < <(sort -u "${programs[@]}" | comm -23 - "$program")
+	done
+	[ "$count" -gt 10 ]
+	run -125 raft-each -g g --wait
+	[[ $output == *--await* ]]
+	raft-each -g g --waiti --help
 }

@@ -365,7 +365,7 @@ is_healthy() {
 		run -8 as "$BOB" raft-member transfer
 		mkdir "backup$id"
 		as 0 raft-backup -q "backup$id"
-		as "$BOB" raft-bench -c 2 -N 10
+		as "$BOB" raft-bench -e "unix:$SOCKETS/$id.sock" -c 2 -N 10
 		as "$BOB" curl -sf --unix-socket "$SOCKETS/$id.sock" \
 			localhost/v1/log | grep -c "by $id"
 	done

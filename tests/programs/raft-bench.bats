@@ -30,6 +30,22 @@ setup() {
 		"raft-bench: cannot reach $url: connection refused" ]
 }
 
+@test "raft-bench: it appends to no cluster that only the host's settings name" {
+	local url
+	cluster_start 1
+	url=$(url_of 1)
+	raft-append real
+	echo "endpoints = $url" >client.conf
+	run -2 env -u RAFT_ENDPOINTS RAFT_CONFIG=client.conf raft-bench -N 1
+	[[ $output == *'raft-cluster run'*-e* ]]
+	RAFT_CLUSTER_DIR=$PWD run -2 raft-bench -N 1
+	RAFT_CLUSTER_DIR=$PWD run -2 raft-bench -N 1 --follow=1
+	RAFT_CLUSTER_DIR=$PWD run -2 raft-bench -N 1 --read --beside=1
+	RAFT_CLUSTER_DIR=$PWD raft-bench -N 1 --read
+	[ "$(raft-dump --raw)" = real ]
+	RAFT_CLUSTER_DIR=$PWD raft-bench -N 1 -e "$url"
+}
+
 @test "raft-bench: what it counts is in the log" {
 	cluster_start 3 "$STEADY"
 	run -0 --separate-stderr raft-bench -N 100 -c 7 -s '30 B' -J

@@ -75,6 +75,6 @@ load lock
 	cluster_start 1
 	run -123 raft-lock --ttl=1h a curl -fsS -X DELETE "$(url_of 1)/v1/keys/@lock/a?reserved=1"
 	run -123 raft-once --ttl=1h a curl -fsS -X DELETE "$(url_of 1)/v1/keys/@once/@running/a?reserved=1"
-	run -123 raft-lock --until-back b raft-lock --break="$(uname -n)" b
+	run -123 raft-lock --until-back=1h b raft-lock --break="$(uname -n)" b
 	run -123 raft-lock --until-back=forever b raft-lock --break="$(uname -n)" b
 }

@@ -54,7 +54,7 @@ locks() {
 	local waiter
 	needs_strace
 	cluster_start 1
-	raft-lock --until-back a true
+	raft-lock --until-back=1h a true
 	lock_begin --ttl=1h --slots=2 a -- "${HOLD[@]}"
 	strace -f -s 40 -o calls -e trace=sendto raft-lock --slots=2 a true 3>&- &
 	waiter=$!
@@ -80,13 +80,13 @@ on_host() { # NAME MACHINE BOOT ARG...
 }
 
 @test "raft-lock --release: only the holder releases its slot, and only after a reboot" {
-	local same=(--slots=2 --until-back reboot -- touch ran)
+	local same=(--slots=2 --until-back=1h reboot -- touch ran)
 	needs_namespaces
 	cluster_start 1
 	on_host web1 m1 b1 --release reboot
 	on_host web1 m1 b1 "${same[@]}"
 	on_host web2 m2 b2 "${same[@]}"
-	on_host web2 m2 b2 --until-back reboot2 true
+	on_host web2 m2 b2 --until-back=1h reboot2 true
 	rm ran
 	run -124 on_host web3 m3 b3 --no-wait "${same[@]}"
 	run -0 raft-status --work
@@ -110,13 +110,13 @@ on_host() { # NAME MACHINE BOOT ARG...
 @test "raft-lock --until-back: the lock stays however the command ends, until its time is up" {
 	run -125 raft-lock -t 1s --release a
 	cluster_start 1
-	run -3 raft-lock --until-back failed -- sh -c 'exit 3'
+	run -3 raft-lock --until-back=1h failed -- sh -c 'exit 3'
 	[[ $output == *'the lock is kept'* ]]
-	run -127 raft-lock --until-back missing ./nosuch
-	lock_begin --until-back ended -- "${HOLD[@]}"
+	run -127 raft-lock --until-back=1h missing ./nosuch
+	lock_begin --until-back=1h ended -- "${HOLD[@]}"
 	kill "$lock"
 	lock_ends_with 143
-	lock_begin --until-back killed -- "${HOLD[@]}"
+	lock_begin --until-back=1h killed -- "${HOLD[@]}"
 	kill -9 "$lock"
 	wait_for has_ended "$guard"
 	[ "$(locks)" = 'ended until-back, failed until-back, killed until-back' ]
@@ -126,7 +126,7 @@ on_host() { # NAME MACHINE BOOT ARG...
 }
 
 @test "raft-lock --until-back: a host that asks again keeps its slot" {
-	local same=(--no-wait --slots=3 --until-back reboot -- printenv RAFT_IF) boot
+	local same=(--no-wait --slots=3 --until-back=1h reboot -- printenv RAFT_IF) boot
 	needs_namespaces
 	cluster_start 1
 	on_host web1 m1 b1 "${same[@]}"
@@ -137,7 +137,7 @@ on_host() { # NAME MACHINE BOOT ARG...
 		[[ $output == @lock/reboot/@2=* ]]
 	done
 	# The earlier call may have started a reboot.
-	run -127 on_host web2 m2 b4 --slots=3 --until-back reboot ./nosuch
+	run -127 on_host web2 m2 b4 --slots=3 --until-back=1h reboot ./nosuch
 	on_host web2 m2 b4 --release reboot
 	[ "$(locks)" = 'reboot/@2 until-back' ]
 }
@@ -145,12 +145,12 @@ on_host() { # NAME MACHINE BOOT ARG...
 @test "raft-lock --until-back: a host that asks again waits for its earlier command" {
 	local waiter
 	cluster_start 1
-	lock_begin --until-back a -- sh -c 'touch runs; until [ -e go ]; do sleep 0.1; done; echo first >>order'
-	raft-lock --slots=2 --until-back a -- sh -c 'echo second >>order' 3>&- &
+	lock_begin --until-back=1h a -- sh -c 'touch runs; until [ -e go ]; do sleep 0.1; done; echo first >>order'
+	raft-lock --slots=2 --until-back=1h a -- sh -c 'echo second >>order' 3>&- &
 	waiter=$!
-	run -124 raft-lock --no-wait --slots=2 --until-back a true
+	run -124 raft-lock --no-wait --slots=2 --until-back=1h a true
 	[[ $output == *'another raft-lock of this host'* ]]
-	run -124 raft-lock -w 0.3 --until-back a true
+	run -124 raft-lock -w 0.3 --until-back=1h a true
 	touch go
 	lock_ends_with 0
 	wait "$waiter"
@@ -161,9 +161,9 @@ on_host() { # NAME MACHINE BOOT ARG...
 @test "raft-lock --until-back: a host also waits for itself in another network namespace" {
 	needs_namespaces
 	cluster_start 1
-	lock_begin --until-back a -- "${HOLD[@]}"
+	lock_begin --until-back=1h a -- "${HOLD[@]}"
 	local apart=(python3 "$BATS_TEST_DIRNAME/forward.py" "$PWD/socket" "${RAFT_ENDPOINTS##*:}"
-		unshare --map-root-user --net raft-lock -e "unix:$PWD/socket" --until-back)
+		unshare --map-root-user --net raft-lock -e "unix:$PWD/socket" --until-back=1h)
 	run -124 "${apart[@]}" --no-wait a true
 	[[ $output == *'another raft-lock of this host'* ]]
 	kill "$lock"
@@ -176,9 +176,9 @@ on_host() { # NAME MACHINE BOOT ARG...
 	needs_namespaces
 	cluster_start 1
 	kept=$(raft-lock --until-back=forever kept printenv RAFT_IF)
-	leased=$(raft-lock --until-back leased printenv RAFT_IF)
+	leased=$(raft-lock --until-back=1h leased printenv RAFT_IF)
 	raft-forget --yes --erase "${kept##*=}" "${leased##*=}"
-	on_host web2 m2 b2 --slots=2 --until-back kept true
+	on_host web2 m2 b2 --slots=2 --until-back=1h kept true
 	raft-lock --break=web2 kept
 	run -124 raft-lock --no-wait kept true
 	run -0 raft-lock --break=any kept

@@ -36,13 +36,13 @@ load lock
 		--slots=101 deploy true|100
 		--after= deploy true|--after is empty
 		--until-back=2h deploy true|--until-back is not between 3s and 1h
-		--until-back 30m true|did you mean --until-back=30m?
+		--until-back deploy true|--until-back=forever keeps the lock
 		--until-back=12h deploy true|--until-back=forever has no limit
-		--until-back forever true|did you mean --until-back=forever?
+		--until-back --slots=2 deploy true|--until-back=1h frees it
 		--break=web1 deploy true|--break takes no command
-		--until-back --ttl=5s deploy true|leave out --ttl
-		--until-back --data=x deploy true|leave out --data
-		--until-back --after=true deploy true|--after cannot run
+		--until-back=1h --ttl=5s deploy true|leave out --ttl
+		--until-back=1h --data=x deploy true|leave out --data
+		--until-back=1h --after=true deploy true|--after cannot run
 		--release|the name is missing
 		a*b true|*
 	END

@@ -116,7 +116,7 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	needs_namespaces
 	start_with_sockets --witness
 	for id in 1 2 3; do
-		through "$id" timeout "${PATIENCE:-120}" raft-bench -N 3 -J >out
+		through "$id" timeout "${PATIENCE:-120}" raft-bench -e "unix:$PWD/s$id" -N 3 -J >out
 		holds '.entries == 3 and .errors == 0' out
 	done
 	through 3 timeout "${PATIENCE:-120}" raft-bench -N 3 --read -J >out

@@ -25,8 +25,8 @@ commands() {
 		124 124 raft-lock -t 0 -w 5s n -- touch ran
 		125 125 raft-once -t 5s n -- touch ran
 		125 125 raft-once -t 5s --no-wait n -- touch ran
-		125 125 raft-each -t 5s -g g -- touch ran
-		125 125 raft-each -t 5s -g g --drain -- touch ran
+		125 125 raft-each -t 5s -g g --no-newline -- touch ran
+		125 125 raft-each -t 5s -g g --drain --no-newline -- touch ran
 		[45] 4 raft-status
 		5 4 raft-status -t 5s --leader
 		5 4 raft-status -t 5s --wait=healthy
@@ -38,7 +38,7 @@ commands() {
 		5 4 raft-forget -t 5s --yes --before=2
 		5 4 raft-snapshot -t 5s take
 		5 4 raft-snapshot -t 5s save -o x.snap
-		5 4 raft-bench -t 5s -N 10
+		5 4 raft-bench -t 5s -N 10 --read
 		5 4 env RAFT_TIMEOUT=5s raft-backup .
 	END
 }
@@ -139,7 +139,7 @@ must_wait() { # COMMAND [ARG...]
 	local worker status=0
 	cd "$BATS_TEST_TMPDIR"
 	cluster_start 1
-	timeout --foreground -s KILL 60 raft-each -t 1h --ttl=1h -g g -- true 3>&- &
+	timeout --foreground -s KILL 60 raft-each -t 1h --ttl=1h -g g --no-newline -- true 3>&- &
 	worker=$!
 	wait_for raft-dump --latest -k @each/g
 	raft-cluster kill all
