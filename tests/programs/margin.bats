@@ -13,7 +13,7 @@ refuses_appends() { # GROUP
 	said=$(raft-append probe 2>&1) || status=$?
 	[ "$status" -ne 0 ] || return "$NOT_YET"
 	echo "exit status $status: $said"
-	[[ $status == 7 && $said == *"disk almost full"*"the group $1 is at entry"*'raft-each --remove'* ]]
+	[[ $status == 7 && $said == *"disk almost full"*"the group $1 is at entry"*'raft-each --remove --force'* ]]
 }
 
 @test "margin: low priority needs a majority of the reachable members with space" {
@@ -55,13 +55,16 @@ refuses_appends() { # GROUP
 	reports_problem 3 disk-filling disk_warning
 	raft-append --low-priority 'the log is small'
 	# A consumer that has stopped keeps the lines in place. Under a lock, all lines are accepted.
-	raft-each -g stopped -k 'logs/*' --drain -- true
+	raft-each -g stopped -k 'logs/*' --drain --no-newline -- true
 	seq -f %01000.0f 2000 | raft-lock fill -- raft-append --print=none -k logs/web
 	repeat_after "$NOT_YET" refuses_low_priority
 	run -7 raft-append --low-priority refused
 	[[ $output == *'member 3'*'exceeds the 1 MiB of the setting keep'* ]]
+	# Queues go on until most of the margin of 256 MiB is used.
+	raft-append -k jobs accepted
+	leave_free 3 20
 	repeat_after "$NOT_YET" refuses_appends stopped
-	raft-each -g stopped --remove
+	raft-each -g stopped --remove --force
 	repeat_after 7 raft-append --low-priority 'the log has its size again'
 }
 
@@ -90,7 +93,7 @@ flood() {
 	cluster_start 3 "$STEADY" --keep=1MiB
 	move_to_disks 600m 600m 600m
 	lead_by 1
-	raft-each -g mailer -k jobs --drain -- true
+	raft-each -g mailer -k jobs --drain --no-newline -- true
 	seq 100 | raft-append --print=none -k jobs
 	key_request PUT 'pg/leader?ttl=1h' -d one
 	seq -f %010000.0f 1000 >lines

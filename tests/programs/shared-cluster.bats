@@ -36,11 +36,10 @@ check_says() { # TEXT
 	[[ $(raft-status --check) == *"$1"* ]]
 }
 
-# What the rest of the site does. None of it may fail. While the consumer holds the log at the
-# margin, only the holder of a lock may append.
-other_work() { # ROUND [WRAPPER...]
-	"${@:2}" raft-append -k jobs --print=none "job$1"
-	"${@:2}" raft-append -k audit/deploy --print=none "deploy$1"
+# What the rest of the site does. None of it may fail.
+other_work() { # ROUND
+	raft-append -k jobs --print=none "job$1"
+	raft-append -k audit/deploy --print=none "deploy$1"
 	raft-once --force --every=1d nightly -- sh -c 'echo ran >>nights'
 	raft-lock --no-wait short -- true
 	raft-backup -z -k 2 backups
@@ -72,16 +71,14 @@ is_near_its_size() {
 	wait "$consumer" || true
 	write_log web 5001 "$LOG_LINES"
 	write_log db 5001 "$LOG_LINES"
-	other_work $((++round)) raft-lock deploy --
+	other_work $((++round))
 	wait_for grep 'disk almost full' said
 	wait_for check_says 'shippers are waiting'
 	wait_for check_says 'the group collect'
-	run -7 raft-append -k jobs refused
-	[[ $output == *'the group collect'* ]]
-	other_work $((++round)) raft-lock deploy --
+	other_work $((++round))
 
 	start_consumer
-	other_work $((++round)) raft-lock deploy --
+	other_work $((++round))
 	PATIENCE=400 wait_for table_has "$LOG_LINES"
 	wait_for is_near_its_size
 	wait_for fails check_says 'waits'

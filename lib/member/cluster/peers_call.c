@@ -174,7 +174,7 @@ receive(struct node *n, const struct peer_call *c, struct peer_message *m)
 
 	versions_note(n, c->sent.to, m->knows);
 	space_heard(n, c->sent.to, m->is_full);
-	margin_heard(n, c->sent.to, m->is_at_margin);
+	margin_heard(n, c->sent.to, m->is_at_margin, m->has_spent_margin);
 	torn_hear(n, m);
 	if (m->message.type == MESSAGE_HEARTBEAT_REPLY) {
 		states_heard(n, m);

@@ -11,22 +11,46 @@
 #include "member/reply/reply.h"
 #include "records/disk_margin.h"
 
-void
-margin_heard(struct node *n, rk_id peer, bool has_reached)
-{
-	struct id_set *reached = &n->margins.reached;
+/* With no more than this part of the margin left, most of it is used. */
+#define LAST_PART 3
 
-	if (has_reached)
-		id_set_add(reached, peer);
+static void
+set_membership(struct id_set *set, rk_id id, bool is_member)
+{
+	if (is_member)
+		id_set_add(set, id);
 	else
-		id_set_remove(reached, peer);
+		id_set_remove(set, id);
 }
 
-static bool
-has_reached(const struct node *n, rk_id id)
+void
+margin_heard(struct node *n, rk_id peer, bool has_reached, bool has_spent)
 {
-	return id == n->self.id ? n->self.is_at_margin
-				: id_set_contains(&n->margins.reached, id);
+	set_membership(&n->margins.reached, peer, has_reached);
+	set_membership(&n->margins.spent, peer, has_spent);
+}
+
+/* Find the reachable data members that are among `peers`, and this one if it is
+ * `also_self`. Returns the number of all reachable data members. */
+static size_t
+find_members(const struct node *n, const struct id_set *peers, bool also_self,
+	     struct id_set *found)
+{
+	struct id_set members;
+	size_t reachable = 0;
+
+	configuration_members(&core_configuration(n->core)->configuration,
+			      &members);
+	for (size_t i = 0; i < members.count; i++) {
+		const rk_id id = members.ids[i];
+
+		if (witness_is_self(n, id) || id_set_contains(&n->down, id))
+			continue;
+		reachable++;
+		if (id == n->self.id ? also_self : id_set_contains(peers, id))
+			id_set_add(found, id);
+	}
+	return reachable;
 }
 
 /* Whether requests of low priority must wait. `names` gets the members that
@@ -34,20 +58,10 @@ has_reached(const struct node *n, rk_id id)
 static bool
 is_short(const struct node *n, char names[SPACE_NAMES_BYTES])
 {
-	struct id_set members, reached = {0};
-	size_t reachable = 0, i;
+	struct id_set reached = {0};
+	const size_t reachable = find_members(n, &n->margins.reached,
+					      n->self.is_at_margin, &reached);
 
-	configuration_members(&core_configuration(n->core)->configuration,
-			      &members);
-	for (i = 0; i < members.count; i++) {
-		const rk_id id = members.ids[i];
-
-		if (witness_is_self(n, id) || id_set_contains(&n->down, id))
-			continue;
-		reachable++;
-		if (has_reached(n, id))
-			id_set_add(&reached, id);
-	}
 	if (reached.count == 0)
 		return false;
 	if (!n->margins.is_log_oversize && n->margins.hold == NULL &&
@@ -93,6 +107,10 @@ margin_tick(struct node *n)
 	n->self.is_at_margin =
 		f->is_known &&
 		fullness_free_bytes(n) <= disk_margin_bytes(f->disk_bytes);
+	n->self.has_spent_margin =
+		f->is_known &&
+		fullness_free_bytes(n) <=
+			disk_margin_bytes(f->disk_bytes) / LAST_PART;
 	if (!n->margins.has_refused ||
 	    (node_is_leader(n) && is_short(n, names)))
 		return;
@@ -145,9 +163,14 @@ bool
 margin_stops_appends(const struct node *n, char why[MARGIN_WHY_BYTES])
 {
 	char names[SPACE_NAMES_BYTES];
+	struct id_set spent = {0};
 
-	if (n->margins.hold == NULL || !is_short(n, names))
+	if (n->margins.hold != NULL)
+		find_members(n, &n->margins.spent, n->self.has_spent_margin,
+			     &spent);
+	if (spent.count == 0)
 		return false;
+	space_name_members(&spent, names);
 	snprintf(why, MARGIN_WHY_BYTES,
 		 "%s: disk almost full, and --keep waits: %s", names,
 		 n->margins.hold);

@@ -5,8 +5,8 @@
  * the leader refuses such requests while the disks are almost full.
  *
  * While a group of workers keeps the setting `keep` from freeing space,
- * ordinary appends wait, too, so that the workers have room to finish their
- * jobs.
+ * ordinary appends wait, too, once most of the margin is used. The rest is the
+ * room that the workers need to finish their jobs.
  *
  * Each member judges its own disk, and says in its messages whether it has
  * reached its margin (records/disk_margin.h). */
@@ -26,6 +26,7 @@ struct margins {
 	/* Names the group that keeps the log above its limit; NULL: none. */
 	const char *hold;
 	struct id_set reached; /* Other members that have reached theirs. */
+	struct id_set spent;   /* Those that have used most of it. */
 	bool has_refused;      /* A request, since the space became short. */
 };
 
@@ -33,7 +34,7 @@ struct margins {
 void margin_tick(struct node *n);
 
 /* Note what a reply of `peer` says. */
-void margin_heard(struct node *n, rk_id peer, bool has_reached);
+void margin_heard(struct node *n, rk_id peer, bool has_reached, bool has_spent);
 
 bool margin_is_low_priority(const struct inbound_request *r);
 
@@ -51,7 +52,8 @@ bool margin_refuse(struct node *n, struct inbound_request *r);
 #define MARGIN_WHY_BYTES 768
 
 /* For a leader: whether ordinary appends are refused, as a group holds the log
- * and the disks are as short as for margin_refuse(). `why` names the group. */
+ * and a reachable data member has used most of its margin. `why` names the
+ * group. */
 bool margin_stops_appends(const struct node *n, char why[MARGIN_WHY_BYTES]);
 
 /* Whether this leader makes shippers wait; `text` then says why, and what to
