@@ -75,8 +75,38 @@ looked_up() {
 			[ "$detail" = 'unknown parameter: none' ] || echo "$method $path $name: $detail"
 			echo "$method $path $name"
 		done
-	done <routes >taken
+	done < <(grep -vE '/(live|ready|leader)z$' routes) >taken
 	sort taken | diff listed -
+}
+
+@test "parameters: health checks ignore all, and reads ignore reserved" {
+	local path
+	cluster_start 1
+	raft-append -k k x
+	for path in 'readyz?verbose' 'livez?_=3' 'leaderz?a=1&a=2' 'v1/keys/k?reserved=1' \
+		'v1/keys?reserved=1' 'v1/log?reserved=1'; do
+		[ "$(ask "$(url_of 1)/$path")" = 200 ]
+	done
+}
+
+@test "parameters: a request that takes no body refuses one, at any member" {
+	local id url job
+	WITNESSED=1 cluster_start 3 "$STEADY"
+	job=$(raft-append -k jobs a b | head -n 1)
+	expect_status 1 raft-each -g g -k jobs --drain --arg -- false
+	for id in 1 2 3; do
+		url=$(url_of "$id")/v1
+		is_refused 'this request takes no body' -d "index=$job" "$url/jobs/g?do=cancel&state=failed"
+		is_refused 'this request takes no body' -d key=mail "$url/workers/new"
+		is_refused 'this request takes no body' -H 'Transfer-Encoding: chunked' -d key=mail \
+			"$url/workers/new"
+		is_refused 'this request takes no body' -X GET -d key=other "$url/log"
+		is_refused 'this request takes no body' -X DELETE -d if=jobs=1 "$url/keys/jobs"
+	done
+	raft-each -g g --failed -J | holds -s 'length == 2'
+	run -3 raft-each -g new --list
+	raft-dump --latest -k jobs
+	[ "$(ask -d '' "$url/jobs/g?do=retry")" = 200 ]
 }
 
 @test "parameters: a wrong value of any one gets a reply" {
@@ -117,7 +147,7 @@ looked_up() {
 		holds '.hint == "this route takes if reserved ticket ttl ID job"' <answer
 		is_refused 'unknown parameter: frm' "$url/v1/log?LIMIT=1&frm=2"
 		[ "$(ask -I "$url/v1/log?frm=2")" = 400 ]
-		is_refused 'unknown parameter: x' "$url/readyz?x"
+		is_refused 'unknown parameter: x' "$url/v1/leader?x"
 		holds '.hint == "this route takes no parameters"' <answer
 		[ "$(ask "$url/v1/log?LIMIT=1")" = 200 ]
 		[ "$(ask "$url/absent?from=1")" = 404 ]
@@ -164,6 +194,11 @@ looked_up() {
 		for field in ttl_ms ttl if at in; do
 			[ "$(post_lines "$url/keys" '{"key":"k","data":"x","'$field'":5000}')" = 400 ]
 			holds ".detail | contains(\"\\\"$field\\\"\")" <answer
+		done
+		for field in ttl if at in; do
+			run -2 raft-append -J -e "$(url_of "$id")" <<<'{"key":"k","data":"x","'$field'":0}'
+			[[ $output == *'has no effect'*"raft-append --$field"* ]]
+			run -2 raft-append -J -e "$(url_of "$id")" <<<'{"data":"x","'$field'":0}'
 		done
 	done
 	prints_nothing raft-dump --raw
@@ -291,8 +326,9 @@ changes() { # INDEX
 		sort -u >switches
 	grep -x follow switches
 	table | grep -o '"[^"/]*"' | grep -oE '\w+[?]?' | sort -u >names
-	# `unsure' also takes the value `next', and /v1/jobs has a `state' with values.
-	[ "$(comm -12 switches names | xargs)" = 'state unsure' ]
+	# `unsure' also takes the value `next', /v1/jobs has a `state' with values, and `force' is also
+	# a field of /v1/forget.
+	[ "$(comm -12 switches names | xargs)" = 'force state unsure' ]
 }
 
 @test "parameters: a member tests for the mere presence of none that is a switch" {
@@ -322,7 +358,7 @@ changes() { # INDEX
 	raft-once job -- true
 	echo line >log
 	raft-ship -k logs --state=state log
-	raft-each -k jobs -g group -- sh -c 'cat >>worked' 3>&- &
+	raft-each -k jobs -g group --no-newline -- sh -c 'cat >>worked' 3>&- &
 	wait_for grep 3 worked
 	# The worker must poll for this job.
 	raft-append -k jobs last
@@ -335,9 +371,10 @@ changes() { # INDEX
 	raft-snapshot save -o saved
 	raft-forget --dry-run --keep=1d
 	raft-member transfer --dry-run 2
-	raft-member remove 3
+	raft-member remove 3 --certificate=keep
 	run -1 grep 'not understood' "$RAFT_CLUSTER_DIR"/*.trace
 	# A member does report them.
-	curl -sS --cacert "$RAFT_TLS/ca.pem" "$(url_of 1 | sed s/http:/https:/)/livez?x"
-	grep 'GET /livez: not understood: unknown parameter: x' "$RAFT_CLUSTER_DIR/1.trace"
+	curl -sS --cacert "$RAFT_TLS/ca.pem" --cert "$RAFT_TLS/cert.pem" --key "$RAFT_TLS/key.pem" \
+		"$(url_of 1 | sed s/http:/https:/)/v1/revoked?x"
+	grep 'GET /v1/revoked: not understood: unknown parameter: x' "$RAFT_CLUSTER_DIR/1.trace"
 }

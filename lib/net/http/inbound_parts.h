@@ -108,9 +108,10 @@ struct link {
 struct inbound_request {
 	struct link *link;
 	enum inbound_method method;
-	bool is_old;     /* HTTP/1.0. */
-	bool is_handled; /* handle() has got it. */
-	bool drops_body; /* Read the body, but ignore it. */
+	bool is_old;      /* HTTP/1.0. */
+	bool is_handled;  /* handle() has got it. */
+	bool drops_body;  /* Read the body, but do not keep it. */
+	bool has_dropped; /* Some bytes of that body have arrived. */
 	const char *url;
 	const char *path;
 	const char *arguments;

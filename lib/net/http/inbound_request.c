@@ -490,6 +490,7 @@ request_read_body(struct link *l)
 		result = head_body_read(&r->framing, &rest, &data, &fault);
 		if (!r->drops_body)
 			append_body(r, data);
+		r->has_dropped |= r->drops_body && data.len > 0;
 	}
 	conn_consume(&l->conn, input.len - rest.len);
 	if (result == HEAD_BAD) {
@@ -608,6 +609,12 @@ struct slice
 inbound_body(const struct inbound_request *r)
 {
 	return (struct slice){r->body.data, r->body.len};
+}
+
+bool
+inbound_has_stray_body(const struct inbound_request *r)
+{
+	return r->has_dropped;
 }
 
 void
