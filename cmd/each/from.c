@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "each/each.h"
@@ -16,7 +15,6 @@
 struct new_group {
 	const struct each *each;
 	struct rk_client *client;
-	char position_key[TEXT_BYTES], selection_key[TEXT_BYTES];
 	rk_index first, last; /* The entries that the log has. */
 };
 
@@ -132,54 +130,37 @@ find_start(struct new_group *g, rk_index *index, struct rk_error *err)
 	return check_index(g, *index, err);
 }
 
+enum rk_code
+from_find_start(const struct each *e, struct rk_client *client, rk_index *index,
+		struct rk_error *err)
+{
+	struct new_group g = {.each = e, .client = client};
+
+	return find_start(&g, index, err);
+}
+
 /* ---- the group's keys ---- */
 
 /* An older worker may have written only the position, or only the selection.
  * A key whose data were erased counts. */
-static enum rk_code
-look_for_group(const struct new_group *g, bool *exists, struct rk_error *err)
+enum rk_code
+from_find_group(struct rk_client *client, const char *group, bool *exists,
+		struct rk_error *err)
 {
-	const char *const keys[] = {g->position_key, g->selection_key};
-	struct rk_key_value value;
-	enum rk_code rc;
-	size_t i;
+	static const char *const prefixes[] = {KEY_POSITIONS, KEY_SELECTIONS};
 
-	for (i = 0; i < 2 && !*exists; i++) {
-		rc = rk_client_key_get(g->client, keys[i], RK_LINEARIZABLE, 0,
-				       0, &value, err);
+	*exists = false;
+	for (size_t i = 0; i < 2 && !*exists; i++) {
+		struct rk_key_value value;
+		char key[TEXT_BYTES];
+		enum rk_code rc;
+
+		snprintf(key, sizeof key, "%s%s", prefixes[i], group);
+		rc = rk_client_key_get(client, key, RK_LINEARIZABLE, 0, 0,
+				       &value, err);
 		if (rc && rc != RK_ABSENT)
 			return rc;
 		*exists = value.index != 0;
 	}
 	return RK_OK;
-}
-
-enum rk_code
-from_find_start(const struct each *e, const char *group, rk_index *index,
-		struct rk_error *err)
-{
-	struct new_group g = {.each = e};
-	char word[RK_KEY_BYTES + 3];
-	bool exists = false;
-	enum rk_code rc;
-
-	/* The worker refuses such a name, and says why. */
-	if (group[0] == '@' || rk_key_check(group, err))
-		return RK_OK;
-	snprintf(g.position_key, sizeof g.position_key, KEY_POSITIONS "%s",
-		 group);
-	snprintf(g.selection_key, sizeof g.selection_key, KEY_SELECTIONS "%s",
-		 group);
-	g.client = cmd_client(e->cmd);
-	rc = look_for_group(&g, &exists, err);
-	if (!rc && !exists)
-		rc = find_start(&g, index, err);
-	rk_client_close(g.client);
-	if (exists && isatty(STDERR_FILENO))
-		cmd_note(e->cmd,
-			 "the group %s exists, so --from does not move it\n"
-			 "  to replay, first remove it: raft-each --remove -g "
-			 "%s",
-			 group, rk_shell_word(group, word, sizeof word));
-	return rc;
 }

@@ -309,6 +309,18 @@ follow(struct latest *l, struct rk_client *client)
 	rk_follower_close(f);
 }
 
+/* A deployment that installs one key must not succeed without it. */
+static void
+check_key_found(struct latest *l)
+{
+	const char *const key = l->each->options.key;
+
+	if (!l->rc && l->job.index == 0 && key != NULL &&
+	    strchr(key, '*') == NULL)
+		l->rc = cmd_error(&l->err, RK_ABSENT, "the command was not run",
+				  "no such key: %s", key);
+}
+
 int
 latest_run(const struct each *e)
 {
@@ -318,6 +330,8 @@ latest_run(const struct each *e)
 	each_reserve_variables();
 	read_table(&l, client);
 	cmd_progress_end();
+	if (e->options.drain)
+		check_key_found(&l);
 	while (may_continue(&l) && !e->options.drain) {
 		follow(&l, client);
 		if (each_pause_to_reconnect(e, l.rc, &l.err))

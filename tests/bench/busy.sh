@@ -191,7 +191,7 @@ rare() { # ENTRIES
 	print_value "$row-by" ms "$(search_ms --by=visitor)" "$floor"
 	raft-cluster restart 1
 	start=$(now)
-	[ "$(raft-each -k rare -g new --drain -- cat)" = rare ]
+	[ "$(raft-each -k rare -g new --drain --no-newline -- cat)" = rare ]
 	print_seconds "$row-group" "$start" "$(now)"
 }
 
@@ -251,7 +251,7 @@ full() { # JOBS
 	seq "$1" | raft-append -k jobs --print=none
 	seq 3 | raft-append --resume="$work/resume" --print=none
 	start=$(now)
-	raft-each -k jobs -g before --drain -- false 2>/dev/null || :
+	raft-each -k jobs -g before --drain --no-newline -- false 2>/dev/null || :
 	floor=$(quotient "$(now) - $start" 1)
 	seq 11000 | sed 's|.*|lease/&=x|' >"$work/lines"
 	refused raft-append -K = --ttl=1h -w 100 <"$work/lines"
@@ -262,7 +262,7 @@ header \"Idempotency-Key: s&/1\"|" | sed 1d | curl -fsS -K - >/dev/null
 	errors=0
 	refused raft-status --check || errors=$((errors + 1))
 	start=$(now)
-	raft-each -k jobs -g after --drain -- false 2>/dev/null || :
+	raft-each -k jobs -g after --drain --no-newline -- false 2>/dev/null || :
 	took=$(quotient "$(now) - $start" 1)
 	[ "$(raft-each -g after --failed | wc -l)" -ge "$1" ]
 	seq 5 | raft-append --resume="$work/resume" --print=none || errors=$((errors + 1))

@@ -58,7 +58,7 @@ queue() { # JOBS WORKERS SLOTS [SECONDS]
 	floor=$(echo "$(now) $start" | awk '{ print $1 - $2 }')
 	start=$(now)
 	seq "$2" | xargs -P "$2" -I{} \
-		raft-each -k jobs -g workers -j "$3" --drain -- sleep "${4:-0.01}"
+		raft-each -k jobs -g workers -j "$3" --drain --no-newline -- sleep "${4:-0.01}"
 	print_seconds "$row" "$start" "$(now)" "$floor"
 }
 

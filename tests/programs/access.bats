@@ -149,7 +149,7 @@ begin() {
 	leader=$(url_of "$(leader_id)") follower=$(url_of "$(follower_id)")
 	leader=https://${leader#*://} follower=https://${follower#*://}
 	raft-append -k db/first secret
-	raft-each -q -g db/done -k db/first --drain -- true
+	raft-each -q -g db/done -k db/first --drain --no-newline -- true
 	own=$(raft-append --print=index -k web/first mine)
 }
 
@@ -372,10 +372,10 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	raft-once db/backup -- true
 	web raft-once web/backup -- true
 	[ "$(web raft-once --list -J | jq -r .name)" = web/backup ]
-	web raft-each -g web/g -k web/jobs --drain --tries=1 -- grep one >ran || true
+	web raft-each -g web/g -k web/jobs --drain --tries=1 --no-newline -- grep one >ran || true
 	[ "$(cat ran)" = one ]
 	web raft-each -g web/g --retry
-	[ "$(web raft-each -g web/g -k web/jobs --drain -- cat)" = two ]
+	[ "$(web raft-each -g web/g -k web/jobs --drain --no-newline -- cat)" = two ]
 	web raft-each -g web/g --remove
 	raft-append -k db/last secret
 	[[ $(web raft-each --table -k 'web/j*' --drain -- cat) == web/jobs?two ]]
@@ -384,11 +384,11 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	lacks 8 'db/*' raft-dump -k 'db/*'
 	lacks 125 'db, for @lock/db' raft-lock db -- true
 	lacks 125 db raft-once db -- true
-	lacks 125 mailers raft-each -g mailers -k web/jobs --drain -- true
-	lacks 125 'deploy/*' raft-each -g deploy -k web/jobs --drain -- true
+	lacks 125 mailers raft-each -g mailers -k web/jobs --drain --no-newline -- true
+	lacks 125 'deploy/*' raft-each -g deploy -k web/jobs --drain --no-newline -- true
 	# It would skip the jobs that it cannot see.
-	lacks 125 'w*' raft-each -g web/h -k 'w*' --drain -- true
-	run -125 web raft-each -g web/i --drain -- true
+	lacks 125 'w*' raft-each -g web/h -k 'w*' --drain --no-newline -- true
+	run -125 web raft-each -g web/i --drain --no-newline -- true
 	run -8 web raft-append x
 	[[ $output == *"cannot use entries without a key"* ]]
 }
@@ -428,7 +428,8 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	raft-cert -q client "$RAFT_TLS" part --keys=mail/a
 	raft-cert -q client "$RAFT_TLS" owner --keys='mail/*,senders,senders/*'
 	failed=$(raft-append -k mail/b bad)
-	expect_status 1 raft-each -g senders -k 'mail/*' --drain --message -- sh -c 'echo why >&2; false'
+	expect_status 1 raft-each -g senders -k 'mail/*' --drain --message --no-newline -- \
+		sh -c 'echo why >&2; false'
 	other=$(raft-append --tls="$RAFT_TLS/part" -k mail/a other)
 	mine=$(web raft-append -k mail/a mine)
 
@@ -456,7 +457,7 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	[ "$(raft-each -g senders --list -J | jq -r .state | paste -sd,)" = failed,cancelled,cancelled ]
 
 	# Neither new keys nor a removal give the jobs of the old keys away.
-	raft-each -g senders -k mail/a --new-key --drain -- true
+	raft-each -g senders -k mail/a --new-key --drain --no-newline -- true
 	prints_nothing as part "$at?state=failed"
 	raft-each -g senders --remove
 	gets 404 part "$at?state=failed"
@@ -472,7 +473,7 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	at=https://${at#*://}/v1
 	raft-cert -q client "$RAFT_TLS" web --keys='web/*'
 	raft-cert -q client "$RAFT_TLS" owner --keys='mail,senders,senders/*'
-	raft-each -q -g first -k none --drain -- true
+	raft-each -q -g first -k none --drain --no-newline -- true
 	job=$(raft-append -k mail hello)
 	# Without a majority, the group does not exist until both requests wait.
 	raft-cluster pause 2
@@ -502,7 +503,7 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	run -2 web raft-append -k web/failed/1 mine
 	gets 404 web "$at/v1/keys/web/failed/1"
 	one=$(raft-append -k db/pay secret1) two=$(raft-append -k db/pay secret2)
-	expect_status 1 raft-each -g web -k db/pay --drain --message -- sh -c 'cat >&2; exit 1'
+	expect_status 1 raft-each -g web -k db/pay --drain --message --no-newline -- sh -c 'cat >&2; exit 1'
 	raft-each -g web --retry "$two"
 	web raft-append -k web/a mine
 	as web "$at/v1/log?"{all,raw,keys} "$at/v1/keys?"{all,raw,prefix=web/} >seen

@@ -34,13 +34,13 @@ completes_member() {
 		"${url#*//}" >"$RAFT_CONFIG"
 	raft-append one
 	[ "$(raft-dump --raw)" = one ]
-	[ "$(raft-each -g g --drain -- cat)" = one ]
+	[ "$(raft-each -g g --drain --no-newline -- cat)" = one ]
 	[ "$(raft-lock l -- raft-once job -- echo ran)" = ran ]
 	raft-status --wait=healthy
 	[[ $(raft-member -J list) == *"https://${url#*//}"* ]]
 	raft-forget -n --before=2
 	raft-backup .
-	raft-bench --count=1
+	raft-bench --read --count=1
 	run -3 raft-node skip 2
 	wait_for completes_member
 	run -0 raft-snapshot restore raft-*.snap -D new --id=1 --members=1=host1:7400
@@ -146,7 +146,7 @@ completes_member() {
 	run -2 raft-backup .
 	run -125 raft-lock name -- true
 	run -125 raft-once name -- true
-	run -125 raft-each -- true
+	run -125 raft-each --no-newline -- true
 	run -3 raft-status --check
 	RAFT_CONFIG=absent run -2 raft-status
 	[[ $output == 'raft-status: absent: No such file'* ]]

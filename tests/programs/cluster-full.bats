@@ -88,7 +88,7 @@ fill_cluster() { # MEGABYTES [KEY]
 	# If another one leads meanwhile, it is unknown what became of some lines.
 	start_on_small_disks "$1" "$STEADY"
 	[ -z "${2:-}" ] || raft-append --print=none -k "$2" value
-	[ -z "${2:-}" ] || raft-each -k "$2" -g idle --drain -- true
+	[ -z "${2:-}" ] || raft-each -k "$2" -g idle --drain --no-newline -- true
 	run -7 --separate-stderr raft-append --print=index \
 		<"$BATS_FILE_TMPDIR/in"
 	[[ "$stderr" = *'disk full'* ]]
@@ -173,7 +173,7 @@ has_free() { # MEGABYTES ID...
 	[ "$(raft-dump --raw --latest -k old-key)" = value ]
 	# The idle group has lost no job, and knows that.
 	raft-append --print=none -k old-key next
-	[ "$(raft-each -k old-key -g idle --drain -- cat)" = next ]
+	[ "$(raft-each -k old-key -g idle --drain --no-newline -- cat)" = next ]
 	# It can be done again.
 	wait_for has_reserve 1 2 3
 }

@@ -89,7 +89,7 @@ undoes_signals() { # PROGRAM ARGUMENT...
 	undoes_signals raft-lock a --
 	undoes_signals raft-once --every=1ms a --
 	undoes_signals raft-each --latest --drain --
-	run -1 env --ignore-signal=CHLD raft-each -g a --drain -- sh -c 'exit 3'
+	run -1 env --ignore-signal=CHLD raft-each -g a --drain --no-newline -- sh -c 'exit 3'
 	[[ $output == *" failed with status 3; kept as a/failed/"* ]]
 	run -3 env --ignore-signal=CHLD raft-cluster run -n 1 -- sh -c 'exit 3'
 }

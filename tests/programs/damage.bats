@@ -74,7 +74,7 @@ pays_right() { # COMMAND...
 		case $id in
 		1) pays_right curl -fsS "$url/v1/keys/bill?level=stale" ;;
 		2) pays_right curl -fsS "$url/v1/keys?level=stale" ;;
-		3) pays_right raft-each -e "$url" -k bill -g work --drain -- cat ;;
+		3) pays_right raft-each -e "$url" -k bill -g work --drain --no-newline -- cat ;;
 		esac
 	done
 }

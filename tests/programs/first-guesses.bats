@@ -137,7 +137,6 @@ programs() {
 	raft-append -k jobs a
 	run -125 raft-each -k jobs -g a --drain -- true '{}.bak'
 	[[ $output == *--arg* ]]
-	[ "$(raft-each -k jobs -g b --drain -- xargs -0 -I '{}' echo '{}' 2>&1)" = a ]
 	run -0 raft-lock busy -- raft-lock --release busy
 	[[ $output == *'the lock stays held'* ]]
 	prints_nothing raft-lock --release busy

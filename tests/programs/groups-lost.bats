@@ -57,7 +57,7 @@ state_of() { # GROUP
 @test "groups: a plain --keep stops at a waiting job, names the group, and goes on after it" {
 	local early job
 	cluster_start 1 --keep=1MiB
-	raft-each -k jobs -g mailer --drain -- true
+	raft-each -k jobs -g mailer --drain --no-newline -- true
 	early=$(raft-append early)
 	job=$(seq 100 | raft-append -k jobs | sed -n 1p)
 	overflow_held_by mailer
@@ -72,12 +72,12 @@ state_of() { # GROUP
 @test "groups: a plain age stops at a waiting job, until the group is removed" {
 	local job
 	cluster_start 1 --keep=1s
-	raft-each -k jobs -g mailer --drain -- true
+	raft-each -k jobs -g mailer --drain --no-newline -- true
 	job=$(raft-append -k jobs a b | sed -n 1p)
 	raft-append --print=none later
 	wait_for is_held_by mailer
 	[ "$(raft-dump -q -k jobs --raw | xargs)" = 'a b' ]
-	raft-each -g mailer --remove
+	raft-each -g mailer --remove --force
 	wait_for is_forgotten "$job"
 	wait_for raft-status --check
 }
@@ -85,7 +85,7 @@ state_of() { # GROUP
 @test "groups: jobs that are lost already hold nothing, but the group's later jobs do" {
 	local job
 	cluster_start 1 --keep=1MiB
-	raft-each -k jobs -g old --drain -- true
+	raft-each -k jobs -g old --drain --no-newline -- true
 	raft-append --print=none -k jobs a b
 	forget_all
 	overflow
@@ -95,13 +95,13 @@ state_of() { # GROUP
 	overflow_held_by old
 	[[ $(field_of 1 keep_warning) == *" entry $job" ]]
 	[ "$(state_of old)" = lost ]
-	[ "$(raft-each -q -k jobs -g old --skip --drain -- cat)" = c ]
+	[ "$(raft-each -q -k jobs -g old --skip --drain --no-newline -- cat)" = c ]
 }
 
 @test "groups: POST /v1/forget stops at a waiting job, unless it is forced" {
 	local job last
 	cluster_start 1
-	raft-each -k jobs -g g --drain -- true
+	raft-each -k jobs -g g --drain --no-newline -- true
 	job=$(raft-append -k jobs a b | sed -n 1p)
 	last=$(raft-append last)
 	[ "$(post_forget "{\"before_index\":$last}" '?dry_run=1')" = 200 ]
@@ -121,8 +121,8 @@ state_of() { # GROUP
 	local group
 	cluster_start 1
 	raft-append --print=none -k old first
-	raft-each -k old -g old --drain -- true
-	raft-each -k new -g new --drain -- true
+	raft-each -k old -g old --drain --no-newline -- true
+	raft-each -k new -g new --drain --no-newline -- true
 	# Older workers leave a group without jobs like this.
 	put @each-selection/released '-k released'
 	for group in old new released; do
@@ -133,10 +133,10 @@ state_of() { # GROUP
 	for group in old new released; do
 		run -1 raft-status --work
 		grep -E "^queue +$group +0 left, jobs LOST " <<<"$output"
-		run -3 raft-each -k "$group" -g "$group" --drain -- cat
+		run -3 raft-each -k "$group" -g "$group" --drain --no-newline -- cat
 		[[ $output == *"were forgotten"* ]]
 		raft-append --print=none -k "$group" d
-		run -0 --separate-stderr raft-each -k "$group" -g "$group" --drain --skip -- cat
+		run -0 --separate-stderr raft-each -k "$group" -g "$group" --drain --skip --no-newline -- cat
 		[ "$output" = d ]
 		[[ $stderr == *"skips forgotten entries"* ]]
 	done
@@ -158,9 +158,9 @@ state_of() { # GROUP
 @test "groups: forgotten entries that were not its jobs are no loss" {
 	cluster_start 1 --keep=1MiB
 	raft-append --print=none -k busy slow
-	raft-each -k idle -g idle --drain -- true
+	raft-each -k idle -g idle --drain --no-newline -- true
 	put @each-selection/released '-k released'
-	raft-each -k busy -g busy --drain -- \
+	raft-each -k busy -g busy --drain --no-newline -- \
 		sh -c 'cat >>out; until [ -e go ]; do sleep 0.1; done' 3>&- &
 	worker=$!
 	wait_for grep slow out
@@ -174,20 +174,20 @@ state_of() { # GROUP
 	overflow
 	forget_all
 	run -0 raft-status --work
-	raft-each -k idle -g idle --drain -- false
-	raft-each -k released -g released --drain -- false
+	raft-each -k idle -g idle --drain --no-newline -- false
+	raft-each -k released -g released --drain --no-newline -- false
 	fails grep -E 'the group (idle|released)' "$RAFT_CLUSTER_DIR/1.trace"
 }
 
 @test "groups: a new group has a position before its first job" {
 	cluster_start 1
-	raft-each -k jobs -g new --drain -- true
+	raft-each -k jobs -g new --drain --no-newline -- true
 	[ "$(raft-dump --latest --raw -k @each/new)" = '1 next=1 known=1' ]
 }
 
 @test "groups: a forced raft-forget is reported, also after a restart" {
 	cluster_start 1
-	raft-each -k jobs -g g --drain -- true
+	raft-each -k jobs -g g --drain --no-newline -- true
 	raft-append --print=none -k jobs a
 	forget_all
 	[ "$(state_of g)" = lost ]
@@ -197,7 +197,7 @@ state_of() { # GROUP
 	holds '.state == "lost" and (.ok | not)' <<<"$output"
 	raft-status --metrics=.
 	grep -x 'raftkit_queue_lost{.*name="g"} 1' raftkit-work-*.prom
-	raft-each -k jobs -g g --drain --skip -- true
+	raft-each -k jobs -g g --drain --skip --no-newline -- true
 	raft-status --metrics=.
 	grep -x 'raftkit_queue_lost{.*name="g"} 0' raftkit-work-*.prom
 }
@@ -221,9 +221,9 @@ state_of() { # GROUP
 	# An older leader writes none.
 	curl -fsS -X DELETE "$(url_of 1)/v1/keys/@each/g?reserved=1"
 	[ "$(state_of g)" = maybe-lost ]
-	run -3 raft-each -k jobs -g g --drain -- cat
+	run -3 raft-each -k jobs -g g --drain --no-newline -- cat
 	[ "$(state_of g)" = maybe-lost ]
-	raft-each -k jobs -g g --drain --skip -- cat
+	raft-each -k jobs -g g --drain --skip --no-newline -- cat
 	[ "$(state_of g)" = ok ]
 }
 
@@ -232,12 +232,12 @@ state_of() { # GROUP
 	raft-append --print=none -k jobs a b
 	raft-append --print=none -k audit old
 	wait_for is_forgotten "$(raft-append -k audit new | awk '{ print $1 - 1 }')"
-	raft-each -k other -g other --drain -- false
+	raft-each -k other -g other --drain --no-newline -- false
 	[ "$(state_of other)" = ok ]
 	raft-append --print=none -k jobs c
-	[ "$(raft-each -k jobs -g g --drain -- cat)" = abc ]
-	prints_nothing raft-each -k jobs -g g --drain -- cat
-	prints_nothing raft-each -k jobs -g late --from=now --drain -- cat
+	[ "$(raft-each -k jobs -g g --drain --no-newline -- cat)" = abc ]
+	prints_nothing raft-each -k jobs -g g --drain --no-newline -- cat
+	prints_nothing raft-each -k jobs -g late --from=now --drain --no-newline -- cat
 	run -0 raft-status --work
 }
 
@@ -248,17 +248,17 @@ state_of() { # GROUP
 	raft-append --print=none -k jobs small
 	echo --max-entry-bytes=1KiB >"$RAFT_CLUSTER_DIR/options"
 	raft-cluster restart 1
-	run -1 raft-each -k jobs -g g --drain --tries=1 -- sh -c 'wc -c >>out; [ "$(wc -l <out)" = 2 ]'
+	run -1 raft-each -k jobs -g g --drain --tries=1 --no-newline -- sh -c 'wc -c >>out; [ "$(wc -l <out)" = 2 ]'
 	[ "$(xargs <out)" = '2000 5' ]
 	raft-each -g g --failed -J | holds ".index == $job"
 	raft-each -g g --retry
-	[ "$(raft-each -k jobs -g g --drain -- wc -c)" = 2000 ]
+	[ "$(raft-each -k jobs -g g --drain --no-newline -- wc -c)" = 2000 ]
 }
 
 @test "groups: --remove says that failed jobs stay, and how to delete them" {
 	cluster_start 1
 	raft-append --print=none -k jobs a b
-	expect_status 1 raft-each -q -k jobs -g w --drain -- false
+	expect_status 1 raft-each -q -k jobs -g w --drain --no-newline -- false
 	run -0 raft-each -g w --remove
 	[[ $output == *'leaves 2 failed jobs'* ]]
 	eval "${output##*: }"

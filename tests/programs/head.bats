@@ -102,7 +102,7 @@ check_forged() { # STATUS SCRIPT
 	SAFE=1 cluster_start 2 --sign-head=1s "$STEADY"
 	seq -f 'secret %g' 600 | raft-append >indexes
 	seq -f 'secret %0900000g' 5 | raft-append -k jobs >>indexes
-	raft-each -q -g g -k jobs --drain -- false || [ $? -eq 1 ]
+	raft-each -q -g g -k jobs --drain --no-newline -- false || [ $? -eq 1 ]
 	wait_for head_covers "$(raft-append -k other kept)"
 	mv paper signed
 	run -0 --separate-stderr xargs raft-forget --yes --erase <indexes

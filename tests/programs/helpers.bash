@@ -113,7 +113,7 @@ wait_for() { # COMMAND [ARG...]
 
 # Leave the key GROUP/failed/INDEX behind, without its group. Print its entry's index.
 leave_failed_key() { # GROUP INDEX DATA
-	raft-each -q -g "$1" -k "$1/none" --drain -- true &&
+	raft-each -q -g "$1" -k "$1/none" --drain --no-newline -- true &&
 		raft-append -k "$1/failed/$2" "$3" &&
 		raft-each -q -g "$1" --remove
 }

@@ -164,7 +164,7 @@ is_drained() {
 	start 1
 	raft-append -k jobs a
 	expect_status 127 timeout 10 sh "$WORKER" g key=jobs ./typo
-	[ "$(raft-each -g g -k jobs --drain -- cat)" = a ]
+	[ "$(raft-each -g g -k jobs --drain --no-newline -- cat)" = a ]
 }
 
 @test "http worker: the command of a killed or stopped worker ends before another has its job" {

@@ -106,7 +106,7 @@ no_file_has() { # TEXT
 	cluster_start 1 --keep=1GiB '--keep=audit/*=1s'
 	put app.conf 1
 	put jobs first
-	[ "$(raft-each -g idle -k jobs --drain -- cat)" = first ]
+	[ "$(raft-each -g idle -k jobs --drain --no-newline -- cat)" = first ]
 	raft-append --print=none plain
 	printf '%s\n' secret newest | raft-append --print=none -k audit/login
 	put app.conf 2
@@ -116,7 +116,7 @@ no_file_has() { # TEXT
 	[ "$(raft-dump --raw --latest -k audit/login)" = newest ]
 	# The group has neither held that back, nor missed anything.
 	put jobs second
-	run -0 raft-each -g idle -k jobs --drain -- cat
+	run -0 raft-each -g idle -k jobs --drain --no-newline -- cat
 	[ "$output" = second ]
 }
 
@@ -156,8 +156,8 @@ no_file_has() { # TEXT
 	local job
 	cluster_start 1
 	put jobs 'done'
-	raft-each -k jobs -g idle --drain -- true
-	raft-each -k mail -g mailers --drain -- true
+	raft-each -k jobs -g idle --drain --no-newline -- true
+	raft-each -k mail -g mailers --drain --no-newline -- true
 	seq 1000 | raft-append -k logs/web --print=none
 	job=$(raft-append -k mail waiting)
 	put mail newer
@@ -169,6 +169,6 @@ no_file_has() { # TEXT
 	run -0 --separate-stderr raft-forget --yes --keep=1KiB
 	[[ $stderr != *group* ]]
 	put jobs new
-	[ "$(raft-each -k jobs -g idle --drain -- cat)" = new ]
+	[ "$(raft-each -k jobs -g idle --drain --no-newline -- cat)" = new ]
 	raft-status --check
 }

@@ -53,7 +53,7 @@ selects() { # WORDS [ARG...]
 
 @test "globs: what cannot use one says what to write" {
 	cluster_start 1
-	run -125 raft-each -g g --from=now -k "$GLOB" -- true
+	run -125 raft-each -g g --from=now -k "$GLOB" --no-newline -- true
 	[[ $output == *"such as 'logs/*'"* ]]
 	run -2 raft-node serve --print-config --keep="$GLOB=1d"
 	[[ $output == *"such as 'logs/*'"* ]]

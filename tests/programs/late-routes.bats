@@ -186,7 +186,7 @@ changing_routes() {
 # Leave the jobs 1 and 2 of the group g waiting for their next try.
 make_waiting() {
 	raft-append -k jobs 1 2 >indexes
-	raft-each -g g -k jobs --tries=2 --backoff=1h -- false &
+	raft-each -g g -k jobs --tries=2 --backoff=1h --no-newline -- false &
 	wait_for has_two_waiting
 	kill $!
 	wait $! || true
@@ -198,7 +198,7 @@ has_two_waiting() {
 
 make_failed() {
 	raft-append -k jobs 1 2
-	raft-each -g g -k jobs --tries=1 --drain -- false || [ $? -eq 1 ]
+	raft-each -g g -k jobs --tries=1 --drain --no-newline -- false || [ $? -eq 1 ]
 }
 
 run_each_job_once() {
@@ -230,21 +230,21 @@ run_each_job_once() {
 
 @test "POST /v1/jobs/{group}: raft-each --retry does not put back a job that has failed again" {
 	before=make_failed command='raft-each -q -g g --retry'
-	other='raft-each -g g -k jobs --tries=1 --drain -- false || true'
+	other='raft-each -g g -k jobs --tries=1 --drain --no-newline -- false || true'
 	state='raft-each -g g --list -J | jq .state'
 	compare
 }
 
 @test "POST /v1/jobs/{group}: raft-each --cancel cancels only its job" {
-	before='raft-each -g g -k jobs --drain -- true; raft-append -k jobs 1 >index'
+	before='raft-each -g g -k jobs --drain --no-newline -- true; raft-append -k jobs 1 >index'
 	command='raft-each -g g --cancel "$(<index)" 2>&1' other='raft-append -k jobs 2'
 	state='raft-each -g g -k jobs --newline --drain -- cat'
 	compare
 }
 
 @test "POST /v1/jobs/{group}: raft-each --remove does not remove a later group of that name" {
-	before='raft-each -g g -k jobs --drain -- true' command='raft-each -g g --remove 2>&1'
-	other='raft-each -g g -k jobs --drain -- true' state='raft-status --groups -J | jq .group'
+	before='raft-each -g g -k jobs --drain --no-newline -- true' command='raft-each -g g --remove 2>&1'
+	other='raft-each -g g -k jobs --drain --no-newline -- true' state='raft-status --groups -J | jq .group'
 	compare
 }
 

@@ -21,7 +21,7 @@ on_terminal() { # COMMAND
 	run -0 --separate-stderr raft-dump -k mail --entry-key=sms --raw
 	[ "$output" = b ]
 	[ "$stderr" = "raft-dump: -k takes one value: 'mail' is ignored, and 'sms' applies" ]
-	run -0 raft-each -g g -j3 -j2 -k mail --drain true
+	run -0 raft-each -g g -j3 -j2 -k mail --drain --newline true
 	[ "$output" = "raft-each: -j takes one value: '3' is ignored, and '2' applies" ]
 	run -0 raft-lock --ttl=1m name --ttl=2m true
 	[[ $output == *"--ttl takes one value: '1m' is ignored"* ]]
@@ -58,15 +58,6 @@ on_terminal() { # COMMAND
 	is_silent raft-append -J -k copy <<<'{"data": "{\"key\":1}"}'
 	is_silent raft-append -J -k copy <<<'{"data": "x", "more": {"key": "other"}}'
 	is_silent raft-append -J -k 'a"b' <<<'{"key": "a\"b", "data": "x"}'
-}
-
-@test "notes: on a terminal, the first worker of a group says how jobs arrive" {
-	run -0 on_terminal 'raft-each -g g -j3 --drain true'
-	[[ ${lines[0]} == *'standard input'*--newline*--arg* ]]
-	[ "$(grep -c -e --arg <<<"$output")" = 1 ]
-	run -0 on_terminal 'raft-each -g g --drain true; raft-each -g h --drain --newline true'
-	[[ $output != *--arg* ]]
-	is_silent raft-each -g i --drain true
 }
 
 @test "notes: on a terminal, --drain counts the jobs that are done" {

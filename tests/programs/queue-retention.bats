@@ -114,7 +114,7 @@ no_file_has() { # TEXT
 	raft-each -g g --cancel "${jobs[2]}"
 	forget --force
 	[ "$(state_of_group)" = ok ]
-	prints_nothing raft-each -q -g g -k jobs --drain -- cat
+	prints_nothing raft-each -q -g g -k jobs --drain --no-newline -- cat
 }
 
 is_full() {
@@ -150,7 +150,7 @@ is_full() {
 	[ "$(state_of_group)" = lost ]
 	rm "$RAFT_CLUSTER_DIR/1/filler"
 	repeat_after 6,7 raft-append --print=none after
-	run -3 raft-each -g g -k jobs --drain -- cat
+	run -3 raft-each -g g -k jobs --drain --no-newline -- cat
 	[[ $output == *"is at entry $large, but"* ]]
 	[ "$(run_waiting --skip | sed -n 1p)" = small ]
 	[ "$(state_of_group)" = ok ]
@@ -182,7 +182,7 @@ is_full() {
 		join
 		take most=2
 		take leave "$(outcome "$end")"
-		[ "$(raft-each -q -g g -k jobs --drain -- cat)" = abcd ]
+		[ "$(raft-each -q -g g -k jobs --drain --no-newline -- cat)" = abcd ]
 		raft-each -g g --remove
 	done
 }
@@ -194,7 +194,7 @@ is_full() {
 	forget
 	gets 200 "keys/@each-retry/g/$kept?reserved=1" stale
 	gets 200 "keys/@each-retry/g/1?reserved=1" stale
-	[ "$(raft-each -q -g g -k jobs --drain -- cat)" = ab ]
+	[ "$(raft-each -q -g g -k jobs --drain --no-newline -- cat)" = ab ]
 }
 
 @test "erasure: a claimed job of which only a copy is left is cancelled, and gets no message" {
@@ -230,7 +230,7 @@ is_full() {
 	forget
 	wait_for no_file_has secret
 	[ "$(state_of_group)" = ok ]
-	prints_nothing raft-each -q -g g -k jobs --drain -- cat
+	prints_nothing raft-each -q -g g -k jobs --drain --no-newline -- cat
 }
 
 @test "restore: a worker gets the claim of the backup, and its later reports do not count" {
@@ -254,5 +254,5 @@ is_full() {
 	take most=0 "$(<report)"
 	[ "$(state_of_job "${jobs[1]}")" = running ]
 	take leave
-	[ "$(raft-each -q -g g -k jobs --drain -- cat)" = bc ]
+	[ "$(raft-each -q -g g -k jobs --drain --no-newline -- cat)" = bc ]
 }

@@ -110,9 +110,9 @@ prints() { # WORDS ARG...
 @test "raft-each: a job gets the author of its entry, also after --retry" {
 	# shellcheck disable=SC2016 # For that shell.
 	local job=(sh -c 'echo "$RAFT_AUTHOR" >>authors; [ "$RAFT_AUTHOR" = alice ]')
-	run raft-each -k conf -g g --drain --tries=1 -- "${job[@]}"
+	run raft-each -k conf -g g --drain --tries=1 --no-newline -- "${job[@]}"
 	raft-each -g g --retry
-	run raft-each -k conf -g g --drain --tries=1 -- "${job[@]}"
+	run raft-each -k conf -g g --drain --tries=1 --no-newline -- "${job[@]}"
 	raft-each --latest -k own --drain -- "${job[@]}"
 	[ "$(paste -sd ' ' authors)" = 'alice bob bob alice' ]
 }
@@ -133,10 +133,10 @@ prints() { # WORDS ARG...
 	}
 	retried() {
 		raft-each -g g --retry
-		raft-each -k conf -g g --drain -- "${job[@]}" | xargs
+		raft-each -k conf -g g --drain --no-newline -- "${job[@]}" | xargs
 	}
 	conf=$(raft-dump -k conf --by=alice --format=%i) own=$(raft-dump -k own --format=%i)
-	expect_status 1 raft-each -k conf -g g --drain -- false
+	expect_status 1 raft-each -k conf -g g --drain --no-newline -- false
 	# Other data than the original's, and an original that is no job.
 	as alice2 -k "g/failed/$conf" forged
 	as alice2 -k "g/failed/$own" a3

@@ -15,7 +15,8 @@ cancel() { # INDEX [WAIT]
 	local index
 	index=$(raft-append -k jobs slow)
 	add next
-	start_worker --ttl=1h --tries=3 -- sh -c 'read -r job; echo "$job" >>out; echo "$RAFT_IF" >>leases
+	start_worker --ttl=1h --tries=3 --no-newline -- \
+		sh -c 'read -r job; echo "$job" >>out; echo "$RAFT_IF" >>leases
 		[ "$job" != slow ] || { echo $$ >pid; exec sleep 1000; }' 2>said
 	wait_for test -s pid
 	[ "$(cancel "$index")" -eq 200 ]
@@ -30,7 +31,7 @@ cancel() { # INDEX [WAIT]
 @test "cancel: a command that ignores SIGTERM is killed" {
 	local index
 	index=$(raft-append -k jobs slow)
-	start_worker --drain -- sh -c 'trap "" TERM; echo $$ >pid; exec sleep 1000'
+	start_worker --drain --no-newline -- sh -c 'trap "" TERM; echo $$ >pid; exec sleep 1000'
 	wait_for test -s pid
 	[ "$(cancel "$index")" -eq 200 ]
 	fails kill -0 "$(<pid)"
@@ -58,7 +59,7 @@ cancel() { # INDEX [WAIT]
 	add freeze
 	index=$(raft-append -k jobs unwanted)
 	add last
-	start_worker --ttl=1h --drain -- sh -c 'read -r job; echo "$job" >>out
+	start_worker --ttl=1h --drain --no-newline -- sh -c 'read -r job; echo "$job" >>out
 		[ "$job" != freeze ] || kill -STOP "$(ps -o ppid= "$PPID")"'
 	wait_for grep -q '^State:.T' "/proc/$worker/status"
 	# 200: the claim happens to end before this job.
@@ -73,7 +74,7 @@ cancel() { # INDEX [WAIT]
 	local index
 	index=$(raft-append -k jobs bad)
 	add good
-	start_worker --tries=20 --drain -- sh -c 'read -r job; echo "$job" >>out; [ "$job" = good ]'
+	start_worker --tries=20 --drain --no-newline -- sh -c 'read -r job; echo "$job" >>out; [ "$job" = good ]'
 	wait_for has_lines 6
 	[ "$(cancel "$index")" -eq 200 ]
 	cp out before
@@ -84,7 +85,7 @@ cancel() { # INDEX [WAIT]
 @test "cancel: a success stands" {
 	local index
 	index=$(raft-append -k jobs job)
-	start_worker --ttl=1h --drain -- sh -c "echo \$\$ >pid; $WAIT" 2>said
+	start_worker --ttl=1h --drain --no-newline -- sh -c "echo \$\$ >pid; $WAIT" 2>said
 	wait_for test -s pid
 	kill -STOP "$worker"
 	[ "$(cancel "$index" 100ms)" -eq 202 ]
@@ -99,7 +100,7 @@ cancel() { # INDEX [WAIT]
 @test "cancel: erasing a running job ends its command" {
 	local index
 	index=$(raft-append -k jobs secret)
-	start_worker --drain -- sh -c 'echo $$ >pid; exec sleep 1000' 2>said
+	start_worker --drain --no-newline -- sh -c 'echo $$ >pid; exec sleep 1000' 2>said
 	wait_for test -s pid
 	raft-forget --yes --erase "$index"
 	wait "$worker"

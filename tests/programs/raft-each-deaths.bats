@@ -12,7 +12,7 @@ load queue
 HOLD='echo "$(cat) $$ $(ps -o ppid= $PPID)" >>out; exec sleep 1000'
 
 start_holder() {
-	start_worker --ttl=1h -- sh -c "$HOLD"
+	start_worker --ttl=1h --no-newline -- sh -c "$HOLD"
 }
 
 # The number of leases.
@@ -45,7 +45,7 @@ has_fifos() { # COUNT
 lease_stays() {
 	local fifo
 	fifo=$(fifos)
-	start_worker -- true
+	start_worker --no-newline -- true
 	wait_for has_workers 2
 	sleep 0.5
 	kill "$worker"
@@ -93,7 +93,7 @@ lease_stays() {
 
 @test "deaths: a worker that joins gets the jobs of all that were killed before" {
 	local fifo
-	start_worker -j 8 --ttl=1h -- sh -c "$HOLD"
+	start_worker -j 8 --ttl=1h --no-newline -- sh -c "$HOLD"
 	seq 8 | add
 	wait_for has_lines 8
 	fifos >before
@@ -103,7 +103,7 @@ lease_stays() {
 	for line in $(seq 8); do kill_run "$line"; done
 	kill -KILL "$worker"
 	has_workers 8
-	[ "$(each --drain -- awk 1 | sort | xargs)" = '1 2 3 4 5 6 7 8' ]
+	[ "$(each --drain --no-newline -- awk 1 | sort | xargs)" = '1 2 3 4 5 6 7 8' ]
 	while read -r fifo; do [ ! -e "$fifo" ]; done <before
 }
 
@@ -130,11 +130,11 @@ lease_stays() {
 @test "deaths: a job that kills its worker is set aside" {
 	add poison
 	for round in 1 2 3; do
-		start_worker --ttl=3s -- sh -c "$HOLD"
+		start_worker --ttl=3s --no-newline -- sh -c "$HOLD"
 		wait_for has_lines "$round"
 		kill_run "$round"
 	done
-	run -1 each --drain -- cat
+	run -1 each --drain --no-newline -- cat
 	[ "$(failed .reason)" = 'worker lost' ]
 }
 
@@ -145,16 +145,16 @@ lease_stays() {
 	kill -STOP "$worker"
 	lease_stays
 	kill_run 1
-	[ "$(each --drain -- cat)" = a ]
+	[ "$(each --drain --no-newline -- cat)" = a ]
 }
 
 @test "deaths: a raft-each that is killed alone keeps its lease until its command has ended" {
 	add a
-	start_worker --ttl=1h -- sh -c 'trap "sleep 3; echo ended >>out; exit" TERM
+	start_worker --ttl=1h --no-newline -- sh -c 'trap "sleep 3; echo ended >>out; exit" TERM
 		echo began >>out; sleep 1000 & wait'
 	wait_for has_lines 1
 	kill -KILL "$worker"
-	each --drain -- sh -c 'echo again >>out'
+	each --drain --no-newline -- sh -c 'echo again >>out'
 	[ "$(xargs <out)" = 'began ended again' ]
 }
 
@@ -202,7 +202,7 @@ lease_stays() {
 	chown 61001 "$fifo" || skip 'only root can act as other users'
 	lease_stays
 	chown "$UID" "$fifo"
-	[ "$(each --drain -- cat)" = a ]
+	[ "$(each --drain --no-newline -- cat)" = a ]
 }
 
 # bats test_tags=full
@@ -215,7 +215,7 @@ lease_stays() {
 	mkdir top
 	unshare --map-root-user --mount sh -ec 'mount -t tmpfs none top; mkdir top/upper top/work
 		mount -t overlay -o lowerdir=/dev/shm,upperdir=top/upper,workdir=top/work none /dev/shm
-		exec raft-each -g g -k jobs -- cat' >other 3>&- &
+		exec raft-each -g g -k jobs --no-newline -- cat' >other 3>&- &
 	wait_for grep -q b other
 	sleep 0.5
 	kill $!
@@ -228,7 +228,7 @@ lease_stays() {
 	needs_strace
 	add a
 	strace -f -s 200 -e trace=unlink,unlinkat,sendto,sendmsg,write,writev -o calls \
-		raft-each -g g -k jobs --drain -- true
+		raft-each -g g -k jobs --drain --no-newline -- true
 	grep -E 'POST /v1/take|unlink.*/dev/shm/raftkit' calls >order
 	grep -q POST order
 	tail -n 1 order | grep unlink
@@ -240,7 +240,7 @@ lease_stays() {
 	for setup in 'mount -t tmpfs -o ro none /dev/shm' \
 		'touch null; mount --bind /dev/null null; mount -t tmpfs none /dev; touch /dev/null; mount --bind null /dev/null'; do
 		add a
-		run -0 unshare --map-root-user --mount sh -ec "$setup; raft-each -g g -k jobs --drain -- cat"
+		run -0 unshare --map-root-user --mount sh -ec "$setup; raft-each -g g -k jobs --drain --no-newline -- cat"
 		[ "$output" = a ]
 	done
 }
@@ -248,7 +248,7 @@ lease_stays() {
 @test "deaths: a worker that ends normally leaves no file, and its command gets no FIFO" {
 	local fifo
 	add a
-	start_worker -j 3 -- sh -c 'ls -l /proc/$$/fd >descriptors; echo >>out'
+	start_worker -j 3 --no-newline -- sh -c 'ls -l /proc/$$/fd >descriptors; echo >>out'
 	wait_for has_lines 1
 	wait_for has_workers 3
 	wait_for eval '[ "$(fifos | grep -vc "\*")" = 3 ]'
@@ -265,7 +265,7 @@ lease_stays() {
 	exec 4<>"$name-open"
 	touch -d '61 minutes ago' "$name"-{old,open}
 	touch -d '59 minutes ago' "$name-new"
-	each --drain -- true
+	each --drain --no-newline -- true
 	[ ! -e "$name-old" ]
 	rm "$name"-{new,open}
 
@@ -277,9 +277,9 @@ lease_stays() {
 	touch -d '61 minutes ago' "$fifo"
 	wait_for eval "find '$fifo' -mmin -1 | grep ."
 	kill_run 1
-	raft-each -g other -k none --drain -- true
+	raft-each -g other -k none --drain --no-newline -- true
 	has_workers 1
-	[ "$(each --drain -- cat)" = a ]
+	[ "$(each --drain --no-newline -- cat)" = a ]
 }
 
 @test "deaths: a client with only the keys of its group ends a lease, too" {
@@ -291,5 +291,5 @@ lease_stays() {
 	start_holder
 	wait_for has_lines 1
 	kill_run 1
-	[ "$(RAFT_TLS=$RAFT_TLS/web each --drain -- cat)" = a ]
+	[ "$(RAFT_TLS=$RAFT_TLS/web each --drain --no-newline -- cat)" = a ]
 }

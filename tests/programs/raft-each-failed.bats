@@ -12,7 +12,7 @@ setup() {
 
 # Each job of the key `jobs` is a script.
 drain() { # [OPTION...]
-	raft-each -g g -k jobs --drain "$@" -- sh
+	raft-each -g g -k jobs --drain "$@" --no-newline -- sh
 }
 
 # Start workers until one has drained the queue, as a service manager does. The jobs find their
@@ -21,7 +21,7 @@ drain() { # [OPTION...]
 drain_as_service() { # [OPTION...]
 	for _ in {1..20}; do
 		sh -c 'WORKER=$$ exec raft-each "$@"' sh \
-			-g g -k jobs --drain "$@" -- sh 3>&- && return 0
+			-g g -k jobs --drain "$@" --no-newline -- sh 3>&- && return 0
 		case $? in
 		1) return 0 ;;
 		125 | 137 | 143) ;;
@@ -98,12 +98,12 @@ keys_of_jobs() {
 	cluster_start 1
 	a=$(raft-append -k jobs "$job") b=$(raft-append -k jobs "$job")
 	expect_status 1 drain
-	raft-each -g other --drain -- true
+	raft-each -g other --drain --no-newline -- true
 	touch "$OUT.$a"
 	for _ in 1 2 3; do raft-each -g g --retry 3>&- & done
 	wait
 	prints_nothing raft-each -g g --failed -J
-	prints_nothing raft-each -g other --drain -- cat
+	prints_nothing raft-each -g other --drain --no-newline -- cat
 	# The jobs outlive their entries.
 	raft-forget --yes --before="$((b + 1))"
 	expect_status 1 drain -j3 --tries=2
@@ -117,7 +117,7 @@ keys_of_jobs() {
 	drain
 	[ "$(sort -n "$OUT" | uniq -c | awk '{ print $1, $2, $3 }' | paste -sd,)" = "2 $a jobs,4 $b jobs" ]
 	prints_nothing keys_of_jobs
-	run -0 --separate-stderr raft-each -g new -k jobs --drain -- cat
+	run -0 --separate-stderr raft-each -g new -k jobs --drain --no-newline -- cat
 	[[ $stderr == *"forgotten entries are left out"* ]]
 }
 
@@ -147,12 +147,12 @@ keys_of_jobs() {
 	first=$(raft-append -k jobs false)
 	raft-append -k jobs false
 	expect_status 1 drain
-	expect_status 1 raft-each -g g/sub -k jobs --drain -- sh
+	expect_status 1 raft-each -g g/sub -k jobs --drain --no-newline -- sh
 	raft-each -g g/sub --retry
 	raft-each -g g --retry "$first"
-	raft-each -g g --remove
+	raft-each -g g --remove --force
 	[ "$(keys_of_jobs | grep -c g/sub/)" -eq 4 ]
-	raft-each -g g/sub --remove
+	raft-each -g g/sub --remove --force
 	[ "$(raft-dump --latest --raw -k 'g/failed/*')" = false ]
 	raft-each -g g --drop --all
 	prints_nothing keys_of_jobs
@@ -223,19 +223,19 @@ keys_of_jobs() {
 @test "raft-each -j: runs that many at a time, and returns them all when it is stopped" {
 	local worker status=0
 	cluster_start 1
-	run -125 raft-each -g g -j0 -- true
+	run -125 raft-each -g g -j0 --no-newline -- true
 	run -125 raft-each --latest -j2 -- true
-	run -125 --separate-stderr raft-each -g @g -j4 -- true
+	run -125 --separate-stderr raft-each -g @g -j4 --no-newline -- true
 	[ "$(grep -c reserved <<<"$stderr")" -eq 1 ]
 	seq 5 | raft-append -k jobs --print=none
-	raft-each -g g -k jobs -j3 --ttl=1h -- sh -c 'echo $$ >>"$OUT"; exec sleep 1000' 3>&- &
+	raft-each -g g -k jobs -j3 --ttl=1h --no-newline -- sh -c 'echo $$ >>"$OUT"; exec sleep 1000' 3>&- &
 	worker=$!
 	wait_for eval '[ "$(wc -l <"$OUT")" -eq 3 ]'
 	kill "$worker"
 	wait "$worker" || status=$?
 	[ "$status" -eq 143 ]
 	[ "$(wc -l <"$OUT")" -eq 3 ]
-	[ "$(raft-each -g g -k jobs -j3 --drain -- awk 1 | sort | paste -sd,)" = 1,2,3,4,5 ]
+	[ "$(raft-each -g g -k jobs -j3 --drain --no-newline -- awk 1 | sort | paste -sd,)" = 1,2,3,4,5 ]
 	prints_nothing keys_of_jobs
 }
 

@@ -72,7 +72,7 @@ jobs_as_json() {
 @test "raft-each -J: an invalid key in the record of a forgotten job is left out" {
 	cluster_start 1
 	first=$(raft-append -k jobs/a one)
-	expect_status 1 drain g false
+	expect_status 1 drain g --arg false
 	raft-dump --latest --raw -k "@each-job/g/$first" >record
 	make_group_old g 'jobs/*'
 	sed 's,jobs/a,&\t,; s/ aside$//' record |

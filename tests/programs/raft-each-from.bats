@@ -54,7 +54,7 @@ append_later() { # DATA
 	takes 5 fresh --from=now
 	raft-each -g all --from="$index" --batch=100 --drain -- cat >"$OUT"
 	[ "$(xargs <"$OUT")" = '3 no 4 5' ]
-	run -125 raft-each -g fresh -k other --from=now --drain -- true
+	run -125 raft-each -g fresh -k other --from=now --drain --no-newline -- true
 	[[ $output == *'works on -k app'* ]]
 }
 
@@ -91,7 +91,7 @@ append_later() { # DATA
 	raft-append -k app 1
 	index=$(raft-append -k app 2)
 	raft-append -k app 3
-	expect_status 1 raft-each -k app -g g --tries=1 --drain -- grep -v 3
+	expect_status 1 raft-each -k app -g g --tries=1 --drain --no-newline -- grep -v 3
 	raft-each -g g --remove
 	takes '2 3' g --from="$index"
 }
@@ -161,7 +161,7 @@ append_later() { # DATA
 @test "raft-each --from: only a group's worker takes it" {
 	local mode
 	for mode in --latest --table; do
-		run -125 raft-each "$mode" --from=now -- true
+		run -125 raft-each "$mode" --from=now --no-newline -- true
 		[[ $output == *'--from needs -g GROUP and a command'* ]]
 	done
 	run -125 raft-each -g g --from=now --remove

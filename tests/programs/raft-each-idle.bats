@@ -21,7 +21,7 @@ posts() { # PATH
 
 @test "idle workers: a job costs no claim of each of them" {
 	local job began=$SECONDS
-	start_worker -j32 -- sh -c 'echo >>out'
+	start_worker -j32 --no-newline -- sh -c 'echo >>out'
 	wait_for has_workers 32
 	for job in $(seq 10); do
 		add job
@@ -33,7 +33,7 @@ posts() { # PATH
 }
 
 @test "idle workers: their takes renew their leases" {
-	start_worker --ttl=5s -- true
+	start_worker --ttl=5s --no-newline -- true
 	wait_for has_workers 1
 	sleep 6
 	has_workers 1
@@ -44,7 +44,7 @@ posts() { # PATH
 
 @test "idle workers: after a rest, a worker's first claim has one job" {
 	local first
-	start_worker -- sh -c 'read -r job; [ "$job" = quick ] || { touch busy; '"$WAIT"'; }'
+	start_worker --no-newline -- sh -c 'read -r job; [ "$job" = quick ] || { touch busy; '"$WAIT"'; }'
 	yes quick | head -n 300 | add
 	wait_for queue '.left == 0'
 	sleep 2.5 # A take waits for a second.
@@ -58,11 +58,11 @@ posts() { # PATH
 @test "idle workers: killed ones cost a job no try and no lost run" {
 	local job pids=()
 	for job in $(seq 16); do
-		start_worker --ttl=1h -- false
+		start_worker --ttl=1h --no-newline -- false
 		pids+=("$worker")
 	done
 	wait_for has_workers 16
-	start_worker -- sh -c 'cat >>out; echo >>out'
+	start_worker --no-newline -- sh -c 'cat >>out; echo >>out'
 	wait_for has_workers 17
 	kill -KILL "${pids[@]}"
 	wait "${pids[@]}" || true
@@ -78,10 +78,10 @@ posts() { # PATH
 @test "idle workers: frozen ones delay a job, but cost it no try" {
 	local job pids=()
 	for job in $(seq 8); do
-		start_worker --ttl=3s -- false
+		start_worker --ttl=3s --no-newline -- false
 		pids+=("$worker")
 	done
-	start_worker -- sh -c 'cat >>out; echo >>out'
+	start_worker --no-newline -- sh -c 'cat >>out; echo >>out'
 	wait_for has_workers 9
 	kill -STOP "${pids[@]}"
 	seq 20 | add
@@ -97,12 +97,12 @@ posts() { # PATH
 		slow) touch busy; '"$WAIT"' ;;
 		flaky) [ -e busy ] || exit 1; echo >>out ;;
 		esac'
-	start_worker --ttl=1h --tries=1000 --backoff=100ms -- sh -c "$job"
+	start_worker --ttl=1h --tries=1000 --backoff=100ms --no-newline -- sh -c "$job"
 	local idle=$worker
 	wait_for has_workers 1
 	kill -STOP "$idle"
 	sleep 1.5 # Until its take has ended.
-	start_worker --tries=1000 --backoff=100ms -- sh -c "$job"
+	start_worker --tries=1000 --backoff=100ms --no-newline -- sh -c "$job"
 	add flaky
 	wait_for has_retry
 	add slow
@@ -115,7 +115,7 @@ posts() { # PATH
 
 @test "jobs that fail quickly are reported together, and each is named" {
 	seq 300 | add
-	run -1 each --drain -- false
+	run -1 each --drain --no-newline -- false
 	[ "$(grep -c 'kept as' <<<"$output")" -eq 300 ]
 	queue '.left == 0 and .failed == 300'
 	[ "$(posts /v1/)" -lt 150 ]

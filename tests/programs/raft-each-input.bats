@@ -67,6 +67,8 @@ add_bytes() { # COUNT
 	run -125 each --drain --arg -- sh -c 'echo "$1"'
 	[[ $output == *'add the word sh after the script'* ]]
 	run -125 each --drain --arg -- timeout 60 /bin/bash -ec 'echo "$@"'
+	run -125 each --drain --arg -- bash -o pipefail -c 'echo "$1"'
+	run -125 each --drain --arg -- bash -euo pipefail --norc -c -- 'echo "$1"'
 	run -125 each --drain -k other -- true
 	[[ $output == *'-k takes one key'* ]]
 	[ "$(each --drain --arg -- sh -c 'echo "$0"')" = a ]
@@ -90,59 +92,80 @@ add_bytes() { # COUNT
 	[ "$(each --drain --batch=9 --format='<%d>' -- cat)" = $'<c\nd><f\n\n>' ]
 }
 
-@test "input: a command that would miss its jobs creates no group, but may join one" {
-	local option group=0 loop='while read -r job; do :; done'
+@test "input: a worker creates a group only if it says how the command gets its job" {
+	local option group=0
 	add a
-	run -125 each --drain --from=1 -j2 -- sh -c "$loop"
-	[[ $output == *--newline* ]]
-	run -125 each --drain --batch=2 -- mkdir '{}'
-	[[ $output == *--arg* && ! -e '{}' ]]
+	for option in -j2 --from=1 --batch=1; do
+		run -125 each --drain "$option" -- touch ran
+		[[ ${lines[1]} == *--arg* && ${lines[2]} == *--newline* && ${lines[3]} == *--no-newline* ]]
+	done
+	[ ! -e ran ]
 	run -3 raft-each -g g --failed
-	for option in --newline --format=%d -J --arg; do
-		prints_nothing raft-each -g "g$((++group))" -k jobs --drain "$option" -- sh -c "$loop" '{}' 2>>said
-		prints_nothing raft-each -g "g$group" -k jobs --drain -- sh -c "$loop" '{}' 2>>said
+	for option in --newline --no-newline --format=%d -J --arg --batch=2; do
+		prints_nothing raft-each -g "g$((++group))" -k jobs --drain "$option" -- true '{}' 2>>said
 	done
 	[ ! -s said ]
-	[ "$(each --drain -- timeout 60 xargs -0r sh -c "$loop; echo \"\$1\"" sh)" = a ]
 }
 
-@test "input: only a loop that reads the job itself is taken for a mistake" {
-	local script group=0
+@test "input: --no-newline gives the exact bytes, as does a worker without an option" {
+	printf 'a\0b' | add -1
+	each --drain --no-newline -- cat | cmp - <(printf 'a\0b')
+	add c
+	each --drain -- cat 2>said | cmp - <(printf c)
+	[ ! -s said ]
+	for option in --arg --newline -J --batch=2; do
+		run -125 each --drain --no-newline "$option" -- true
+	done
+}
+
+@test "remove: unfinished jobs are discarded only with --force" {
 	add a
-	for script in \
-		'# Convert it while holding no lock. It is read from standard input.' \
-		'while ! true; do sleep 1; done; test -d / || echo "cannot read it"' \
-		'job=$(cat); while read -r host; do :; done </dev/null' \
-		'while IFS= read -r job || [ -n "$job" ]; do :; done' \
-		'grep . | while read -r job; do :; done' \
-		'grep . | cat | while read -r job; do :; done' \
-		'cat -- /dev/null | while read -r job; do :; done' \
-		'while read -r a; do while read -r b; do :; done </dev/null; done </dev/null' \
-		$'grep . | \\\n  while read -r job; do :; done'; do
-		echo "$script" >script
-		raft-each -g "g$((++group))" -k jobs --drain -- sh script
-	done
-	raft-each -g json -k jobs --drain -- jq -n --argjson empty '{}' '.options//{}'
-	for script in \
-		'while read job; do :; done' \
-		'cat | while read -r job; do :; done' \
-		'cat - | while read -r job; do :; done' \
-		'cat /dev/stdin | while read -r job; do :; done' \
-		'cd / && cat | while read -r job; do :; done' \
-		'while read -r job; do while read -r host; do :; done </dev/null; done' \
-		$'set -e\n\twhile IFS= read -r job\ndo\n\t: || exit\ndone' \
-		'true || while read -r job; do :; done <"${1:-/dev/stdin}"'; do
-		echo "$script" >script
-		run -125 raft-each -g g -k jobs --drain -- sh script
-		[[ $output == *--newline* ]]
-	done
+	start_worker --arg --tries=2 --backoff=1h -- false
+	wait_for eval 'raft-each -g g --waiting -J | holds .index'
+	run -7 raft-each -g g --remove --force
+	kill "$worker"
+	ends_with 143 "$worker"
+	run -7 raft-each -g g --remove
+	[[ $output == *'0 queued, 0 running, 1 waiting'*--force* ]]
+	raft-each -g g --waiting --drop --all
+	add b c
+	run -7 raft-each -g g --remove
+	[[ $output == *'2 queued, 0 running, 0 waiting'* ]]
+	curl -sS -X POST "$(url_of 1)/v1/jobs/g?do=remove" | holds '.status == 409'
+	queue '.left == 2'
+	run -125 raft-each -g g --pause --force
+	raft-each -g g --remove --force
+	run -3 raft-each -g g --list
+}
+
+@test "cancel: a failed job stays, and the other jobs are cancelled" {
+	local bad next
+	bad=$(raft-append -k jobs bad)
+	expect_status 1 each --drain --arg -- false
+	next=$(raft-append -k jobs next)
+	run -7 raft-each -g g --cancel "$bad" "$next"
+	[[ $output == *"job $bad has failed"*--drop* ]]
+	raft-each -g g --list -J "$bad" "$next" | holds -s 'map(.state) == ["failed", "cancelled"]'
+	raft-each -g g --retry "$bad"
+	[ "$(each --drain -- cat)" = bad ]
+}
+
+@test "latest: --drain exits 3 if its one key is missing, but a pattern may match nothing" {
+	add other
+	run -3 raft-each --latest -k app.conf --drain -- touch ran
+	[[ $output == *'no such key: app.conf'* ]]
+	raft-append -k app.conf old
+	raft-append -k app.conf --delete
+	run -3 raft-each --latest -k app.conf --drain -- touch ran
+	raft-each --latest -k 'app/*' --drain -- touch ran
+	[ ! -e ran ]
 }
 
 @test "drop: it needs an index or --all, also for jobs that wait" {
 	local index
 	index=$(raft-append -k jobs a)
 	add b
-	expect_status 1 each --drain -- false
+	expect_status 1 each --drain --arg -- false
 	run -125 raft-each -g g --drop
 	[[ $output == *'add --all'* ]]
 	run -125 raft-each -g g --waiting --drop
@@ -157,18 +180,18 @@ add_bytes() { # COUNT
 @test "drain: the status is 1 if a job has failed meanwhile on any worker, but not before" {
 	local first
 	add bad
-	start_worker --drain --tries=1 -- sh -c "echo >began; $WAIT; exit 7"
+	start_worker --drain --tries=1 --newline -- sh -c "echo >began; $WAIT; exit 7"
 	first=$worker
 	wait_for test -e began
-	start_worker --drain -j2 -- true
+	start_worker --drain -j2 --arg -- true
 	wait_for queue '.workers | length == 3'
 	touch go
 	ends_with 1 "$first"
 	ends_with 1 "$worker"
 	add good
-	each --drain -j2 -- true
+	each --drain -j2 --arg -- true
 	add twice
-	each --drain --tries=2 -- sh -c '! mkdir tried'
+	each --drain --tries=2 --newline -- sh -c '! mkdir tried'
 }
 
 @test "drain: the status is right after the entries from its start were forgotten" {
@@ -176,7 +199,7 @@ add_bytes() { # COUNT
 	for status in 1 0; do
 		rm -f began go
 		add quick
-		start_worker --drain -- sh -c "echo >began; $WAIT; exit $status"
+		start_worker --drain --newline -- sh -c "echo >began; $WAIT; exit $status"
 		wait_for test -e began
 		raft-each -g g --pause
 		add next

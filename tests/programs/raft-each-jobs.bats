@@ -10,7 +10,7 @@ load each
 begin() { # COUNT
 	cd "$BATS_TEST_TMPDIR" || return
 	cluster_start "$1"
-	raft-each -q -g g -k jobs --drain -- true
+	raft-each -q -g g -k jobs --drain --no-newline -- true
 }
 
 listed_as() { # JQ-FILTER [INDEX...]
@@ -47,7 +47,7 @@ report_with_curl() { # INDEX END
 	waiting=$(raft-append -k jobs false)
 	raft-append -k other x
 	running=$(raft-append -k jobs 'touch runs; exec sleep 100')
-	start_worker -g g -k jobs --tries=2 --backoff=1h --no-retry-on=3 -- sh
+	start_worker -g g -k jobs --tries=2 --backoff=1h --no-retry-on=3 --no-newline -- sh
 	wait_for test -e runs
 	cancelled=$(raft-append -k jobs no) queued=$(printf 'a\0b' | raft-append -1 -k jobs)
 	raft-each -g g --cancel "$cancelled"
@@ -77,7 +77,7 @@ report_with_curl() { # INDEX END
 	cd "$BATS_TEST_TMPDIR"
 	cluster_start 1
 	before=$(raft-append -k jobs old) other=$(raft-append -k other x)
-	raft-each -g g -k jobs --from=now --drain -- true
+	raft-each -g g -k jobs --from=now --drain --no-newline -- true
 	later=$(raft-append -k jobs --in=1h x)
 	is_in unknown "$before"
 	for option in --list --await --cancel; do
@@ -121,7 +121,7 @@ report_with_curl() { # INDEX END
 	[ "$(status_of GET "index=$good,999999&wait=30s")" = 404 ]
 	raft-each -e "only=$(url_of "$(follower_id)")" -g g --await "$good" 3>&- &
 	waiter=$!
-	expect_status 1 raft-each -g g -k jobs --drain -- sh
+	expect_status 1 raft-each -g g -k jobs --drain --no-newline -- sh
 	wait "$waiter"
 	run -1 raft-each -g g --await "$good" "$bad"
 	[ "$output" = "raft-each: job $bad has failed: status 4" ]
@@ -131,7 +131,7 @@ report_with_curl() { # INDEX END
 begin_again() {
 	begin 1
 	mapfile -t jobs < <(raft-append -k jobs a b c)
-	run -1 raft-each -q -g g -k jobs --drain -- false
+	run -1 raft-each -q -g g -k jobs --drain --no-newline -- false
 	raft-each -g g --remove
 	curl -fsS -d '' "$(url_of 1)/v1/workers/g?key=jobs"
 }
@@ -141,7 +141,7 @@ begin_again() {
 	[ "$(listed_as .state)" = queued,queued,queued ]
 	run -124 timeout 1 raft-each -g g --await "${jobs[1]}"
 	raft-each -g g --cancel "${jobs[0]}"
-	[ "$(raft-each -q -g g -k jobs --drain -- cat)" = bc ]
+	[ "$(raft-each -q -g g -k jobs --drain --no-newline -- cat)" = bc ]
 	raft-each -g g --await "${jobs[1]}"
 }
 
@@ -152,7 +152,7 @@ begin_again() {
 	curl -fsS "$(url_of 1)/v1/work" | holds '.queues[0].failed == 0'
 	[ "$(status_of POST 'do=cancel&state=failed')" = 200 ]
 	prints_nothing raft-dump --latest -k 'g/failed/*'
-	[ "$(raft-each -q -g g -k jobs --drain -- cat)" = abc ]
+	[ "$(raft-each -q -g g -k jobs --drain --no-newline -- cat)" = abc ]
 }
 
 @test "--cancel: ends a running job, and the rest of its batch runs again" {
@@ -193,7 +193,7 @@ begin_again() {
 	grep 'may still be running' said
 	# An error for one job does not spare the others.
 	run -7 raft-each -g g --cancel "$d" "$b"
-	prints_nothing raft-each -g g -k jobs --drain -- cat
+	prints_nothing raft-each -g g -k jobs --drain --no-newline -- cat
 }
 
 @test "--cancel: is refused if it would split a head that has too many ranges" {
@@ -216,7 +216,7 @@ begin_again() {
 	run -0 raft-each -g g --waiting -J
 	[ -z "$output" ]
 	raft-append -k jobs a
-	expect_status 1 raft-each -g g -k jobs --drain -- false
+	expect_status 1 raft-each -g g -k jobs --drain --no-newline -- false
 	raft-each -g g --retry
 	run -0 --separate-stderr raft-each -g g --waiting -J
 	[ -z "$output" ]
@@ -284,7 +284,7 @@ begin_again() {
 	export RAFT_CLUSTER_DIR=$PWD/cluster
 	exports=$(raft-cluster up --witness)
 	eval "$exports"
-	raft-each -q -g g -k jobs --drain -- true
+	raft-each -q -g g -k jobs --drain --no-newline -- true
 	job=$(raft-append -k jobs a)
 	at=3 ask "do=cancel&index=$job" -X POST | holds '.state == "cancelled"'
 	at=3 ask "index=$job&wait=1s" | holds '.state == "cancelled"'

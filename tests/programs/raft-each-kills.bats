@@ -8,17 +8,17 @@ load each
 
 # Do the rest, and the jobs that have lost too many workers.
 finish_after_kills() {
-	raft-each --drain -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
+	raft-each --drain -g a --no-newline -- sh -c 'echo "$(cat)" >>"$OUT"'
 	raft-each -g a --failed -J >"$OUT.failed"
 	holds -s 'all(.reason == "worker lost")' "$OUT.failed"
 	raft-each -g a --retry
-	raft-each --drain -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
+	raft-each --drain -g a --no-newline -- sh -c 'echo "$(cat)" >>"$OUT"'
 }
 
 @test "raft-each: the worker goes on when somebody ends a job that hangs" {
 	cluster_start 1
 	raft-append 'echo $$ >>"$OUT"; exec sleep 1000' 'echo next >>"$OUT"'
-	start_worker -g a -- sh
+	start_worker -g a --no-newline -- sh
 	wait_for test -s "$OUT"
 	kill "$(cat "$OUT")"
 	wait_for grep -x next "$OUT"
@@ -34,7 +34,7 @@ finish_after_kills() {
 	local job
 	cluster_start 1
 	raft-append 'echo $$ >>"$OUT"; exec sleep 1000'
-	start_worker -g a -- sh 2>"$OUT.err"
+	start_worker -g a --no-newline -- sh 2>"$OUT.err"
 	wait_for test -s "$OUT"
 	job=$(cat "$OUT")
 	kill "$job"
@@ -42,18 +42,18 @@ finish_after_kills() {
 	kill "$worker"
 	wait "$worker" || [ "$?" -eq 143 ]
 	grep "was interrupted; a worker will run it again" "$OUT.err"
-	[ "$(raft-each --drain -g a -- cat)" = 'echo $$ >>"$OUT"; exec sleep 1000' ]
+	[ "$(raft-each --drain -g a --no-newline -- cat)" = 'echo $$ >>"$OUT"; exec sleep 1000' ]
 }
 
 @test "raft-each: a job that is told to stop is not done, even if it exits 0" {
 	local job='trap "exit 0" TERM; echo >>"$OUT"; sleep 1000 & wait'
 	cluster_start 1
 	raft-append "$job"
-	start_worker -g a -- sh
+	start_worker -g a --no-newline -- sh
 	wait_for test -s "$OUT"
 	kill "$worker"
 	wait "$worker" || [ "$?" -eq 143 ]
-	[ "$(raft-each --drain -g a -- cat)" = "$job" ]
+	[ "$(raft-each --drain -g a --no-newline -- cat)" = "$job" ]
 }
 
 # A job that uses the terminal has it for itself, and gets that signal alone.
@@ -65,7 +65,7 @@ finish_after_kills() {
 		: >"$OUT"
 		raft-append "$job; echo >>\"\$OUT\"; exec sleep 1000"
 		status=0
-		env --default-signal=INT script -qefc 'raft-each -g a -- sh' \
+		env --default-signal=INT script -qefc 'raft-each -g a --no-newline -- sh' \
 			/dev/null <"$OUT.keys" >"$OUT.screen" 3>&- &
 		{
 			wait_for test -s "$OUT"
@@ -75,7 +75,7 @@ finish_after_kills() {
 		} >"$OUT.keys"
 		[ "$status" -eq 130 ]
 		grep "was interrupted; a worker will run it again" "$OUT.screen"
-		[[ $(raft-each --drain -g a -- cat) == "$job; "* ]]
+		[[ $(raft-each --drain -g a --no-newline -- cat) == "$job; "* ]]
 	done
 }
 
@@ -85,7 +85,7 @@ finish_after_kills() {
 	cluster_start 3
 	seq "$jobs" | raft-append --print=none
 	for _ in $(seq "$kills"); do
-		start_worker -g a --ttl=3s -- sh -c 'read -r x; echo "$x" >>"$OUT"'
+		start_worker -g a --ttl=3s --no-newline -- sh -c 'read -r x; echo "$x" >>"$OUT"'
 		sleep "0.$((RANDOM % 9))"
 		kill -9 "$worker"
 		wait "$worker" || true
@@ -110,7 +110,7 @@ finish_after_kills() {
 			status=0
 			ASAN_OPTIONS=detect_leaks=0 strace -qqq -o /dev/null -e trace="$call" -e signal=none \
 				-e inject="$call:signal=KILL:when=$n" \
-				raft-each --drain -g a -- \
+				raft-each --drain -g a --no-newline -- \
 				sh -c 'read -r x; echo "$x" >>"$OUT"' || status=$?
 			[ "$status" -ne 0 ] || break
 			[ "$status" -eq 137 ]
@@ -126,11 +126,11 @@ finish_after_kills() {
 @test "raft-each: a worker that is told to end gives its range back at once" {
 	cluster_start 1
 	seq 5 | raft-append --print=none
-	start_worker -g a --ttl=1h -- sh -c 'echo "$(cat)" >>"$OUT"; sleep 0.3'
+	start_worker -g a --ttl=1h --no-newline -- sh -c 'echo "$(cat)" >>"$OUT"; sleep 0.3'
 	wait_for test -s "$OUT"
 	kill "$worker"
 	wait "$worker" || [ "$?" -eq 143 ]
-	raft-each --drain -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
+	raft-each --drain -g a --no-newline -- sh -c 'echo "$(cat)" >>"$OUT"'
 	all_done 5
 }
 
@@ -170,7 +170,7 @@ finish_after_kills() {
 		status=0
 		ASAN_OPTIONS=detect_leaks=0 strace -qqq -o /dev/null -e trace=sendto -e signal=none \
 			-e inject=sendto:error=ECONNRESET:signal=TERM:when="$n" \
-			raft-each --drain -g a -- \
+			raft-each --drain -g a --no-newline -- \
 			sh -c 'echo "$(cat)" >>"$OUT"' || status=$?
 	done
 	[ "$status" -eq 0 ]
@@ -181,7 +181,7 @@ finish_after_kills() {
 @test "raft-each: without its guard it ends" {
 	local status=0
 	cluster_start 1
-	start_worker -g a -- sh -c 'cat >>"$OUT"' 2>"$OUT.err"
+	start_worker -g a --no-newline -- sh -c 'cat >>"$OUT"' 2>"$OUT.err"
 	wait_for eval '[ -n "$(raft-dump --latest -k "@each/@workers/*")" ]'
 	kill -9 "$(pgrep -P "$worker")"
 	raft-append 1
@@ -189,7 +189,7 @@ finish_after_kills() {
 	wait "$worker" || status=$?
 	[ "$status" -eq 125 ]
 	grep -q "guard was killed" "$OUT.err"
-	raft-each --drain -g a -- sh -c 'cat >>"$OUT"'
+	raft-each --drain -g a --no-newline -- sh -c 'cat >>"$OUT"'
 	[ "$(cat "$OUT")" = 1 ]
 }
 
@@ -197,7 +197,7 @@ finish_after_kills() {
 	local status=0
 	cluster_start 1
 	raft-append 1
-	start_worker -g a -- sh -c 'echo runs >"$OUT"; exec sleep 1000' 2>"$OUT.err"
+	start_worker -g a --no-newline -- sh -c 'echo runs >"$OUT"; exec sleep 1000' 2>"$OUT.err"
 	wait_for test -s "$OUT"
 	kill -9 "$(pgrep -P "$worker")"
 	wait "$worker" || status=$?

@@ -11,7 +11,7 @@ load each
 @test "raft-each: between tries it keeps its entries, and ends when it is told" {
 	cluster_start 1
 	raft-append 1
-	start_worker -g a --ttl=9s --tries=12 -- sh -c '
+	start_worker -g a --ttl=9s --tries=12 --no-newline -- sh -c '
 		echo "$RAFT_IF" >>"$OUT"; exit 1' 2>"$OUT.err"
 	wait_for eval '[ "$(wc -l <"$OUT")" -eq 9 ]'
 	kill "$worker"
@@ -24,7 +24,7 @@ load each
 @test "raft-each: cut off while a command runs, it goes on when the cluster is back" {
 	cluster_start 1
 	raft-append 1 2
-	start_worker -g a --ttl=9s -- sh -c '
+	start_worker -g a --ttl=9s --no-newline -- sh -c '
 		cat >>"$OUT"; [ -e "$OUT.back" ] || sleep 100' 2>"$OUT.err"
 	wait_for test -s "$OUT"
 	raft-cluster pause all
@@ -39,7 +39,7 @@ load each
 
 @test "raft-each: frozen for longer than its lease, it goes on with a new one" {
 	cluster_start 1
-	start_worker -g a --ttl=3s -- sh -c 'cat >>"$OUT"'
+	start_worker -g a --ttl=3s --no-newline -- sh -c 'cat >>"$OUT"'
 	wait_for eval '[ -n "$(raft-dump --latest -k "@each/@workers/*")" ]'
 	kill -STOP "$worker"
 	wait_for prints_nothing raft-dump --latest -k '@each/@workers/*'
@@ -54,7 +54,7 @@ load each
 	local guard
 	cluster_start 1
 	raft-append 1
-	start_worker -g a --ttl=3s --drain -- sh -c '
+	start_worker -g a --ttl=3s --drain --no-newline -- sh -c '
 		[ -e "$OUT.back" ] || { echo $$ >"$OUT.pid"; exec sleep 1000; }
 		cat >"$OUT"'
 	wait_for test -s "$OUT.pid"
@@ -74,7 +74,7 @@ load each
 	cluster_start 1
 	seq 4 | raft-append --print=none
 	trap '' TERM
-	start_worker -g a --ttl=9s --drain -- sh -c '
+	start_worker -g a --ttl=9s --drain --no-newline -- sh -c '
 		n=$(cat); echo "$n" >>"$OUT"
 		[ "$n" != 2 ] || [ -e "$OUT.on" ] ||
 			kill -STOP "$(ps -o ppid= "$PPID")"'
@@ -91,7 +91,7 @@ load each
 @test "raft-each: it stays while others write what it does not want" {
 	local held
 	cluster_start 1
-	start_worker -g a -k mine --ttl=9s -- sh -c 'cat >>"$OUT"'
+	start_worker -g a -k mine --ttl=9s --no-newline -- sh -c 'cat >>"$OUT"'
 	wait_for eval '[ -n "$(raft-dump --latest -k "@each/@workers/*")" ]'
 	held=$(raft-dump --latest -k '@each/@workers/*')
 	# For longer than the lease.
@@ -113,7 +113,7 @@ load each
 	touch withhold withheld
 	python3 -B "$BATS_TEST_DIRNAME/withhold.py" "$port" "${RAFT_ENDPOINTS##*:}" most=0 3>&- &
 	wait_for curl -sf "127.0.0.1:$port/livez"
-	start_worker -g a -e "only=127.0.0.1:$port" --drain -- sh -c '
+	start_worker -g a -e "only=127.0.0.1:$port" --drain --no-newline -- sh -c '
 		echo >>"$OUT"; until [ "$(wc -l <withheld)" -ge 5 ]; do sleep 0.1; done; rm withhold'
 	wait_for eval '[ ! -e withhold ] || [ "$(wc -l <"$OUT")" -gt 1 ]'
 	[ ! -e withhold ]
@@ -129,7 +129,7 @@ load each
 	cluster_start 1
 	for _ in 1 2; do
 		unshare --map-root-user --pid --fork --kill-child \
-			raft-each -g a -- true 3>&- &
+			raft-each -g a --no-newline -- true 3>&- &
 	done
 	wait_for eval 'raft-status --groups | grep -q "^a .* 2$"'
 	kill -KILL %1 %2 # unshare ignores all others.
@@ -139,14 +139,14 @@ load each
 	local first
 	cluster_start 1
 	raft-append 1
-	start_worker -g a --ttl=1h -- sh -c 'cat >"$OUT.first"; exec sleep 1000'
+	start_worker -g a --ttl=1h --no-newline -- sh -c 'cat >"$OUT.first"; exec sleep 1000'
 	first=$worker
 	wait_for test -s "$OUT.first"
 	erase_key '@each/@workers/*'
 	raft-status --groups | grep '^a .* 1$'
 	# A new worker looks for abandoned ranges before it takes new entries.
 	raft-append 2
-	start_worker -g a -- sh -c 'cat >>"$OUT"'
+	start_worker -g a --no-newline -- sh -c 'cat >>"$OUT"'
 	wait_for grep 2 "$OUT"
 	[ "$(cat "$OUT")" = 2 ]
 	kill "$worker" "$first"

@@ -7,7 +7,7 @@ load helpers
 load queue
 
 @test "queue: slow jobs behind many quick ones are spread over all workers" {
-	start_worker -j4 -- sh -c 'read -r job; [ "$job" = quick ] || { echo >>out; '"$WAIT"'; }'
+	start_worker -j4 --no-newline -- sh -c 'read -r job; [ "$job" = quick ] || { echo >>out; '"$WAIT"'; }'
 	yes quick | head -n 400 | add
 	wait_for queue '.left == 0'
 	add slow slow slow slow slow
@@ -22,14 +22,14 @@ load queue
 
 @test "queue: a single worker keeps the order although it returns jobs" {
 	seq 300 | add
-	each --drain -- sh -c 'read -r n; echo "$n" >>out; [ $((n % 100)) -ne 50 ] || sleep 2'
+	each --drain --no-newline -- sh -c 'read -r n; echo "$n" >>out; [ $((n % 100)) -ne 50 ] || sleep 2'
 	seq 300 | cmp - out
 }
 
 @test "queue: takes of many workers do not fail, and a take can be repeated" {
 	local first name
 	seq 200 | add
-	each -j16 --drain -- sh -c 'read -r n; echo "$n" >>out'
+	each -j16 --drain --no-newline -- sh -c 'read -r n; echo "$n" >>out'
 	sort -n out | cmp - <(seq 200)
 	curl -fsS "$(url_of 1)/metrics" >metrics
 	grep 'v1/take.*"200"' metrics
@@ -48,14 +48,14 @@ load queue
 
 @test "queue: with --backoff a job waits in the cluster, and its worker goes on" {
 	add bad good
-	start_worker --tries=3 --backoff=1h -- sh -c 'job=$(cat); echo "$job" >>out; [ "$job" = good ]'
+	start_worker --tries=3 --backoff=1h --no-newline -- sh -c 'job=$(cat); echo "$job" >>out; [ "$job" = good ]'
 	wait_for has_lines 2
 	wait_for queue '.left == 1 and .failed == 0'
 	kill "$worker"
 	ends_with 143 "$worker"
-	run -124 timeout 2 raft-each -g g -k jobs --drain -- sh -c 'cat >>out'
+	run -124 timeout 2 raft-each -g g -k jobs --drain --no-newline -- sh -c 'cat >>out'
 	[ "$(xargs <out)" = 'bad good' ]
-	raft-each -g g --remove
+	raft-each -g g --remove --force
 	prints_nothing keys_of_jobs
 }
 
@@ -72,14 +72,14 @@ load queue
 	[ "$(failed .data)" = always ]
 	raft-each -g g --drop --all
 	prints_nothing keys_of_jobs
-	run -125 each --backoff=1s -- true
-	run -125 each --tries=2 --backoff=2s,1s -- true
+	run -125 each --backoff=1s --no-newline -- true
+	run -125 each --tries=2 --backoff=2s,1s --no-newline -- true
 	run -125 raft-each --latest --grace=1s -- true
 }
 
 @test "queue: with --grace, running jobs finish after SIGTERM, and no other starts" {
 	seq 4 | add
-	start_worker -j2 --grace=1h -- sh -c 'n=$(cat); echo >>began; '"$WAIT"'; echo "$n" >>out'
+	start_worker -j2 --grace=1h --no-newline -- sh -c 'n=$(cat); echo >>began; '"$WAIT"'; echo "$n" >>out'
 	wait_for has_lines 2 began
 	kill "$worker"
 	sleep 1
@@ -87,11 +87,11 @@ load queue
 	touch go
 	ends_with 143 "$worker"
 	[ "$(wc -l <began) $(wc -l <out)" = '2 2' ]
-	start_worker --grace=200ms -- sh -c 'echo >>began; exec sleep 1000'
+	start_worker --grace=200ms --no-newline -- sh -c 'echo >>began; exec sleep 1000'
 	wait_for has_lines 3 began
 	kill "$worker"
 	ends_with 143 "$worker"
-	each --drain -- sh -c 'awk 1 >>out'
+	each --drain --no-newline -- sh -c 'awk 1 >>out'
 	[ "$(sort out | xargs)" = '1 2 3 4' ]
 }
 
@@ -99,12 +99,12 @@ load queue
 	run -3 raft-each -g g --pause
 	run -3 raft-each -g g --resume
 	add bad
-	expect_status 1 each --drain -- false
+	expect_status 1 each --drain --no-newline -- false
 	raft-each -g g --pause
 	raft-each -g g --pause
 	raft-each -g g --retry
 	add one
-	start_worker --drain -j2 -- sh -c 'awk 1 >>out'
+	start_worker --drain -j2 --no-newline -- sh -c 'awk 1 >>out'
 	wait_for queue '.paused and .left == 2 and (.workers | length == 2)'
 	raft-status --work | grep '2 left, paused'
 	sleep 1.5
@@ -114,7 +114,7 @@ load queue
 	[ "$(sort out | xargs)" = 'bad one' ]
 	# Nothing is left, so it need not wait.
 	raft-each -g g --pause
-	each --drain -- true
+	each --drain --no-newline -- true
 	raft-each -g g --remove
 	prints_nothing keys_of_jobs
 }
@@ -122,40 +122,40 @@ load queue
 @test "queue: --new-key keeps the position, unless a worker is busy" {
 	raft-append -k jobs2 early
 	add one
-	start_worker -- sh -c 'awk 1 >>out; '"$WAIT"
+	start_worker --no-newline -- sh -c 'awk 1 >>out; '"$WAIT"
 	wait_for has_lines 1
-	run -125 raft-each -g g -k 'jobs*' --new-key --drain -- cat
+	run -125 raft-each -g g -k 'jobs*' --new-key --drain --no-newline -- cat
 	[[ $output == *'has busy workers'* ]]
 	touch go
 	wait_for queue '.left == 0'
 	raft-append -k jobs2 two
 	kill "$worker"
 	ends_with 143 "$worker"
-	run -125 raft-each -g g -k 'jobs*' --drain -- cat
+	run -125 raft-each -g g -k 'jobs*' --drain --no-newline -- cat
 	[[ $output == *--new-key* ]]
 	add three
-	[ "$(raft-each -q -g g -k 'jobs*' --new-key --drain -- awk 1 | tail -n 1)" = three ]
+	[ "$(raft-each -q -g g -k 'jobs*' --new-key --drain --no-newline -- awk 1 | tail -n 1)" = three ]
 	raft-append -k jobs2 four
-	[ "$(raft-each -g g -k 'jobs*' --drain -- cat)" = four ]
-	run -125 each --drain -- cat
+	[ "$(raft-each -g g -k 'jobs*' --drain --no-newline -- cat)" = four ]
+	run -125 each --drain --no-newline -- cat
 }
 
 @test "queue: --drain looks behind entries that are no jobs, also after a retried one" {
 	add a
-	expect_status 1 each --drain -- false
+	expect_status 1 each --drain --no-newline -- false
 	raft-append -k jobs --delete
 	add b
 	raft-each -g g --retry
-	[ "$(each --drain -- cat)" = ab ]
-	expect_status 1 raft-each -g all --drain -- grep -q b
+	[ "$(each --drain --no-newline -- cat)" = ab ]
+	expect_status 1 raft-each -g all --drain --no-newline -- grep -q b
 	add c
 	raft-each -g all --retry
-	[ "$(raft-each -g all --drain -- cat)" = ac ]
+	[ "$(raft-each -g all --drain --no-newline -- cat)" = ac ]
 }
 
 @test "queue: a worker that joins a new group of its name begins anew" {
 	add a
-	start_worker --ttl=3s -- sh -c 'awk 1 >>out'
+	start_worker --ttl=3s --no-newline -- sh -c 'awk 1 >>out'
 	wait_for queue '.left == 0 and (.workers | length == 1)'
 	kill -STOP "$worker"
 	repeat_after 7 raft-each -g g --remove
@@ -169,28 +169,28 @@ load queue
 	[ "$(each --newline --drain -- sh -c 'while read -r x; do echo "<$x>"; done' | xargs)" = '<a> <> <b>' ]
 	raft-append -k config c
 	[ "$(raft-each --latest -k config --newline --drain -- wc -l)" -eq 1 ]
-	raft-each --help | grep 'no$' -A 1 | grep newline
 }
 
 @test "queue: the output of a job keeps its order in one file" {
 	add job job
-	each --message --drain -- sh -c 'for i in $(seq 1 2 199); do echo $i; echo $((i + 1)) >&2; done' >out 2>&1
+	each --message --drain --no-newline -- \
+		sh -c 'for i in $(seq 1 2 199); do echo $i; echo $((i + 1)) >&2; done' >out 2>&1
 	cmp out <(seq 200; seq 200)
 	add job
-	each --message --drain -- sh -c 'echo out; echo error >&2' >out 2>errors
+	each --message --drain --no-newline -- sh -c 'echo out; echo error >&2' >out 2>errors
 	[ "$(cat out errors | xargs)" = 'out error' ]
 }
 
 @test "queue: with --message, lost output stops the worker, and its job keeps its result" {
 	add a b c d
 	run -125 bash -c 'trap "" XFSZ; ulimit -f 1
-		raft-each -g g -k jobs --message --drain -- seq 1000 >out 2>&1'
+		raft-each -g g -k jobs --message --drain --no-newline -- seq 1000 >out 2>&1'
 	for status in 0 3; do
 		run -141 perl -e 'pipe R, W; close R; open STDOUT, ">&W"; open STDERR, ">&W"; exec @ARGV' \
-			raft-each -g g -k jobs --message --tries=1 --drain -- sh -c "echo lost; exit $status"
+			raft-each -g g -k jobs --message --tries=1 --drain --no-newline -- sh -c "echo lost; exit $status"
 	done
 	[ "$(failed '.data + .message')" = clost ]
-	[ "$(each --drain -- cat)" = d ]
+	[ "$(each --drain --no-newline -- cat)" = d ]
 }
 
 # Print how many requests COMMAND sends.
@@ -210,7 +210,7 @@ requests() { # COMMAND [ARG...]
 	holds -s 'all(.key == "jobs" and .status == 1) and .[7].data == "8"' out
 	[ "$(requests raft-each -g g --retry)" -le 50 ]
 	prints_nothing raft-each -g g --failed -J
-	each -j2 --drain -- grep -a '' >>'done'
+	each -j2 --drain --no-newline -- grep -a '' >>'done'
 	tr '\0' - <'done' | sort -n | cmp - <(echo bin-ary; seq $((count - 1)))
 	seq "$count" | add
 	expect_status 1 each --drain --batch=500 -- false 2>/dev/null
@@ -231,7 +231,7 @@ requests() { # COMMAND [ARG...]
 }
 
 @test "raft-each: a worker whose lease is deleted goes on with a new one" {
-	raft-each -g g -k jobs --ttl=3s -- sh -c 'cat >>out' 2>trace 3>&- &
+	raft-each -g g -k jobs --ttl=3s --no-newline -- sh -c 'cat >>out' 2>trace 3>&- &
 	raft-append -k jobs one
 	wait_for grep -q one out
 	key=$(raft-dump --latest -k '@each/@workers/*' --format='%k\n')
@@ -248,7 +248,7 @@ requests() { # COMMAND [ARG...]
 	timeout 60 unshare --map-root-user --uts python3 -c '
 import os, socket, sys
 socket.sethostname("a/b")
-os.execvp("raft-each", sys.argv[1:])' raft-each -g g -k jobs -j3 --drain -- \
+os.execvp("raft-each", sys.argv[1:])' raft-each -g g -k jobs -j3 --drain --no-newline -- \
 		sh -c 'raft-dump --latest --format="%k\n" -k "@each/@workers/*" >>workers; sleep 3; echo >>runs'
 	[ "$(wc -l <runs)" -eq 1 ]
 	grep '^@each/@workers/g/a_b-' workers
@@ -259,17 +259,7 @@ os.execvp("raft-each", sys.argv[1:])' raft-each -g g -k jobs -j3 --drain -- \
 	# The note comes later than a progress line would, and the job outlasts a redraw.
 	echo 'until grep -qF "timeout(1)" screen; do sleep 0.1; done; sleep 0.5' >job
 	TERM=xterm script -qec 'stty cols 100
-		raft-each -g g -k jobs -j2 --timeout=3s --drain -- sh job' /dev/null >screen
+		raft-each -g g -k jobs -j2 --timeout=3s --drain --no-newline -- sh job' /dev/null >screen
 	[ "$(grep -cF 'timeout(1)' screen)" -eq 1 ]
 	[[ $(<screen) != *'timeout(1)'*'waiting for the cluster'* ]]
-}
-
-@test "newline: a loop of read is refused without a terminal" {
-	echo 'while IFS= read -r x; do :; done' >job
-	run -125 raft-each -g a -k jobs --drain -- sh -c "$(<job)"
-	[[ $output == *'add --newline'* ]]
-	run -125 raft-each -g b -k jobs --drain -- sh job
-	[[ $output == *'add --newline'* ]]
-	run -0 raft-each -g c -k jobs --drain --newline -- sh job
-	[[ $output != *newline* ]]
 }

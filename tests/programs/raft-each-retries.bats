@@ -23,7 +23,8 @@ has_postponed() { # COUNT
 
 # Let the jobs of the group fail once, and wait for DUR.
 postpone() { # COUNT DUR
-	start_worker --tries=10 --backoff="$2" --batch="$1" --message -- sh -c 'echo down >&2; exit 1' 2>log
+	start_worker --tries=10 --backoff="$2" --batch="$1" --message --newline -- \
+		sh -c 'echo down >&2; exit 1' 2>log
 	wait_for has_postponed "$1"
 	kill "$worker"
 	ends_with 143 "$worker"
@@ -37,14 +38,14 @@ metric() { # NAME
 # A sound worker that runs one job until the file `go` is there.
 start_busy_worker() {
 	add long
-	start_worker -- sh -c "read -r job; echo \$job >>sound; $WAIT"
+	start_worker --no-newline -- sh -c "read -r job; echo \$job >>sound; $WAIT"
 	wait_for test -s sound
 }
 
 @test "brake: beside a sound host, a broken one sets no job aside with --backoff" {
-	start_worker --tries=2 --backoff=100ms -- sh -c 'awk 1 >>out; sleep 0.1'
+	start_worker --tries=2 --backoff=100ms --no-newline -- sh -c 'awk 1 >>out; sleep 0.1'
 	wait_for queue '.workers | length == 1'
-	start_worker --tries=2 --backoff=100ms -j2 -- sh -c 'echo >>broken; exit 1'
+	start_worker --tries=2 --backoff=100ms -j2 --no-newline -- sh -c 'echo >>broken; exit 1'
 	wait_for queue '.workers | length == 3'
 	seq 30 | add
 	wait_for queue '.left == 0'
@@ -55,8 +56,8 @@ start_busy_worker() {
 }
 
 @test "brake: a host that breaks sets aside a job for each slot, and works again when repaired" {
-	start_worker -j4 -- sh -c 'sleep 0.2; echo >>sound'
-	start_worker -j4 -- sh -c '[ ! -e broken ] && sleep 0.2 && echo >>other'
+	start_worker -j4 --no-newline -- sh -c 'sleep 0.2; echo >>sound'
+	start_worker -j4 --no-newline -- sh -c '[ ! -e broken ] && sleep 0.2 && echo >>other'
 	wait_for queue '.workers | length == 8'
 	seq 40 | add
 	wait_for queue '.left == 0'
@@ -73,7 +74,7 @@ start_busy_worker() {
 @test "brake: a failing host leaves a job's last try to a sound one, once" {
 	start_busy_worker
 	add bad1 bad2 bad3 bad4 bad5 bad6 bad7 good
-	start_worker -- sh -c 'read -r job; echo $job >>out; [ $job = good ]' 2>said
+	start_worker --no-newline -- sh -c 'read -r job; echo $job >>out; [ $job = good ]' 2>said
 	wait_for grep good out
 	[ "$(head -n 8 out | xargs)" = 'bad1 bad2 bad3 bad4 bad5 bad6 bad7 good' ]
 	touch go
@@ -86,7 +87,7 @@ start_busy_worker() {
 @test "brake: with --tries=1 a job runs once, also beside a sound host" {
 	start_busy_worker
 	add bad1 bad2 bad3
-	start_worker --tries=1 -- sh -c 'awk 1 >>out; exit 1' 2>/dev/null
+	start_worker --tries=1 --no-newline -- sh -c 'awk 1 >>out; exit 1' 2>/dev/null
 	wait_for has_lines 3
 	touch go
 	wait_for queue '.left == 0 and .failed == 3'
@@ -96,7 +97,7 @@ start_busy_worker() {
 @test "brake: with --tries=2 a failing host leaves the second try to a sound one" {
 	start_busy_worker
 	add a b c
-	start_worker --tries=2 -- sh -c 'awk 1 >>out; exit 1' 2>/dev/null
+	start_worker --tries=2 --no-newline -- sh -c 'awk 1 >>out; exit 1' 2>/dev/null
 	wait_for grep c out
 	touch go
 	wait_for queue '.left == 0 and .failed == 0'
@@ -106,18 +107,18 @@ start_busy_worker() {
 @test "brake: bad jobs only delay a good one while the sound host is busy" {
 	start_busy_worker
 	{ seq 6 && echo good; } | add
-	start_worker -j4 -- sh -c 'read -r job; [ $job = good ] && touch good' 2>/dev/null
+	start_worker -j4 --no-newline -- sh -c 'read -r job; [ $job = good ] && touch good' 2>/dev/null
 	PATIENCE=100 wait_for test -e good
 }
 
 @test "brake: bad jobs only delay a good one while the sound host retries a long job" {
 	add long
-	expect_status 1 each --drain -- false
+	expect_status 1 each --drain --no-newline -- false
 	raft-each -g g --retry
-	start_worker -- sh -c "echo >sound; $WAIT"
+	start_worker --no-newline -- sh -c "echo >sound; $WAIT"
 	wait_for test -s sound
 	{ seq 6 && echo good; } | add
-	start_worker -j4 -- sh -c 'read -r job; [ $job = good ] && touch good' 2>/dev/null
+	start_worker -j4 --no-newline -- sh -c 'read -r job; [ $job = good ] && touch good' 2>/dev/null
 	PATIENCE=100 wait_for test -e good
 }
 
@@ -131,21 +132,21 @@ start_busy_worker() {
 
 @test "waiting: a job that has not run is withdrawn as the hints say" {
 	local index
-	raft-each -g g -k jobs --drain -- true
+	raft-each -g g -k jobs --drain --no-newline -- true
 	index=$(raft-append -k jobs mistake)
 	run -3 raft-each -g g --drop "$index"
 	[[ $output == *--cancel* ]]
 	run -3 raft-append --cancel "$index"
 	[[ $output == *'raft-each --cancel'* ]]
 	raft-each -g g --cancel "$index"
-	prints_nothing raft-each -q -g g -k jobs --drain -- cat
+	prints_nothing raft-each -q -g g -k jobs --drain --no-newline -- cat
 }
 
 @test "brake: a sound host that has met a bad job still gets the jobs of a broken one" {
-	start_worker -- sh -c "read -r job; [ \$job != bad ] && $WAIT"
+	start_worker --no-newline -- sh -c "read -r job; [ \$job != bad ] && $WAIT"
 	add bad
 	wait_for queue '.workers[0].failing'
-	start_worker -- sh -c 'echo >>out; exit 1' 2>/dev/null
+	start_worker --no-newline -- sh -c 'echo >>out; exit 1' 2>/dev/null
 	seq 30 | add
 	wait_for has_lines 20
 	touch go
@@ -157,7 +158,7 @@ start_busy_worker() {
 # bats test_tags=full
 @test "waiting: wherever its worker is killed, a postponed job succeeds once or twice" {
 	local n status=137 runs
-	local options=(-k jobs --ttl=3s --tries=2 --backoff=1ms --drain --
+	local options=(-k jobs --ttl=3s --tries=2 --backoff=1ms --drain --no-newline --
 		sh -c '! mkdir "failed-$0" 2>/dev/null && echo "$RAFT_IF" >>"runs-$0"')
 	needs_strace
 	add job
@@ -179,7 +180,8 @@ start_busy_worker() {
 
 @test "waiting: jobs that are due take turns" {
 	seq 12 | add
-	start_worker --tries=1000 --backoff=1ms,1ms -- sh -c 'awk 1 >>out; sleep 0.2; exit 1' 2>/dev/null
+	start_worker --tries=1000 --backoff=1ms,1ms --no-newline -- \
+		sh -c 'awk 1 >>out; sleep 0.2; exit 1' 2>/dev/null
 	all_ran_twice() { [ "$(sort out | uniq -d | wc -l)" -eq 12 ]; }
 	wait_for all_ran_twice
 }
@@ -191,15 +193,15 @@ start_busy_worker() {
 	postpone 2 1h
 	raft-forget --yes --erase "$erased"
 	raft-each -g g --waiting --retry
-	expect_status 1 each --drain --tries=2 --backoff=1h -- sh -c 'cat >>out; exit 1'
+	expect_status 1 each --drain --tries=2 --backoff=1h --no-newline -- sh -c 'cat >>out; exit 1'
 	[ "$(<out) $(failed .data)" = 'a a' ]
 	raft-each -g g --drop --all
 	prints_nothing keys_of_jobs
 }
 
 @test "brake: with --backoff, a bad job runs exactly as often as --tries says" {
-	start_worker --tries=3 --backoff=100ms -- sh -c 'echo >>out; exit 1' 2>/dev/null
-	start_worker --tries=3 --backoff=100ms -- sh -c 'echo >>out; exit 1' 2>/dev/null
+	start_worker --tries=3 --backoff=100ms --no-newline -- sh -c 'echo >>out; exit 1' 2>/dev/null
+	start_worker --tries=3 --backoff=100ms --no-newline -- sh -c 'echo >>out; exit 1' 2>/dev/null
 	wait_for queue '.workers | length == 2'
 	seq 5 | add
 	wait_for queue '.left == 0 and .failed == 5'
@@ -208,7 +210,7 @@ start_busy_worker() {
 
 @test "brake: a worker that is alone is not slowed, and tries no job twice" {
 	{ seq 300 && echo good; } | add
-	start_worker -q -- sh -c 'read -r job; echo >>out; [ $job = good ]' 2>said
+	start_worker -q --no-newline -- sh -c 'read -r job; echo >>out; [ $job = good ]' 2>said
 	wait_for queue '.left == 0 and .failed == 300 and .workers[0].failing == false'
 	[ "$(wc -l <out)" -eq 301 ]
 	fails grep -v 'kept as' said
@@ -220,7 +222,7 @@ start_busy_worker() {
 	local host
 	touch down
 	for host in a b c; do
-		start_worker --tries=20 --backoff=1s,2s -- \
+		start_worker --tries=20 --backoff=1s,2s --no-newline -- \
 			sh -c "[ ! -e down ] && sleep 0.5 && echo $host >>out" 2>/dev/null
 	done
 	wait_for queue '.workers | length == 3'
@@ -233,7 +235,7 @@ start_busy_worker() {
 
 @test "waiting: jobs that are always due do not hold back a new one" {
 	{ seq 100 && echo good; } | add
-	start_worker --tries=1000 --backoff=1ms,1ms -- sh -c 'grep good >>out' 2>/dev/null
+	start_worker --tries=1000 --backoff=1ms,1ms --no-newline -- sh -c 'grep good >>out' 2>/dev/null
 	wait_for has_lines 1
 	queue '.failed == 0'
 }
@@ -241,14 +243,14 @@ start_busy_worker() {
 @test "waiting: a job gets the try that it was promised, from a worker with fewer" {
 	seq 5 | add
 	postpone 5 1s
-	each --drain -- sh -c 'awk 1 >>out'
+	each --drain --no-newline -- sh -c 'awk 1 >>out'
 	sort out | cmp - <(seq 5)
 	prints_nothing keys_of_jobs
 }
 
 @test "waiting: a pause stops the further tries of a job, which keeps them" {
 	add a
-	start_worker --tries=3 -- sh -c "echo >>out; $WAIT; exit 1" 2>said
+	start_worker --tries=3 --no-newline -- sh -c "echo >>out; $WAIT; exit 1" 2>said
 	wait_for has_lines 1
 	raft-each -g g --pause
 	touch go
@@ -276,7 +278,7 @@ start_busy_worker() {
 	run -3 raft-each -g g --drop "$a" 9999
 	[ "$(waiting .data)" = a,b,c ]
 
-	start_worker -- sh -c 'cat >>out'
+	start_worker --no-newline -- sh -c 'cat >>out'
 	raft-each -g g --drop "$a"
 	raft-each -g g --retry "$b"
 	wait_for queue '.left == 1'
@@ -288,7 +290,7 @@ start_busy_worker() {
 @test "waiting: --waiting hurries or drops all of them with few requests, and no failed job" {
 	local before
 	add aside
-	expect_status 1 each --drain -- false
+	expect_status 1 each --drain --no-newline -- false
 	seq 300 | add
 	postpone 300 1h
 	before=$(requests)
@@ -296,7 +298,7 @@ start_busy_worker() {
 	[ "$output" = 'raft-each: 300 jobs put back' ]
 	[ $(($(requests) - before)) -le 20 ]
 	before=$(requests)
-	each --drain -- sh -c 'awk 1 >>out'
+	each --drain --no-newline -- sh -c 'awk 1 >>out'
 	cmp out <(seq 300)
 	[ $(($(requests) - before)) -le $((4 * 300)) ]
 
@@ -315,7 +317,7 @@ start_busy_worker() {
 	postpone 40 1h
 	raft-each -g g --waiting --retry
 	before=$(requests)
-	start_worker --tries=10 --backoff=1h -- sh -c 'sleep 0.11; exit 1' 2>again
+	start_worker --tries=10 --backoff=1h --no-newline -- sh -c 'sleep 0.11; exit 1' 2>again
 	wait_for has_lines 40 again
 	[ $(($(requests) - before)) -le $((2 * 40 + 20)) ]
 }
@@ -335,7 +337,7 @@ start_busy_worker() {
 	for _ in {1..20}; do printf '%0100000d\n' 0; done | add
 	postpone 20 1h
 	add new
-	strace -D -f -o calls -e trace=recvfrom raft-each -g g -k jobs -- sh -c 'awk 1 >>out' 3>&- &
+	strace -D -f -o calls -e trace=recvfrom raft-each -g g -k jobs --no-newline -- sh -c 'awk 1 >>out' 3>&- &
 	wait_for has_lines 1
 	bytes=$(awk '$NF ~ /^[0-9]+$/ { n += $NF } END { print n }' calls)
 	[ "$bytes" -gt 1000 ]
@@ -347,7 +349,7 @@ start_busy_worker() {
 	seq -f %01000.0f 2000 | add
 	expect_status 1 each --batch=500 --drain -- false 2>/dev/null
 	add new
-	strace -f -o calls -e trace=recvfrom raft-each -g g -k jobs --drain -- true
+	strace -f -o calls -e trace=recvfrom raft-each -g g -k jobs --drain --no-newline -- true
 	bytes=$(awk '$NF ~ /^[0-9]+$/ { n += $NF } END { print n }' calls)
 	[ "$bytes" -gt 1000 ]
 	[ "$bytes" -lt 30000 ]
@@ -357,7 +359,7 @@ start_busy_worker() {
 	seq 1100 | add
 	postpone 1100 1h
 	raft-each -g g --waiting --retry
-	each -j3 --drain -- sh -c 'awk 1 >>out'
+	each -j3 --drain --no-newline -- sh -c 'awk 1 >>out'
 	sort -n out | cmp - <(seq 1100)
 	prints_nothing keys_of_jobs
 }
@@ -365,17 +367,17 @@ start_busy_worker() {
 @test "retry: a job whose data were corrected keeps its key and time" {
 	local index work='echo "$RAFT_KEY $RAFT_TIME" >>out; grep ^v'
 	index=$(raft-append -k jobs 1.4)
-	expect_status 1 each --drain -- sh -c "$work"
+	expect_status 1 each --drain --no-newline -- sh -c "$work"
 	raft-append -k "g/failed/$index" v1.4
 	[ "$(failed .key)" = jobs ]
 	raft-each -g g --retry
-	[ "$(each --drain -- sh -c "$work")" = v1.4 ]
+	[ "$(each --drain --no-newline -- sh -c "$work")" = v1.4 ]
 	[ "$(uniq -c out | awk '{ print $1, $2 }')" = '2 jobs' ]
 }
 
 @test "no-retry-on: only these statuses end the tries, also of a job that was put back" {
 	local work=(raft-each -g g -k jobs --drain --tries=2 '--no-retry-on=3,4' --no-retry-on=5
-		--message -- sh -c 'read -r n; echo $n >>ran; echo "no $n" >&2; exit $n')
+		--message --newline -- sh -c 'read -r n; echo $n >>ran; echo "no $n" >&2; exit $n')
 	add 3 4 5 6
 	expect_status 1 "${work[@]}"
 	[ "$(xargs <ran)" = '3 4 5 6 6' ]
@@ -397,28 +399,28 @@ start_busy_worker() {
 @test "no-retry-on: a job that has waited fails for good" {
 	add a
 	expect_status 1 raft-each -g g -k jobs --drain --tries=9 --backoff=1ms --no-retry-on=2 \
-		-- sh -c 'echo >>ran; exit $(wc -l <ran)'
+		--no-newline -- sh -c 'echo >>ran; exit $(wc -l <ran)'
 	raft-each -g g --failed -J | holds '.status == 2'
 	prints_nothing raft-each -g g --waiting -J
 }
 
 @test "no-retry-on: the host does not count as failing" {
 	add a b c
-	expect_status 1 raft-each -g g -k jobs --drain --no-retry-on=1 -- false
+	expect_status 1 raft-each -g g -k jobs --drain --no-retry-on=1 --no-newline -- false
 	raft-dump --raw -k @each/g >heads
 	fails grep failures= heads
 	add d e f
-	expect_status 1 raft-each -g g -k jobs --drain -- false
+	expect_status 1 raft-each -g g -k jobs --drain --no-newline -- false
 	raft-dump --raw -k @each/g | grep failures=
 }
 
 @test "no-retry-on: it needs a group, and statuses of failure" {
 	local word
 	for word in --latest --table; do
-		run -125 raft-each "$word" --drain --no-retry-on=3 -- true
+		run -125 raft-each "$word" --drain --no-retry-on=3 --no-newline -- true
 		[[ $output == *'--no-retry-on needs -g'* ]]
 	done
 	for word in '' 0 256 '3,' x; do
-		run -125 raft-each -g g --drain --no-retry-on="$word" -- true
+		run -125 raft-each -g g --drain --no-retry-on="$word" --no-newline -- true
 	done
 }

@@ -45,7 +45,7 @@ shows_lease() {
 	for options in '--table --latest' '--table -g a' '--table -j2' \
 		'--table --batch=2' '--table --tries=2' '--table -J -0' '--latest -0'; do
 		# shellcheck disable=SC2086 # Options are words.
-		run -125 raft-each $options -- true
+		run -125 raft-each $options --no-newline -- true
 		[[ $output == *"raft-each --help"* ]]
 	done
 	RAFT_TIMEOUT='' run -125 raft-each --table -e "127.0.0.1:$(free_port)" -- echo ran

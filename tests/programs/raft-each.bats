@@ -10,12 +10,12 @@ load each
 @test "raft-each: --help names what it does, and wrong usage exits 125" {
 	run -0 --separate-stderr raft-each --help
 	[[ $output == Usage:*--tries*'broken'* ]]
-	run -125 raft-each -- true
+	run -125 raft-each --no-newline -- true
 	[[ $output == *"give either -g GROUP or --latest"* ]]
 	run -125 raft-each -g a --latest -- true
 	run -125 raft-each -g a
 	[[ $output == *"the command is missing"* ]]
-	run -125 raft-each -g @a -- true
+	run -125 raft-each -g @a --no-newline -- true
 	run -4 raft-each --latest -e "127.0.0.1:$(free_port)" -t 1s -- true
 }
 
@@ -25,11 +25,11 @@ load each
 	cluster_start 3
 	seq "$count" | raft-append --print=none
 	raft-append -k other no
-	raft-each --drain -g all -- sh -c 'read -r x; echo "$x" >>"$OUT"'
+	raft-each --drain -g all --no-newline -- sh -c 'read -r x; echo "$x" >>"$OUT"'
 	cmp "$OUT" <(seq "$count"; echo no)
 	: >"$OUT"
 	raft-append 301
-	raft-each --drain -g all -- sh -c 'cat >>"$OUT"'
+	raft-each --drain -g all --no-newline -- sh -c 'cat >>"$OUT"'
 	[ "$(cat "$OUT")" = 301 ]
 }
 
@@ -38,7 +38,7 @@ load each
 	cluster_start 1
 	index=$(raft-append -k jobs/7 data)
 	raft-append -k jobsearch no
-	raft-each --drain -k 'jobs/*' -g a -- sh -c '
+	raft-each --drain -k 'jobs/*' -g a --no-newline -- sh -c '
 		printf "%s %s %s %s" "$RAFT_INDEX" "$RAFT_KEY" "$RAFT_TIME" \
 			"$(cat)" >"$OUT" && raft-append -k result finished'
 	[[ $(cat "$OUT") =~ ^"$index jobs/7 20"[0-9T:.-]+"Z data"$ ]]
@@ -55,7 +55,7 @@ load each
 	seq 9 | raft-append -k many --print=none
 	for how in -ga --latest; do
 		: >"$OUT"
-		raft-each --drain "$how" -- sh -c '
+		raft-each --drain "$how" --no-newline -- sh -c '
 			tr "\0" "\n" <"/proc/$$/environ" | sed "s/=.*//" | md5sum >>"$OUT"'
 		[ "$(wc -l <"$OUT")" -ge 5 ]
 		[ "$(sort -u "$OUT" | wc -l)" -eq 1 ]
@@ -65,7 +65,7 @@ load each
 @test "raft-each: entries may be scripts for the shell" {
 	cluster_start 1
 	raft-append 'echo 1 >>"$OUT"' 'echo 2 >>"$OUT"'
-	raft-each --drain -g jobs -- sh
+	raft-each --drain -g jobs --no-newline -- sh
 	[ "$(paste -sd' ' "$OUT")" = "1 2" ]
 }
 
@@ -84,14 +84,14 @@ load each
 	raft-append 1
 	index=$(raft-append bad)
 	raft-append 2
-	run -1 --separate-stderr raft-each --drain -g a --tries=3 -- sh -c '
+	run -1 --separate-stderr raft-each --drain -g a --tries=3 --no-newline -- sh -c '
 		read -r x || true; echo "$x" >>"$OUT"; [ "$x" != bad ]'
 	[ "$(paste -sd' ' "$OUT")" = "1 bad bad bad 2" ]
 	[[ $stderr == *"entry $index failed with status 1; kept as a/failed/$index"* ]]
 	[ "$(raft-dump --latest --raw -k 'a/failed/*')" = bad ]
 	# It is no new work for this group.
 	: >"$OUT"
-	raft-each --drain -g a -- sh -c 'cat >>"$OUT"'
+	raft-each --drain -g a --no-newline -- sh -c 'cat >>"$OUT"'
 	[ ! -s "$OUT" ]
 }
 
@@ -100,12 +100,12 @@ load each
 	cluster_start 1
 	index=$(raft-append -k a 1)
 	for options in '-g a' '-g a --drain --tries=3 --batch=2' --latest; do
-		run -127 --separate-stderr raft-each $options -- ./missing
+		run -127 --separate-stderr raft-each $options --newline -- ./missing
 		[[ $stderr == "raft-each: ./missing: No such file or directory; entry $index "*"is not done" ]]
-		run -126 --separate-stderr raft-each $options -- /
+		run -126 --separate-stderr raft-each $options --newline -- /
 		[[ $stderr == "raft-each: /: Permission denied; entry $index "*"is not done" ]]
 	done
-	raft-each --drain -g a -- sh -c 'cat >>"$OUT"'
+	raft-each --drain -g a --no-newline -- sh -c 'cat >>"$OUT"'
 	[ "$(cat "$OUT")" = 1 ]
 }
 
@@ -116,7 +116,7 @@ load each
 	raft-append --print=none 'exit 126' ./missing 'kill $$' 'kill -9 $$' 'echo 2 >>"$OUT"'
 	for options in -ga '-gb --tries=2'; do
 		: >"$OUT"
-		run -1 --separate-stderr raft-each --drain $options -- sh
+		run -1 --separate-stderr raft-each --drain $options --no-newline -- sh
 		[ "$(paste -sd' ' "$OUT")" = "1 2" ]
 		[[ $stderr == *"entry $((first + 1)) failed with status 126; kept as "* ]]
 		[[ $stderr == *"entry $((first + 2)) failed with status 127; kept as "* ]]
@@ -148,7 +148,7 @@ load each
 		raft-append --print=none -1 <"$OUT.long"
 		ASAN_OPTIONS=detect_leaks=0 strace -qqq -o /dev/null -e trace=recvfrom -e signal=none \
 			-e inject=recvfrom:error=ECONNRESET:when="$n" \
-			raft-each --drain -g a -- sh -c 'wc -c >>"$OUT"'
+			raft-each --drain -g a --no-newline -- sh -c 'wc -c >>"$OUT"'
 		[ "$(grep -cx 1000000 "$OUT")" -eq "$n" ]
 	done
 }
@@ -156,8 +156,8 @@ load each
 @test "raft-each: a new group that drains says if its -k matches no entry" {
 	cluster_start 1
 	raft-append -k jobs 1
-	run -0 raft-each -g a -k jbos -j3 --drain -- true
+	run -0 raft-each -g a -k jbos -j3 --drain --no-newline -- true
 	[ "$output" = 'raft-each: the new group a has no jobs: no entry of the log matches -k jbos' ]
-	prints_nothing eval 'raft-each -g a -k jbos --drain -- true 2>&1'
-	prints_nothing eval 'raft-each -g b -k jobs --from=now --drain -- true 2>&1'
+	prints_nothing eval 'raft-each -g a -k jbos --drain --no-newline -- true 2>&1'
+	prints_nothing eval 'raft-each -g b -k jobs --from=now --drain --no-newline -- true 2>&1'
 }

@@ -49,7 +49,7 @@ is_gone() { # PID
 	run -2 raft-append --in=1s $'one\ntwo'
 	raft-append -J <<<'{"key":"jobs","data":"one\ntwo"}'
 	# The record of a failed job has several lines.
-	run -1 timeout 100 raft-each -g g -k jobs --drain -- false
+	run -1 timeout 100 raft-each -g g -k jobs --drain --no-newline -- false
 	[[ $output = *'kept as g/failed/'* ]]
 }
 

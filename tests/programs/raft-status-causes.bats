@@ -17,7 +17,7 @@ metric() { # NAME
 	local slow
 	seq 40 | add
 	slow=$(raft-append -k jobs slow)
-	start_worker --drain -- sh -c '[ "$(cat)" != slow ] || '"$WAIT"
+	start_worker --drain --no-newline -- sh -c '[ "$(cat)" != slow ] || '"$WAIT"
 	wait_for queue ".running | map([.index, .host, .pid]) == [[$slow, \"$HOSTNAME\", $worker]]"
 	run -0 --separate-stderr raft-status --work -v
 	[[ $stderr == *"queue g: job $slow runs on $HOSTNAME, pid $worker, since "* ]]
@@ -35,26 +35,26 @@ metric() { # NAME
 	first=$(raft-append -k jobs a)
 	second=$(raft-append -k jobs b)
 	add c
-	start_worker -j2 -- sh -c "echo >>out; $WAIT"
+	start_worker -j2 --no-newline -- sh -c "echo >>out; $WAIT"
 	wait_for has_lines 2
 	queue ".left == 3 and (.running | map(.index) == [$first, $second])"
 }
 
 @test "causes: a killed job counts as one lost run, and not as a running one" {
 	add a
-	start_worker --ttl=5s -- sh -c "$WAIT"
+	start_worker --ttl=5s --no-newline -- sh -c "$WAIT"
 	wait_for queue '.running | length == 1'
 	kill -KILL "$worker"
 	wait_for queue '.workers == []'
 	queue '.running == [] and .left == 1'
-	each --drain -- sh -c 'raft-dump --latest --raw -k @each/g >head'
+	each --drain --no-newline -- sh -c 'raft-dump --latest --raw -k @each/g >head'
 	grep -E ' lost=1( |$)' head
 	prints_nothing keys_of_jobs
 }
 
 @test "causes: a job that keeps failing holds up its worker, also during a try" {
 	add a
-	start_worker --drain --tries=1000 --message -- sh -c "$FOURTH_WAITS"
+	start_worker --drain --tries=1000 --message --no-newline -- sh -c "$FOURTH_WAITS"
 	wait_for has_lines 4
 	queue '.retrying | map([.tries, .message, .stuck]) == [[3, "db|down", true]]'
 	run -1 --separate-stderr raft-status --work
@@ -72,7 +72,7 @@ metric() { # NAME
 
 @test "causes: a job with a backoff is shown with its message, and holds up nobody" {
 	add a
-	start_worker --tries=9 --backoff=1ms --message -- sh -c "$FOURTH_WAITS"
+	start_worker --tries=9 --backoff=1ms --message --no-newline -- sh -c "$FOURTH_WAITS"
 	wait_for has_lines 4
 	queue '.retrying | map([.tries, .message, .stuck]) == [[3, "db|down", false]]'
 	raft-status --work
@@ -85,13 +85,14 @@ metric() { # NAME
 
 @test "causes: a failed job has its message, and begins anew when it is put back" {
 	add a
-	expect_status 1 each --drain --tries=3 --message -- sh -c 'printf "caf\351 \033[31m\n" >&2; exit 9'
+	expect_status 1 each --drain --tries=3 --message --no-newline -- \
+		sh -c 'printf "caf\351 \033[31m\n" >&2; exit 9'
 	queue '.retrying == [] and .last_failed.message == "caf? \u001b[31m"'
 	run -1 raft-status --work
 	[[ $output == *'1 failed job; the last, job '*', failed with status 9 on '*' \x1b[31m'$'\n  '*'--failed -g g'* ]]
 	raft-each -g g --retry
 	queue '.retrying == [] and .last_failed == null'
-	start_worker --tries=9 -- sh -c "$FOURTH_WAITS"
+	start_worker --tries=9 --no-newline -- sh -c "$FOURTH_WAITS"
 	wait_for has_lines 4
 	queue '.retrying[0].stuck'
 }
@@ -102,21 +103,21 @@ metric() { # NAME
 	run -137 raft-once killed -- sh -c 'kill -9 $$'
 	run -3 raft-once --message told -- sh -c 'echo why >&2; exit 3'
 	add a
-	run raft-each -g quiet -k jobs --drain -- sh -c 'echo why >&2; exit 3'
-	run raft-each -g told -k jobs --message --drain -- sh -c 'echo why >&2; exit 3'
+	run raft-each -g quiet -k jobs --drain --no-newline -- sh -c 'echo why >&2; exit 3'
+	run raft-each -g told -k jobs --message --drain --no-newline -- sh -c 'echo why >&2; exit 3'
 	raft-status --work -J | holds -s 'map(select(.problems[0].advice[0].purpose |
 		contains("--message")).name) | sort == ["killed", "quiet", "quiet"]'
 	run -1 raft-status --work
 	[[ $output == *"job quiet: FAILED, status 3 on $HOSTNAME"$'\n'"  $hint raft-once --message "* ]]
 	[[ $output == *"failed with status 3 on $HOSTNAME"$'\n'"  $hint raft-each --message "* ]]
-	start_worker --tries=1000 -- false
+	start_worker --tries=1000 --no-newline -- false
 	wait_for queue '.problems[0] | .kind == "stuck" and (.advice[0].purpose | contains("--message"))'
 }
 
 @test "causes: an hour's run or wait is a problem for the plugin and for --work" {
 	ln -s 0 days
 	skewed "$PWD/days" raft-cluster restart 1
-	each --drain -- true
+	each --drain --no-newline -- true
 	add a
 	run_census 0 raft-status --work --plugin
 	run -0 raft-status --work -v
@@ -131,7 +132,7 @@ metric() { # NAME
 	run_census 0 raft-status --work --plugin
 	ln -sfn 1 days
 	raft-each -g g --resume
-	start_worker -- sh -c "$WAIT"
+	start_worker --no-newline -- sh -c "$WAIT"
 	wait_for queue '.running | length == 1'
 	ln -sfn 2 days
 	run_census 1 raft-status --work --plugin

@@ -122,12 +122,12 @@ has_sent_all_but() { # VIEW [NAME...]
 @test "fields: the known names are those of jobs, queues, locks and groups" {
 	cluster_start 1
 	add a
-	expect_status 1 each --drain -- false
+	expect_status 1 each --drain --no-newline -- false
 	add b
-	start_worker --tries=9 -- sh -c 'echo >>out; [ $(wc -l <out) -gt 1 ] || exit; '"$WAIT"
+	start_worker --tries=9 --no-newline -- sh -c 'echo >>out; [ $(wc -l <out) -gt 1 ] || exit; '"$WAIT"
 	raft-once sync -- true
 	raft-append --in=1h --print=none later
-	run -127 raft-each -g absent -k jobs --drain -- ./absent
+	run -127 raft-each -g absent -k jobs --drain --no-newline -- ./absent
 	wait_for queue '.unstarted'
 	wait_for reply_holds "$(url_of 1)/v1/work" '.queues[1].running | length == 1'
 	raft-lock deploy -- sh -c "$WAIT" 3>&- &

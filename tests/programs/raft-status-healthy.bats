@@ -52,11 +52,11 @@ advice_quiets() {
 }
 
 drain() { # [OPTION...]
-	each -q --drain "$@" -- "${JOB[@]}"
+	each -q --drain "$@" --newline -- "${JOB[@]}"
 }
 
 work() { # [OPTION...]
-	start_worker -q "$@" -- "${JOB[@]}"
+	start_worker -q "$@" --newline -- "${JOB[@]}"
 }
 
 stop_worker() {
@@ -103,7 +103,7 @@ start_once() { # ARGUMENT...
 	add a1 long1 a2 long2 a3 long3
 	for round in 1 2 3; do
 		later 25
-		start_worker -q -- sh -c "grep -qv long$round || exec \"\$@\"" sh "${LONG[@]}"
+		start_worker -q --no-newline -- sh -c "grep -qv long$round || exec \"\$@\"" sh "${LONG[@]}"
 		wait_for has_lines "$round" began
 		later 5
 		stop_worker
@@ -354,7 +354,7 @@ start_once() { # ARGUMENT...
 	drain
 	add a1 long1 a2 long2 a3 long3 a4 long4
 	for round in 1 2 3 4; do
-		start_worker -q --ttl=3s -- sh -c "grep -qv long$round || exec \"\$@\"" sh "${LONG[@]}"
+		start_worker -q --ttl=3s --no-newline -- sh -c "grep -qv long$round || exec \"\$@\"" sh "${LONG[@]}"
 		wait_for has_lines "$round" began
 		later 50
 		is_ok

@@ -46,9 +46,9 @@ run_claim() { # COUNT
 	ahead 0
 	run -3 raft-each -g g --warn-after=2h
 	[[ $output == *'there is no group g'* ]]
-	each --drain -j3 --warn-after=3h -- true
-	each --drain --warn-after=180m -- true
-	each --drain -- true
+	each --drain -j3 --warn-after=3h --no-newline -- true
+	each --drain --warn-after=180m --no-newline -- true
+	each --drain --no-newline -- true
 	queue '.warn_after_ms == 10800000'
 	[ "$(count_entries @each-job/g/warn-after)" -eq 1 ]
 	add a
@@ -74,7 +74,7 @@ run_claim() { # COUNT
 
 @test "problems: --warn-after refuses what it cannot mean" {
 	local options
-	each --drain -- true
+	each --drain --no-newline -- true
 	for options in '--warn-after=1h' '-g g --warn-after=soon' '-g g --warn-after=1h --pause' \
 		'-g g --warn-after=1h --failed' '-g g -j2 --warn-after=1h' '--latest --warn-after=1h true'; do
 		# shellcheck disable=SC2086 # Several words.
@@ -85,9 +85,9 @@ run_claim() { # COUNT
 
 @test "problems: --warn-after outlasts --new-key, stops no job, and goes with its group" {
 	add a
-	each --drain --warn-after=1ms -- sh -c 'sleep 0.2; echo >>out'
+	each --drain --warn-after=1ms --no-newline -- sh -c 'sleep 0.2; echo >>out'
 	has_lines 1
-	raft-each -g g -k other --new-key --drain -- true
+	raft-each -g g -k other --new-key --drain --no-newline -- true
 	queue '.warn_after_ms == 1'
 	raft-each -g g --remove
 	prints_nothing raft-dump --latest -k '@each*'
@@ -97,11 +97,11 @@ run_claim() { # COUNT
 	local name="-it's a|b"
 	ahead 0
 	raft-once --every=1h -- "$name" true
-	raft-each -g "$name" -k jobs --drain -- true
+	raft-each -g "$name" -k jobs --drain --no-newline -- true
 	add a
 	ahead 120
 	run -1 raft-status --work
-	[[ $output == *'raft-once --remove -- '* && $output == *'raft-each --remove -g '* ]]
+	[[ $output == *'raft-once --remove -- '* && $output == *'raft-each --remove --force -g '* ]]
 	[[ $output == *'longer --grace'* && $output == *'would run it anew): raft-once --remove'* ]]
 	[[ $output == *'would repeat finished ones): raft-each --remove'* ]]
 	run_census 1 raft-status --work --plugin
@@ -111,7 +111,7 @@ run_claim() { # COUNT
 }
 
 @test "problems: a worker records its successes without a key, and an idle one nothing" {
-	start_worker -- sh -c 'echo >>out; grep -q good'
+	start_worker --no-newline -- sh -c 'echo >>out; grep -q good'
 	wait_for queue '.workers | length == 1'
 	[ "$(count_entries '@each-job/*')" -eq 0 ]
 	fails has_success
@@ -127,7 +127,7 @@ run_claim() { # COUNT
 
 @test "problems: a worker that ends with its first job notes that success" {
 	add a b
-	start_worker --grace=1m -- sh -c "echo >>out; $WAIT"
+	start_worker --grace=1m --no-newline -- sh -c "echo >>out; $WAIT"
 	wait_for has_lines 1
 	kill "$worker"
 	touch go
@@ -137,7 +137,7 @@ run_claim() { # COUNT
 
 @test "problems: bad jobs are no outage if a good one has succeeded after them" {
 	add good
-	start_worker --tries=1000 --backoff=50ms,100ms -- sh -c 'echo >>out; grep -q good'
+	start_worker --tries=1000 --backoff=50ms,100ms --no-newline -- sh -c 'echo >>out; grep -q good'
 	wait_for queue '.left == 0'
 	add bad bad bad
 	wait_for problems_are outage
@@ -151,13 +151,13 @@ run_claim() { # COUNT
 
 @test "problems: an outage is found although the worker writes its lease after the first failures" {
 	add bad good a b c
-	start_worker --tries=1000 --backoff=50ms,100ms -- sh -c 'grep -q good'
+	start_worker --tries=1000 --backoff=50ms,100ms --no-newline -- sh -c 'grep -q good'
 	wait_for problems_are outage
 }
 
 @test "problems: an outage is found although most slots have never had a job" {
 	add a b c
-	start_worker -j16 --tries=1000 --backoff=1h -- sh -c "$DOWN"
+	start_worker -j16 --tries=1000 --backoff=1h --no-newline -- sh -c "$DOWN"
 	wait_for queue '.workers | length == 16'
 	for tries in 1 2 3; do
 		wait_for queue ".retrying | map([.tries, .pid]) == [range(3) | [$tries, null]]"
@@ -172,7 +172,7 @@ run_claim() { # COUNT
 @test "problems: an outage is found although a job has succeeded after the first failure" {
 	add bad good
 	seq 40 | add
-	start_worker --tries=1000 --backoff=50ms,100ms --message -- sh -c "grep -q good || { $DOWN; }"
+	start_worker --tries=1000 --backoff=50ms,100ms --message --no-newline -- sh -c "grep -q good || { $DOWN; }"
 	wait_for problems_are outage
 	# With so many jobs, the record of a running one has no message.
 	for _ in {1..20}; do
@@ -187,7 +187,7 @@ run_claim() { # COUNT
 @test "problems: --warn-after covers an outage for an hour at most, but no failed job" {
 	ahead 0
 	add a b c
-	start_worker --tries=1000 --backoff=50ms,100ms -- sh -c "$DOWN"
+	start_worker --tries=1000 --backoff=50ms,100ms --no-newline -- sh -c "$DOWN"
 	wait_for problems_are outage
 	raft-each -g g --warn-after=1d
 	problems_are
@@ -198,14 +198,14 @@ run_claim() { # COUNT
 	raft-each -g g --warn-after=1d
 	ahead 61
 	problems_are outage
-	expect_status 1 raft-each -g h -k jobs --warn-after=1d --drain -- false
+	expect_status 1 raft-each -g h -k jobs --warn-after=1d --drain --no-newline -- false
 	raft-status --work -J | holds 'select(.name == "h").problems[0].kind == "failed"'
 }
 
 @test "problems: bad jobs between good ones do not make a quiet night stalled" {
 	ahead 0
 	add good bad good bad good bad good
-	start_worker --tries=12 --backoff=2h,4h -- sh -c 'grep -q good'
+	start_worker --tries=12 --backoff=2h,4h --no-newline -- sh -c 'grep -q good'
 	wait_for queue '.left == 3 and (.retrying | length == 3)'
 	ahead 70
 	wait_for problems_are
@@ -228,7 +228,7 @@ run_claim() { # COUNT
 @test "problems: one success does not hide ten jobs that keep failing" {
 	ahead 0
 	seq 10 | add
-	start_worker --tries=1000 --backoff=50ms,100ms --message -- sh -c "grep -q good || { $DOWN; }"
+	start_worker --tries=1000 --backoff=50ms,100ms --message --no-newline -- sh -c "grep -q good || { $DOWN; }"
 	wait_for problems_are outage
 	wait_for queue '.retrying | length == 10 and all(.tries >= 3)'
 	add good
@@ -246,7 +246,7 @@ run_claim() { # COUNT
 @test "problems: cancelled jobs are not left, and have not waited" {
 	local old erased
 	ahead 0
-	each --drain -- true
+	each --drain --no-newline -- true
 	old=$(raft-append -k jobs old)
 	ahead 120
 	problems_are stalled
@@ -261,17 +261,17 @@ run_claim() { # COUNT
 	raft-forget --yes --erase "$erased"
 	wait_for eval '[ "$(raft-dump --all -i "$erased" --format=%y)" = gone ]'
 	queue '.left == 2'
-	[ "$(each --drain -- cat)" = ab ]
+	[ "$(each --drain --no-newline -- cat)" = ab ]
 	queue '.left == 0 and .oldest == null'
 }
 
 @test "problems: the claim of a killed worker is no success" {
 	ahead 0
 	add first
-	each --drain -- true
+	each --drain --no-newline -- true
 	seq 50 | add
 	ahead 90
-	start_worker --ttl=3s -- sh -c "echo >>out; $WAIT"
+	start_worker --ttl=3s --no-newline -- sh -c "echo >>out; $WAIT"
 	wait_for has_lines 1
 	kill -KILL "$worker"
 	wait_for queue '.workers == []'
@@ -281,7 +281,7 @@ run_claim() { # COUNT
 @test "problems: the advice for a long job does not hide dead workers for a day" {
 	ahead 0
 	add a
-	start_worker -- sh -c "$WAIT"
+	start_worker --no-newline -- sh -c "$WAIT"
 	wait_for queue '.running | length == 1'
 	ahead 65
 	queue '.problems[0].advice[-1].command == "raft-each --warn-after=2h -g g"'
@@ -289,7 +289,7 @@ run_claim() { # COUNT
 
 @test "problems: the advice for a failed job repeats no finished one" {
 	add good bad
-	expect_status 1 each --drain -- sh -c 'grep -q good && echo >>out'
+	expect_status 1 each --drain --no-newline -- sh -c 'grep -q good && echo >>out'
 	raft-status --work -J | jq -r '.problems[0].advice[].command' >advice
 	sh -e advice
 	problems_are
@@ -299,7 +299,7 @@ run_claim() { # COUNT
 
 @test "problems: a job that was under way when the outage began does not hide it" {
 	add good
-	start_worker -j2 --tries=1000 --backoff=50ms,100ms -- \
+	start_worker -j2 --tries=1000 --backoff=50ms,100ms --no-newline -- \
 		sh -c "grep -q good || { $DOWN; }; touch began; $WAIT"
 	wait_for test -e began
 	add a b c
@@ -312,7 +312,8 @@ run_claim() { # COUNT
 @test "problems: one dead receiver does not warn between its tries, nor during one" {
 	ahead 0
 	add a
-	start_worker --tries=1000 --backoff=5h,5h --message -- sh -c '[ ! -s out ] || '"{ touch began; $WAIT; }; $DOWN"
+	start_worker --tries=1000 --backoff=5h,5h --message --no-newline -- \
+		sh -c '[ ! -s out ] || '"{ touch began; $WAIT; }; $DOWN"
 	wait_for queue '.retrying[0].pid == null and .retrying[0].tries == 1'
 	ahead 120
 	problems_are
@@ -331,16 +332,16 @@ run_claim() { # COUNT
 @test "problems: a command that cannot be started is named from its first run until one starts" {
 	ahead 0
 	add a b
-	run -127 each -- ./missing
+	run -127 each --no-newline -- ./missing
 	queue '.unstarted.message == "./missing: No such file or directory"'
 	run -0 raft-status --work -v
 	[[ $output == *"could not be started on $HOSTNAME: ./missing: "* ]]
 	ahead 30
-	run -127 each -- ./missing
+	run -127 each --no-newline -- ./missing
 	raft-status --metrics=.
 	grep -Ex 'raftkit_queue_stalled_seconds\{.*\} 18[0-9][0-9]' ./*.prom
 	grep -Ex 'raftkit_queue_oldest_job_age_seconds\{.*\} 18[0-9][0-9]' ./*.prom
-	[ "$(each --drain -- cat)" = ab ]
+	[ "$(each --drain --no-newline -- cat)" = ab ]
 	prints_nothing keys_of_jobs
 	raft-status --metrics=.
 	grep -x 'raftkit_queue_oldest_job_age_seconds{.*} 0' ./*.prom
@@ -353,7 +354,7 @@ run_claim() { # COUNT
 	for minutes in 30 60; do
 		: >out
 		ahead "$minutes"
-		start_worker -- sh -c "echo >>out; $WAIT"
+		start_worker --no-newline -- sh -c "echo >>out; $WAIT"
 		wait_for has_lines 1
 		kill "$worker"
 		ends_with 143 "$worker"
@@ -366,12 +367,12 @@ run_claim() { # COUNT
 @test "problems: a pause does not count as time without a success" {
 	ahead 0
 	add a
-	each --drain -- true
+	each --drain --no-newline -- true
 	raft-each -g g --pause
 	add b c d
 	ahead 300
 	raft-each -g g --resume
-	start_worker -- sh -c "echo >>out; $WAIT"
+	start_worker --no-newline -- sh -c "echo >>out; $WAIT"
 	wait_for has_lines 1
 	problems_are
 }
@@ -379,7 +380,7 @@ run_claim() { # COUNT
 @test "problems: the limit and the last success outlast their entries, and a restart" {
 	ahead 0
 	add a
-	each --drain --warn-after=5h -- true
+	each --drain --warn-after=5h --no-newline -- true
 	kept() {
 		raft-dump -J --latest -k '@each-job/g/*' | jq -c '[.key, .time]'
 		has_success | grep -o ' ok=[0-9]*'
@@ -387,7 +388,7 @@ run_claim() { # COUNT
 	kept >before
 	has_lines 2 before
 	raft-append -k other --print=none x
-	each --drain -- true
+	each --drain --no-newline -- true
 	raft-forget --yes --force --before "$(raft-append -k other y)"
 	skewed "$PWD/ahead" raft-cluster restart 1
 	wait_for queue '.warn_after_ms == 18000000'
@@ -400,7 +401,7 @@ run_claim() { # COUNT
 	SAFE=1 cluster_start 1
 	raft-cert client -q --keys='jobs,g,g/*,sync' "$RAFT_TLS" own
 	add a
-	RAFT_TLS=$RAFT_TLS/own each --drain --warn-after=2h -- true
+	RAFT_TLS=$RAFT_TLS/own each --drain --warn-after=2h --no-newline -- true
 	raft-status --work -J | holds '.warn_after_ms == 7200000'
 	has_success
 

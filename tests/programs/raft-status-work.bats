@@ -40,12 +40,12 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 	[ "$stderr" = 'raft-status: there are no jobs, queues or locks' ]
 	raft-once --every=1d backup -- true
 	seq 5 | raft-append -k mail --print=none
-	raft-each -k mail -g mailers --drain -- true
+	raft-each -k mail -g mailers --drain --no-newline -- true
 	seq 3 | raft-append -k mail --print=none
 	seq 100 | raft-append -k other --print=none
 	start raft-lock deploy -- sleep 1000
-	start raft-each -k thumbs -g thumbs -- true
-	start raft-each -k thumbs -g thumbs -- true
+	start raft-each -k thumbs -g thumbs --no-newline -- true
+	start raft-each -k thumbs -g thumbs --no-newline -- true
 	all_run() {
 		run -0 raft-status --work && has_row 'lock deploy .*' &&
 			has_row 'queue thumbs 0 left [^ ]+ x2 -'
@@ -101,7 +101,7 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 		[ "$(raft-status --work -J | jq -r .began)" = "${record##*=}" ]
 		[ "$(raft-once --list -J | jq -r .began)" = "${record##*=}" ]
 	done
-	raft-each -k mail -g mailers --drain -- true
+	raft-each -k mail -g mailers --drain --no-newline -- true
 	run -0 raft-status --work
 	raft-append -k mailers/failed/7 --print=none data
 	run -1 raft-status --work
@@ -120,7 +120,7 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 	cluster_start 3
 	mkdir metrics
 	run -3 raft-once 'a"b\c' -- sh -c 'exit 3'
-	raft-each -k mail -g mailers --drain -- true
+	raft-each -k mail -g mailers --drain --no-newline -- true
 	seq 2 | raft-append -k mail --print=none
 	wait_for applied_by 3 "$(raft-append -k mail 3)"
 	cluster=$(field_of 1 cluster)
@@ -163,9 +163,9 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 	raft-cluster kill 1
 	skewed 400 raft-cluster restart 1
 	raft-once --every=1d backup -- true
-	raft-each -k mail -g mailers --drain -- true
+	raft-each -k mail -g mailers --drain --no-newline -- true
 	raft-append -k mail --print=none letter
-	raft-lock --until-back reboot -- true
+	raft-lock --until-back=1h reboot -- true
 	raft-cluster kill 1
 	raft-cluster restart 1
 	raft-status --wait=healthy
@@ -178,7 +178,7 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 	done
 	raft-once --every=1d backup -- true
 	run -1 raft-status --work
-	raft-each -k mail -g mailers --drain -- true
+	raft-each -k mail -g mailers --drain --no-newline -- true
 	raft-status --work
 }
 

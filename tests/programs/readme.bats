@@ -139,10 +139,10 @@ ran_the_same() {
 	# The query fails, as the group does not exist. Most scripts lack pipefail.
 	[ -n "$(sh -c "$check")" ]
 	raft-append -k jobs one
-	raft-each -k jobs -g count --drain -- true
+	raft-each -k jobs -g count --drain --no-newline -- true
 	prints_nothing sh -c "$check"
 	raft-append -k jobs two
-	expect_status 1 raft-each -k jobs -g count --drain -- false
+	expect_status 1 raft-each -k jobs -g count --drain --no-newline -- false
 	[ -n "$(sh -c "$check")" ]
 }
 

@@ -17,7 +17,7 @@ start_proxy() { # TEXT
 
 @test "refused: raft-status --groups says that a member may be busy" {
 	cluster_start 1
-	raft-each --drain -g mailers -- true
+	raft-each --drain -g mailers --no-newline -- true
 	start_proxy /v1/work
 	run -0 raft-status -e "$proxy" -t 1s --groups
 	[[ $output == *"upper bound for 1 of 1 groups: the member is too busy or too old to count" ]]

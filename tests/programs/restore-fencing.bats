@@ -129,13 +129,13 @@ lock_index() {
 	restore_from backup
 	raft-append -k job --print=none 1
 	mkfifo go
-	raft-each -q --drain -k job -g group -- sh -c 'read -r n; echo "$n" >>jobs
+	raft-each -q --drain -k job -g group --no-newline -- sh -c 'read -r n; echo "$n" >>jobs
 		[ "$n" != 1 ] || read -r _ <go; raft-append "done $n"' >/dev/null 3>&- &
 	lock=$!
 	wait_for test -s jobs
 	# The second worker leaves the first its job.
 	seq 2 4 | raft-append -k job --print=none
-	raft-each -q --drain -k job -g group -- sh -c 'read -r n; echo "$n" >>jobs' 3>&- &
+	raft-each -q --drain -k job -g group --no-newline -- sh -c 'read -r n; echo "$n" >>jobs' 3>&- &
 	second_worker=$!
 	wait_for grep -x 4 jobs
 	echo >go

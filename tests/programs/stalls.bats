@@ -28,7 +28,7 @@ hold() { # NAME [OPTION...]
 		holders+=("$!")
 		raft-once "${@:2}" "$1" -- "${command[@]}" &
 		holders+=("$!")
-		raft-each "${@:2}" -g "$1" -k "$1" --drain -- "${command[@]}" &
+		raft-each "${@:2}" -g "$1" -k "$1" --drain --no-newline -- "${command[@]}" &
 		holders+=("$!")
 	} >>began 3>&-
 	wait_for have_begun

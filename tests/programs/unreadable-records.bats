@@ -92,7 +92,7 @@ once_scene() { # HOW
 	spoil "$1" @once/j
 	run -0 raft-once --every=1h j -- sh -c 'echo period >>out'
 	[[ $output == *'starting a new period' ]]
-	raft-once --every=1h j -- sh -c 'echo again >>out'
+	raft-once -q --every=1h j -- sh -c 'echo again >>out'
 	[ "$(ran)" = run,advised,forced,period ]
 	is_ok
 }
@@ -130,11 +130,11 @@ lock_scene() { # HOW
 
 group_scene() { # HOW KEY
 	add a
-	each --drain -- "${JOB[@]}"
+	each --drain --no-newline -- "${JOB[@]}"
 	add b c
 	spoil "$1" "$2"
-	run -125 each --drain -- "${JOB[@]}"
-	[[ $output == *" $2"[:,]*'repeat finished jobs, delete its position: raft-each --remove -g g' ]]
+	run -125 each --drain --no-newline -- "${JOB[@]}"
+	[[ $output == *" $2"[:,]*'repeat finished jobs: raft-each --remove --force -g g' ]]
 	is_reported "$2"
 	[[ $output == *'repeat finished jobs'* ]]
 	prints_nothing raft-each -g g --failed
@@ -142,10 +142,10 @@ group_scene() { # HOW KEY
 	forget_spares b c
 	if [ "$2" = @each/g ]; then
 		follow_advice
-		each --drain -- "${JOB[@]}"
+		each --drain --no-newline -- "${JOB[@]}"
 		[ "$(ran)" = a,a,b,c ]
 	else
-		each --new-key --drain -- "${JOB[@]}"
+		each --new-key --drain --no-newline -- "${JOB[@]}"
 		[ "$(ran)" = a,b,c ]
 	fi
 	is_ok
@@ -161,12 +161,12 @@ group_scene() { # HOW KEY
 
 note_scene() { # HOW KEY
 	add a
-	each --drain --warn-after=2h -- "${JOB[@]}"
+	each --drain --warn-after=2h --no-newline -- "${JOB[@]}"
 	add b
 	spoil "$1" "$2"
 	is_ok
 	forget_spares b
-	each --drain --warn-after=2h -- "${JOB[@]}"
+	each --drain --warn-after=2h --no-newline -- "${JOB[@]}"
 	[ "$(ran)" = a,b ]
 	queue '.warn_after_ms == 7200000'
 	is_ok
@@ -177,11 +177,11 @@ note_scene() { # HOW KEY
 }
 
 pause_scene() { # HOW
-	each --drain -- "${JOB[@]}"
+	each --drain --no-newline -- "${JOB[@]}"
 	raft-each -g g --pause
 	add a
 	spoil "$1" @each-job/g/paused
-	start_worker -- "${JOB[@]}"
+	start_worker --no-newline -- "${JOB[@]}"
 	wait_for queue '.paused and (.workers | length == 1)'
 	is_ok
 	[ ! -s out ]
@@ -198,7 +198,7 @@ pause_scene() { # HOW
 
 lease_scene() { # HOW
 	add a
-	start_worker --ttl=3s -- sh -c "echo \$(cat) >>out; $WAIT" 2>said
+	start_worker --ttl=3s --no-newline -- sh -c "echo \$(cat) >>out; $WAIT" 2>said
 	wait_for has_lines 1
 	spoil "$1" "$(raft-dump --latest -k '@each/@workers/g/*' --format=%k)"
 	is_ok
@@ -219,7 +219,7 @@ lease_scene() { # HOW
 # Let a job fail once, and wait for an hour. Set `job` to its index.
 postpone() {
 	job=$(raft-append -k jobs bad)
-	start_worker -q --tries=3 --backoff=1h -- "${JOB[@]}"
+	start_worker -q --tries=3 --backoff=1h --no-newline -- "${JOB[@]}"
 	wait_for queue '.retrying[0].pid == null and .retrying[0].tries == 1 and .claims == []'
 	kill "$worker"
 	ends_with 143 "$worker"
@@ -232,7 +232,7 @@ tries_scene() { # HOW
 	is_ok
 	raft-each -g g --waiting
 	queue '.left == 1'
-	each --drain --tries=3 --backoff=1h -- "${JOB[@]}"
+	each --drain --tries=3 --backoff=1h --no-newline -- "${JOB[@]}"
 	[ "$(ran)" = bad,bad ]
 	prints_nothing keys_of_jobs
 }
@@ -244,8 +244,8 @@ tries_scene() { # HOW
 @test "unreadable: the advice for a position says how to save the jobs that a removal drops" {
 	postpone
 	spoil erased @each/g
-	run -125 each --drain -- true
-	[[ $output == *'drop the jobs of --waiting'* ]]
+	run -125 each --drain --no-newline -- true
+	[[ $output == *'discard its unfinished jobs'* ]]
 	raft-status --work -J | holds '.problems[0].advice[0].purpose | contains("removal drops")'
 	eval "$(raft-status --work -J | jq -r '.problems[0].advice[0].command')" | holds '.data == "bad"'
 }
@@ -257,7 +257,7 @@ waiting_scene() { # HOW
 	is_ok
 	raft-each -g g --waiting
 	raft-each -g g --waiting --retry
-	each --drain --tries=3 --backoff=1h -- "${JOB[@]}"
+	each --drain --tries=3 --backoff=1h --no-newline -- "${JOB[@]}"
 	[ "$(ran)" = bad ]
 	raft-each -g g --list -J "$job" | holds '.state == "cancelled"'
 }
@@ -268,14 +268,14 @@ waiting_scene() { # HOW
 
 failed_scene() { # HOW PREFIX
 	job=$(raft-append -k jobs bad)
-	expect_status 1 each -q --drain -- "${JOB[@]}"
+	expect_status 1 each -q --drain --no-newline -- "${JOB[@]}"
 	spoil "$1" "$2$job"
 	read_all
 	run_census 1 raft-status --work --plugin
 	[ "$(failed .index)" = "$job" ]
 	touch go
 	raft-each -g g --retry 2>said
-	each --drain -- "${JOB[@]}" 2>>said
+	each --drain --no-newline -- "${JOB[@]}" 2>>said
 	case $2$1 in
 	g/failed/erased) [[ $(<said) == *erased* && $(ran) == bad ]] ;;
 	g/failed/*) [[ $(wc -l <out) -ge 2 && $(ran) != bad,bad ]] ;; # With the new data.

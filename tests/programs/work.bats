@@ -25,8 +25,8 @@ put() { # KEY DATA
 	work_is '[.jobs, .queues, .locks, .delayed, .truncated]' '[[],[],[],0,false]'
 
 	raft-append --print=none -k mail/a good bad good
-	expect_status 1 raft-each --drain --tries=1 -g mailers -k 'mail/*' -- grep -q good
-	raft-each --drain -g all -- true
+	expect_status 1 raft-each --drain --tries=1 -g mailers -k 'mail/*' --no-newline -- grep -q good
+	raft-each --drain -g all --no-newline -- true
 	work_is '[.queues[] | [.name, .key, .left, .failed, .oldest]]' \
 		'[["all","",0,0,null],["mailers","mail/*",0,1,null]]'
 	work_is '.queues[1].last_failure' \
@@ -53,7 +53,7 @@ put() { # KEY DATA
 	run -7 raft-once sync -- sh -c 'exit 7'
 	put @once/gone 'began web3 try=1 since=2026-01-01T03:00:00.000Z late=2026-01-02T03:00:00.000Z'
 	# The first job asks, while it holds a lock and runs under raft-once.
-	raft-each --drain -g mailers -k 'mail/*' -- \
+	raft-each --drain -g mailers -k 'mail/*' --no-newline -- \
 		raft-lock deploy -- raft-once now -- \
 		curl -fsS -o "$BATS_TEST_TMPDIR/seen" "$RAFT_ENDPOINTS/v1/work"
 	run -0 jq -c '[.jobs[] | [.name, .state, .status, .overdue]],

@@ -126,7 +126,7 @@ class Cell:
         self.log = self.folder / "log"
         self.prefix = {None: [], ONCE: [ONCE, *OPTIONS, name, "--"], LOCK: [LOCK, name, "--"],
                        EACH: [EACH, *OPTIONS, "-g", name, "-k", name, "--tries=1", "--drain",
-                              "--"]}[wrapper]
+                              "--no-newline", "--"]}[wrapper]
         # The ends that this test reads, and what has arrived. Standard error's is the last.
         self.got: dict[int, bytes] = {}
 

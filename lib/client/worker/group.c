@@ -190,6 +190,13 @@ check_index(const char *group, rk_index job, struct rk_error *err)
 			 group, job);
 }
 
+/* Only a missing list means all jobs. */
+static bool
+is_empty_list(const rk_index *jobs, size_t count)
+{
+	return jobs != NULL && count == 0;
+}
+
 /* Give `of` these jobs. The caller frees `of->jobs`, also after an error. */
 static enum rk_code
 choose(struct choice *of, const rk_index *jobs, size_t count,
@@ -447,6 +454,8 @@ report_jobs(struct choice *of, const struct rk_jobs *which, uint64_t *count,
 		return err->code;
 	if (which->states >> LEN(state_names) != 0)
 		return error_set(err, RK_USAGE, "there are no such states");
+	if (is_empty_list(which->indexes, which->count))
+		return RK_OK;
 	if (which->wait_ms > 0 && (of->jobs == NULL || which->states != 0))
 		return error_set(err, RK_USAGE,
 				 "wait_ms needs indexes, and no states");
@@ -683,6 +692,8 @@ act(struct failed_call *f, struct rk_error *err)
 	if (error_check_spare(which->spare, "rk_failed_jobs", err) ||
 	    choose(&f->of, which->indexes, which->count, err))
 		return err->code;
+	if (is_empty_list(which->indexes, which->count))
+		return RK_OK;
 	f->of.is_brief = true;
 	f->of.states = f->is_waiting        ? WAITING
 		       : f->of.jobs != NULL ? FAILED | WAITING
@@ -866,7 +877,7 @@ rk_group_resume(struct rk_client *c, const char *group, struct rk_error *err)
  */
 static enum rk_code
 remove_group(struct rk_client *client, const char *group, bool was_seen,
-	     struct rk_error *err)
+	     bool is_forced, struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct bytes path = {.data = NULL};
@@ -875,7 +886,8 @@ remove_group(struct rk_client *client, const char *group, bool was_seen,
 	if (c == NULL)
 		return err->code;
 	put_path(&path, group);
-	bytes_printf(&path, "?do=remove&seen=%" PRIu64, c->reply.applied);
+	bytes_printf(&path, "?do=remove&seen=%" PRIu64 "%s", c->reply.applied,
+		     is_forced ? "&force" : "");
 	if (post(c, &path, 0, &why) == RK_OK ||
 	    (was_seen && c->reply.status == 404 &&
 	     (why.code == RK_ABSENT || why.code == RK_UNKNOWN)))
@@ -883,12 +895,25 @@ remove_group(struct rk_client *client, const char *group, bool was_seen,
 	return (*err = why).code;
 }
 
-enum rk_code
-rk_group_remove(struct rk_client *c, const char *group, struct rk_error *err)
+static enum rk_code
+find_and_remove(struct rk_client *c, const char *group, bool is_forced,
+		struct rk_error *err)
 {
 	bool exists;
 
 	if (check_name(group, err) || find_group(c, group, &exists, err))
 		return err->code;
-	return remove_group(c, group, exists, err);
+	return remove_group(c, group, exists, is_forced, err);
+}
+
+enum rk_code
+rk_group_remove(struct rk_client *c, const char *group, struct rk_error *err)
+{
+	return find_and_remove(c, group, false, err);
+}
+
+enum rk_code
+rk_group_discard(struct rk_client *c, const char *group, struct rk_error *err)
+{
+	return find_and_remove(c, group, true, err);
 }

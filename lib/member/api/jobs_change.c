@@ -18,7 +18,7 @@
 #define RANGES_MOST (4 * QUEUE_RANGES)
 
 enum action {
-	ACTION_CANCEL, /* Of one job, in any state. */
+	ACTION_CANCEL, /* Of one job that is unfinished. */
 	ACTION_DROP,
 	ACTION_RETRY,
 	ACTION_REMOVE,
@@ -70,7 +70,10 @@ check_action(const struct inbound_request *r, const struct change_call *c,
 				 "wait= is only for the cancel of one job");
 	if (c->action == ACTION_REMOVE &&
 	    (c->choice.states != 0 || c->choice.jobs != NULL || has_after))
-		return error_set(err, RK_USAGE, "do=remove takes only seen=");
+		return error_set(err, RK_USAGE,
+				 "do=remove takes only seen= and force");
+	if (c->action != ACTION_REMOVE && inbound_switch(r, "force"))
+		return error_set(err, RK_USAGE, "force is only for do=remove");
 	return RK_OK;
 }
 
@@ -101,6 +104,7 @@ read_request(const struct node *n, struct change_call *c, struct rk_error *err)
 		return err->code;
 	c->wait_until_ms = n->now_ms + wait_ms;
 	q->kind = c->action == ACTION_REMOVE ? REQUEST_REMOVE : REQUEST_CHANGE;
+	q->is_forced = inbound_switch(r, "force");
 	/* The rights to a later entry cannot be checked. */
 	q->change = (struct queue_change){
 		.verb = c->action == ACTION_RETRY ? VERB_RETRY : VERB_CANCEL,
@@ -271,6 +275,12 @@ report_cancel(struct node *n, struct change_call *c, struct job_source *s)
 	else if (state == JOB_STATE_DONE)
 		reply_problem(n, r, PROBLEM_CONFLICT, NULL,
 			      "job %" PRIu64 " has succeeded", job);
+	else if (state == JOB_STATE_FAILED)
+		reply_problem(
+			n, r, PROBLEM_CONFLICT,
+			"it stays among the failed jobs; raft-each --drop "
+			"deletes it",
+			"job %" PRIu64 " has failed", job);
 	else if (state == JOB_STATE_UNKNOWN)
 		reply_problem(n, r, PROBLEM_NOT_FOUND, "it will not start",
 			      "the group %s cannot tell what has become of job "

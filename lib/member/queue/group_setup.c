@@ -21,9 +21,9 @@ advise_removal(const struct job_group *g, const char *before,
 	char word[LIMIT_KEY_BYTES + 3];
 
 	return error_hint(err,
-			  "%sto start over at the first kept entry, drop the "
-			  "jobs of --waiting and repeat finished jobs, delete "
-			  "its position: raft-each --remove -g %s",
+			  "%sto discard its unfinished jobs, start over at the "
+			  "first kept entry, and repeat finished jobs: "
+			  "raft-each --remove --force -g %s",
 			  before, rk_shell_word(g->name, word, sizeof word));
 }
 
@@ -102,16 +102,49 @@ delete_leftovers(const struct node *n, const struct job_group *g,
 	}
 }
 
+enum rk_code
+group_setup_check_finished(struct job_source *s, struct rk_error *err)
+{
+	const struct job_group *const g = s->group;
+	const struct queue_view *const v = &s->view;
+	/* A leader has fallen while it removed or created the group. */
+	const bool is_half_made =
+		job_table_is_converted(g) && g->selection_index == 0;
+	enum job_search found = SEARCH_FOUND;
+
+	if (!job_table_exists(g) || is_half_made)
+		return RK_OK;
+	if (g->head.next == 0 || g->selection == NULL) {
+		error_set(err, RK_REJECTED,
+			  "the group %s may have unfinished jobs, as its state "
+			  "is unreadable",
+			  g->name);
+		return error_hint(err,
+				  "--force (over HTTP: force=1) removes it "
+				  "all the same");
+	}
+	if (v->head->range_count == 0 && v->rows->counts[ROW_WAITING] == 0)
+		found = queue_view_find_new(v);
+	if (s->error.code || v->rows->counts[ROW_UNREAD] > 0 ||
+	    (found == SEARCH_LATER && s->has_searched &&
+	     budget_portion_is_over(s->portion)))
+		return error_set(err, RK_NO_LEADER, "still reading its jobs");
+	if (found == SEARCH_NONE)
+		return RK_OK;
+	error_set(err, RK_REJECTED, "the group %s has unfinished jobs",
+		  g->name);
+	return error_hint(err, "run its workers; or discard those jobs with "
+			       "--force (over HTTP: force=1)");
+}
+
 /* The selection goes first. If the leader falls after that, the head still has
  * the group's position. */
 enum rk_code
-group_setup_remove(struct node *n, const struct job_group *g, rk_index seen,
+group_setup_remove(struct node *n, const struct job_group *g,
 		   struct queue_batch *b, struct rk_error *err)
 {
 	char key[JOB_KEY_BYTES];
 
-	if (g->selection_index > seen)
-		return RK_OK;
 	if (g->lease_count > 0) {
 		error_set(err, RK_REJECTED, "group %s has %zu workers", g->name,
 			  g->lease_count);
@@ -333,10 +366,8 @@ group_setup_join(struct node *n, const struct job_group *g,
 		return err->code;
 	error_set(err, RK_USAGE, "the group %s works on %s, not on %s", g->name,
 		  present, wish->selection);
-	return advise_removal(
-		g,
-		"use another group, or --new-key. A new group also "
-		"runs finished jobs; --new-key abandons both keys' "
-		"waiting jobs. Or, ",
-		err);
+	return error_hint(err,
+			  "use another group, which also runs finished "
+			  "jobs; or --new-key, which skips the queued jobs "
+			  "of both keys");
 }

@@ -37,11 +37,16 @@ RK_CHECKED enum rk_code group_setup_join(struct node *n,
 RK_CHECKED enum rk_code group_setup_check(const struct job_group *g,
 					  struct rk_error *err);
 
-/* Delete the group's keys, except its failed keys, unless it was created after
- * the entry `seen`. RK_REJECTED: it has workers. */
+/* RK_REJECTED: the group has unfinished jobs, or may have. RK_NO_LEADER: they
+ * are still searched for; call it again soon. */
+RK_CHECKED enum rk_code group_setup_check_finished(struct job_source *s,
+						   struct rk_error *err);
+
+/* Delete the group's keys, except its failed keys. RK_REJECTED: it has workers.
+ */
 RK_CHECKED enum rk_code group_setup_remove(struct node *n,
 					   const struct job_group *g,
-					   rk_index seen, struct queue_batch *b,
+					   struct queue_batch *b,
 					   struct rk_error *err);
 
 /* Delete the failed keys that a cancel selects, of a group that does not exist,

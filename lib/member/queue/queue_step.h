@@ -66,7 +66,7 @@ struct queue_change {
 	} verb;
 	/* It is for the jobs outside of the head whose rows are of these kinds,
 	 * and whose keys are not newer than the entry `seen`. A cancel without
-	 * kinds is for the listed jobs, wherever they are. */
+	 * kinds is for the listed jobs that are unfinished. */
 	unsigned kinds;
 	rk_index seen;
 	const rk_index *jobs; /* Ascending; NULL: all. */

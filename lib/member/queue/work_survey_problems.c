@@ -449,7 +449,7 @@ advise_on_unreadable(struct problem_text *t, const struct queue *q)
 			 "workers and run"
 		       : "start a worker with its usual -k and --new-key, or "
 			 "to start over, and repeat finished jobs",
-	       "raft-each --remove -g", t->name);
+	       "raft-each --remove --force -g", t->name);
 }
 
 static void
@@ -499,7 +499,7 @@ advise_on_queue(struct problem_text *t, const struct queue_facts *f)
 		       "if it is retired (this drops its jobs, and a new "
 		       "worker "
 		       "would repeat finished ones)",
-		       "raft-each --remove -g", t->name);
+		       "raft-each --remove --force -g", t->name);
 }
 
 void

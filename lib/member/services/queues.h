@@ -41,7 +41,7 @@ struct queue_request {
 		REQUEST_TAKE,
 		REQUEST_CHANGE,
 		REQUEST_JOIN,
-		REQUEST_REMOVE, /* It has only `change.seen`. */
+		REQUEST_REMOVE, /* It has `change.seen` and `is_forced`. */
 	} kind;
 	uint64_t until_ms; /* When it is refused, as its outcome is unknown. */
 	/* Of a take or a join: the last part of the lease's key. */
@@ -50,6 +50,7 @@ struct queue_request {
 	uint64_t hold_ms;       /* Until then, a take waits for jobs; */
 	bool drains; /* with this, only if the group has some left. */
 	struct queue_change change;
+	bool is_forced; /* A removal discards unfinished jobs. */
 	struct queue_join {
 		struct group_wish wish;
 		struct queue_lease lease;

@@ -197,6 +197,17 @@ join(struct turn_state *t, struct queue_request *r, struct rk_error *err)
 				err);
 }
 
+static enum rk_code
+remove_group(struct turn_state *t, const struct queue_request *r,
+	     struct rk_error *err)
+{
+	if (t->group->selection_index > r->change.seen)
+		return RK_OK;
+	if (!r->is_forced && group_setup_check_finished(&t->source, err))
+		return err->code;
+	return group_setup_remove(t->node, t->group, &t->batch, err);
+}
+
 /* Keep the progress of a join that has run out of time, for its repeat. */
 static void
 await_repeat(const struct turn_state *t)
@@ -214,11 +225,9 @@ static bool
 set_up(struct turn_state *t, struct queue_request *r)
 {
 	struct rk_error err;
-	const enum rk_code rc =
-		r->kind == REQUEST_JOIN
-			? join(t, r, &err)
-			: group_setup_remove(t->node, t->group, r->change.seen,
-					     &t->batch, &err);
+	const enum rk_code rc = r->kind == REQUEST_JOIN
+					? join(t, r, &err)
+					: remove_group(t, r, &err);
 
 	if (rc == RK_NO_LEADER) {
 		wake_in(t, 1);

@@ -96,7 +96,8 @@ bool problem_asks_another(struct slice body);
 
 /* The hint if a group of raft-each(1) stops a request to forget entries. */
 #define FORGET_HELD_HINT                                                       \
-	"run the group's workers, or remove it with raft-each --remove; "      \
-	"--force (over HTTP: \"force\":true) forgets its unfinished jobs, too"
+	"run the group's workers, or discard its jobs with raft-each "         \
+	"--remove --force; raft-forget --force (over HTTP: "                   \
+	"\"force\":true) forgets them, too"
 
 #endif /* NET_WIRE_PROBLEM_H */

@@ -74,13 +74,14 @@ def _collect(convert: Callable[[Any], Any], jobs: list[Any],
 
 
 def _gather(pool: Pool, function: Any, group: bytes | None, which: _c.FailedJobs | _c.Jobs,
-            convert: Callable[[Any], Any], indexes: list[int], *args: Any) -> list[Any]:
-    """Call a function for some jobs, or for all if `indexes` is empty. Return what it reports."""
+            convert: Callable[[Any], Any], indexes: list[int] | None, *args: Any) -> list[Any]:
+    """Call a function for some jobs, or for all if `indexes` is None. Return what it reports."""
     jobs: list[Any] = []
     raised: list[BaseException] = []
     rows = _collect(convert, jobs, raised)
     next(rows)
-    which.indexes, which.count = (c_uint64 * len(indexes))(*indexes), len(indexes)
+    if indexes is not None:
+        which.indexes, which.count = (c_uint64 * len(indexes))(*indexes), len(indexes)
     which.user = py_object(rows)
     pool.call(function, group, byref(which), *args)
     if raised:
@@ -88,7 +89,7 @@ def _gather(pool: Pool, function: Any, group: bytes | None, which: _c.FailedJobs
     return jobs
 
 
-def _call(pool: Pool, function: Any, group: bytes | None, indexes: list[int],
+def _call(pool: Pool, function: Any, group: bytes | None, indexes: list[int] | None,
           *args: Any) -> list[FailedJob]:
     which = _c.FailedJobs(job=_c.FAILED_JOB(GeneratorType.send))
     return _gather(pool, function, group, which, _job_of, indexes, *args)
@@ -119,15 +120,13 @@ def _explain(error: Error, count: int, is_chosen: bool) -> Error:
 
 
 def read_failed(pool: Pool, group: str) -> list[FailedJob]:
-    return _call(pool, lib.rk_group_failed, c_text(group), [])
+    return _call(pool, lib.rk_group_failed, c_text(group), None)
 
 
 def change_failed(pool: Pool, function: Any, group: str, indexes: Iterable[int] | None) -> int:
     """Retry or drop some jobs, or all if `indexes` is None. Return how many were changed."""
     name, count = c_text(group), c_uint64()
-    chosen = [] if indexes is None else _list_of(indexes)
-    if indexes is not None and not chosen:
-        return 0  # The library would take all.
+    chosen = None if indexes is None else _list_of(indexes)
     try:
         erased = _call(pool, function, name, chosen, byref(count))
     except Error as error:
@@ -141,9 +140,7 @@ def read_jobs(pool: Pool, group: str, indexes: Iterable[int] | None,
               wait: float | None = 0) -> list[JobStatus]:
     """Some jobs, after they have ended or `wait` has passed; or all that are not done."""
     name = c_text(group)
-    chosen = [] if indexes is None else _list_of(indexes)
-    if indexes is not None and not chosen:
-        return []  # The library would take all.
+    chosen = None if indexes is None else _list_of(indexes)
     which = _c.Jobs(job=_c.JOB_STATUS_ROW(GeneratorType.send),
                     wait_ms=c_ms(wait, "wait", _c.FOREVER))
     return _gather(pool, lib.rk_group_jobs, name, which, _status_of, chosen, None)

@@ -182,6 +182,7 @@ static void
 work(struct rk_client *c)
 {
 	const struct rk_worker_options options = {.key = NULL};
+	const struct rk_worker_options idle = {.key = "no-jobs"};
 	const struct rk_failed_jobs every = {.count = 0};
 	const struct rk_job *job;
 	struct rk_worker *w;
@@ -191,6 +192,7 @@ work(struct rk_client *c)
 	KEPT(rk_worker_open(c, "group", &options, &w, e));
 	KEPT(rk_worker_next(c, w, RK_WORKER_FOREVER, &job, e));
 	KEPT(rk_worker_done(c, w, e));
+	KEPT(rk_worker_flush(c, w, e));
 	KEPT(rk_worker_next(c, w, RK_WORKER_FOREVER, &job, e));
 	failed = job->index;
 	KEPT(rk_worker_failed(c, w, RK_JOB_STATUS, 1, "no", e));
@@ -203,7 +205,10 @@ work(struct rk_client *c)
 	KEPT(rk_group_cancel(c, "group", failed, 0, NULL, e));
 	KEPT(rk_group_pause(c, "group", e));
 	KEPT(rk_group_resume(c, "group", e));
-	KEPT(rk_group_remove(c, "group", e));
+	KEPT(rk_group_discard(c, "group", e));
+	KEPT(rk_worker_open(c, "idle", &idle, &w, e));
+	KEPT(rk_worker_close(c, w, e));
+	KEPT(rk_group_remove(c, "idle", e));
 }
 
 static void

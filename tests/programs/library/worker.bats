@@ -11,7 +11,7 @@ setup() {
 @test "worker: it shares a group with raft-each, and each job runs once" {
 	local pid
 	seq 20000 | raft-append -k jobs --print=none
-	raft-each -g g -k jobs -j2 --drain -- awk 1 >shell 3>&- &
+	raft-each -g g -k jobs -j2 --drain --no-newline -- awk 1 >shell 3>&- &
 	pid=$!
 	wait_for test -s shell
 	"$LIBRARY_TESTS/worker" print >c
@@ -29,12 +29,17 @@ setup() {
 @test "worker: calls wait, can be cancelled, and say when they are out of order" {
 	"$LIBRARY_TESTS/worker" calls
 	prints_nothing raft-dump --latest -k '@each/@workers/*'
-	prints_nothing raft-each -g g -k jobs --drain -- cat
+	prints_nothing raft-each -g g -k jobs --drain --no-newline -- cat
 }
 
 @test "worker: RK_JOB_NO_RETRY sets a job aside at once" {
 	"$LIBRARY_TESTS/worker" refuse
 	raft-each -g g --failed -J | holds '.status == 22 and .message == "refused"'
+}
+
+@test "worker: an empty list of indexes selects no job" {
+	"$LIBRARY_TESTS/worker" none
+	raft-each -g g --failed -J | holds '.status == 22'
 }
 
 @test "worker: a cancel shows in the job's lock, and only until the job ends" {

@@ -3,6 +3,7 @@
  *   worker print      print the jobs of the key `jobs` until g is drained
  *   worker calls      check calls that wait, are cancelled, or out of order
  *   worker refuse     let one job fail for good
+ *   worker none       do so, and give an empty list to each call on jobs
  *   worker cancelled  run one job until it is cancelled, and then the next
  *   worker gate       wait at a gate, while another worker gets the job
  *   worker linger     finish one job, and make no further call
@@ -230,6 +231,28 @@ wait_at_gate(void)
 	CHECK(next(RK_WORKER_FOREVER) == RK_OK && job != NULL);
 }
 
+static void
+select_no_job(void)
+{
+	const rk_index empty[1] = {0};
+	const struct rk_failed_jobs no_failed = {.indexes = empty};
+	struct rk_jobs no_jobs = {.indexes = empty,
+				  .states = 1U << RK_STATE_FAILED};
+	uint64_t count = 1;
+
+	refuse_job();
+	CHECK(rk_worker_flush(client, worker, &err) == RK_OK);
+	CHECK(rk_group_drop(client, "g", &no_failed, &count, &err) == RK_OK);
+	CHECK(count == 0);
+	CHECK(rk_group_retry(client, "g", &no_failed, &count, &err) == RK_OK);
+	CHECK(count == 0);
+	CHECK(rk_group_jobs(client, "g", &no_jobs, &count, &err) == RK_OK);
+	CHECK(count == 0);
+	no_jobs.indexes = NULL;
+	CHECK(rk_group_jobs(client, "g", &no_jobs, &count, &err) == RK_OK);
+	CHECK(count == 1);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -238,6 +261,8 @@ main(int argc, char **argv)
 		print_jobs();
 	else if (strcmp(argv[1], "refuse") == 0)
 		refuse_job();
+	else if (strcmp(argv[1], "none") == 0)
+		select_no_job();
 	else if (strcmp(argv[1], "cancelled") == 0)
 		await_cancel();
 	else if (strcmp(argv[1], "gate") == 0)

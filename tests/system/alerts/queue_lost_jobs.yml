@@ -19,7 +19,7 @@ tests:
               summary: Entries were forgotten before queue mail of cluster a had done them.
               description: >-
                 Run raft-status --work. Append the jobs again if you can. Then start a
-                worker with raft-each --skip. Or delete the group with raft-each --remove;
+                worker with raft-each --skip. Or delete the group with raft-each --remove --force;
                 a new worker would then repeat finished jobs.
 
   - name: the cluster's finding raises this alert alone

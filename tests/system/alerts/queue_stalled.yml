@@ -23,7 +23,7 @@ tests:
                 None succeeds, the oldest has waited too long, or a record is unreadable.
                 Run raft-status --work: it shows the cause. Start a worker if there is
                 none. If the wait is normal, allow it with raft-each --warn-after. Delete a
-                group that is no longer needed with raft-each --remove; that drops its
+                group that is no longer needed with raft-each --remove --force; that drops its
                 jobs, and a new worker would repeat finished ones.
 
   - name: the queue has moved on, and the file of h2 is old

@@ -113,7 +113,7 @@ rule_queries() {
 @test "alerts: raft-status --metrics writes all series that the rules use" {
 	local file
 	raft-once 'a"b\c' -- true
-	raft-each -g mailers --drain -- true
+	raft-each -g mailers --drain --no-newline -- true
 	repeat_after 4,5 raft-lock deploy -- raft-status --metrics=.
 	run -4 raft-status --metrics=. -e "127.0.0.1:$(free_port)"
 	for file in raftkit-work-*.prom; do

@@ -26,7 +26,7 @@ has_loaded() { # LIBRARY
 	touch log
 	on_rhel raft-ship -k jobs --state=state log
 	[ "$(on_rhel raft-dump --raw -k jobs | xargs)" = 'first second third fourth' ]
-	[ "$(on_rhel raft-each -g g -k jobs --drain -- awk 1 | xargs)" = 'first second third fourth' ]
+	[ "$(on_rhel raft-each -g g -k jobs --drain --no-newline -- awk 1 | xargs)" = 'first second third fourth' ]
 	on_rhel raft-status --wait=healthy
 	cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-1"
 	on_rhel raft-member welcome alice >invitation

@@ -63,7 +63,7 @@ start_services() {
 		install -d -o "$uid" "/srv/$uid"
 		give_work "$uid" begins
 		start_service "$uid" waiter raft-lock "lock$uid" -- echo service ends
-		start_service "$uid" worker raft-each -k "jobs$uid" -g "group$uid" -- cat
+		start_service "$uid" worker raft-each -k "jobs$uid" -g "group$uid" --no-newline -- cat
 		start_service "$uid" latest raft-each -k "jobs$uid" --latest -- cat
 		start_service "$uid" shipper raft-ship -f -k "log$uid" --state=state log
 		expect_outcomes 'works works works' "$uid" begins worker latest shipper || return

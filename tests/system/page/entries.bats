@@ -69,7 +69,7 @@ bury() { # COUNT
 	browse "$(url_of 2)/"
 	wait_for lists entries hello
 
-	raft-each -g g -- true 3>&- 7>&- 8<&- &
+	raft-each -g g --no-newline -- true 3>&- 7>&- 8<&- &
 	worker=$!
 	seq 3 | raft-append --print=none
 	lead_by 3
@@ -171,7 +171,7 @@ bury() { # COUNT
 	first=$(raft-append -k jobs "$tag")
 	head -c 500000 /dev/zero | tr '\0' x | raft-append -k jobs --print=none
 	raft-append -k jobs --print=none queued
-	raft-each -g g -k jobs -j2 -- sleep 1000 3>&- &
+	raft-each -g g -k jobs -j2 --no-newline -- sleep 1000 3>&- &
 	worker=$!
 	browse "$(url_of 1)/"
 	wait_for shows '#in-progress' "$(printf 'x%.0s' {1..200})…"

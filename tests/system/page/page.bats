@@ -52,7 +52,7 @@ fits() {
 	done
 	raft-once --every=1d backup -- true
 	raft-append -k mail ann bob
-	raft-each -g mailers -k mail --drain -- true
+	raft-each -g mailers -k mail --drain --no-newline -- true
 	raft-lock deploy -- sleep 3000 3>&- 7>&- 8<&- &
 	holder=$!
 	browse "$(url_of "$leader")/"
@@ -136,7 +136,7 @@ argument_of() { # N
 	cluster_start 1
 	put "@once/$name" "failed $tag status=1 try=1 since=2020-01-01T03:00:00.000Z"
 	raft-append -k "$name" "</script>$tag"$'\e[31m'
-	raft-each -g "${name//\//}" -k "$name" --drain -- true
+	raft-each -g "${name//\//}" -k "$name" --drain --no-newline -- true
 	raft-append -k "${name//\//}/failed/1" x
 	put "@lock/$name" "$tag 12"
 	put @lock/reboot 'web3 until-back host=1 boot=2'
@@ -216,7 +216,7 @@ argument_of() { # N
 
 @test "page: a queue whose jobs were forgotten needs attention" {
 	cluster_start 1
-	raft-each -g mailers -k mail --drain -- true
+	raft-each -g mailers -k mail --drain --no-newline -- true
 	raft-append -k mail ann
 	raft-forget --yes -q --force --before="$(raft-append last)"
 	browse "$(url_of 1)/"

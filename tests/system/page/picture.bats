@@ -28,7 +28,7 @@ start_on() { # HOST COMMAND [ARG...]
 	wait "$!" || [ $? = 2 ]
 	clients=()
 	seq 12 | raft-append -k jobs --print=none
-	start_on host3 raft-each -k jobs -g report --tries=1000 --message -- \
+	start_on host3 raft-each -k jobs -g report --tries=1000 --message --no-newline -- \
 		sh -c 'echo "psql: connection to db1 failed: Connection refused" >&2; exit 2'
 
 	browser_start

@@ -38,7 +38,7 @@ later() { # MINUTES
 }
 
 drain() { # [OPTION...]
-	each --drain "$@" -- true
+	each --drain "$@" --no-newline -- true
 }
 
 stop_worker() {
@@ -98,7 +98,7 @@ is_healthy() {
 	add a b c
 	later 120
 	is_sick RaftkitQueueStalled \
-		'queue g: 3 jobs have waited 2h0?m without a worker; *--warn-after=26h -g g; *--remove -g g' \
+		'queue g: 3 jobs have waited 2h0?m without a worker; *--warn-after=26h -g g; *--remove --force -g g' \
 		'without a worker'
 }
 
@@ -107,7 +107,7 @@ is_healthy() {
 	add a b c
 	for _ in 1 2 3 4; do
 		later 30
-		run -127 each -- ./missing
+		run -127 each --no-newline -- ./missing
 	done
 	is_sick RaftkitQueueStalled \
 		'queue g: 3 jobs have waited 2h0?m without a success; its command cannot be started on *' \
@@ -116,7 +116,7 @@ is_healthy() {
 
 @test "site: all jobs fail, with a backoff" {
 	add a b c
-	start_worker --tries=1000 --backoff=100ms,300ms --message -- "${DOWN[@]}"
+	start_worker --tries=1000 --backoff=100ms,300ms --message --no-newline -- "${DOWN[@]}"
 	wait_for has_lines 15
 	is_sick RaftkitQueueStalled 'queue g: 3 jobs *: database is down; *raft-each --waiting -g g' \
 		'database is down'
@@ -126,12 +126,12 @@ is_healthy() {
 	local tries
 	add a b c
 	for tries in 1 2; do
-		start_worker --tries=1000 --backoff=1h --message -- "${DOWN[@]}"
+		start_worker --tries=1000 --backoff=1h --message --no-newline -- "${DOWN[@]}"
 		wait_for queue ".retrying | map([.tries, .pid]) == [range(3) | [$tries, null]]"
 		stop_worker
 		[ "$tries" = 2 ] || later 90
 	done
-	start_worker --tries=1000 --backoff=1h --message -- "${DOWN[@]}"
+	start_worker --tries=1000 --backoff=1h --message --no-newline -- "${DOWN[@]}"
 	wait_for queue '.workers | length == 1'
 	is_sick RaftkitQueueStalled 'queue g: 3 jobs have waited 1h3?m *: database is down; *' \
 		'database is down'
@@ -139,11 +139,11 @@ is_healthy() {
 
 @test "site: one of two workers hangs" {
 	add a
-	start_worker -- "${HANGS[@]}"
+	start_worker --no-newline -- "${HANGS[@]}"
 	wait_for queue '.running | length == 1'
 	later 120
 	add b c
-	start_worker -- "${SLOW[@]}"
+	start_worker --no-newline -- "${SLOW[@]}"
 	wait_for has_lines 2
 	is_sick RaftkitQueueJobHangs 'queue g: job * runs on *2h0?m?; *--warn-after=4h -g g' \
 		'has run for over an hour'
@@ -153,7 +153,7 @@ is_healthy() {
 	drain
 	seq 900 | add
 	later 1560
-	start_worker -- "${SLOW[@]}"
+	start_worker --no-newline -- "${SLOW[@]}"
 	wait_for has_lines 2
 	is_sick RaftkitQueueStalled 'queue g: * waited up to 26h0?m; 1 worker is too few; *' 'too few'
 }
@@ -163,12 +163,12 @@ is_healthy() {
 	raft-each -g g --pause
 	add a b c
 	later 4320
-	is_sick RaftkitQueueStalled 'queue g: *, and it is paused; *--resume -g g; *--remove -g g' paused
+	is_sick RaftkitQueueStalled 'queue g: *, and it is paused; *--resume -g g; *--remove --force -g g' paused
 }
 
 @test "site: a job of a queue has failed" {
 	add a
-	expect_status 1 each --drain -- false
+	expect_status 1 each --drain --no-newline -- false
 	is_sick RaftkitQueueJobsFailed 'queue g: 1 failed job; *--failed -g g; *--retry -g g' '1 entry failed'
 	shows '#to-do' "look for the output on $HOSTNAME, or let raft-each --message"
 }
@@ -177,7 +177,7 @@ is_healthy() {
 	drain --warn-after=26h
 	add a b c
 	later 1680
-	is_sick RaftkitQueueStalled 'queue g: * up to 28h0?m, and it has no worker; *--remove -g g' \
+	is_sick RaftkitQueueStalled 'queue g: * up to 28h0?m, and it has no worker; *--remove --force -g g' \
 		'no worker'
 }
 
@@ -231,7 +231,7 @@ is_healthy() {
 	drain
 	seq 900 | add
 	later 180
-	start_worker -- "${SLOW[@]}"
+	start_worker --no-newline -- "${SLOW[@]}"
 	wait_for has_lines 2
 	is_healthy
 }
@@ -246,7 +246,7 @@ is_healthy() {
 
 @test "site: a failed job was put back" {
 	add a
-	expect_status 1 each --drain -- false
+	expect_status 1 each --drain --no-newline -- false
 	later 4320
 	raft-each -g g --retry
 	later 1
@@ -255,7 +255,7 @@ is_healthy() {
 
 @test "site: one bad job is among good ones" {
 	add good bad good
-	start_worker --tries=1000 --backoff=100ms,300ms -- sh -c 'echo >>out; grep -q good'
+	start_worker --tries=1000 --backoff=100ms,300ms --no-newline -- sh -c 'echo >>out; grep -q good'
 	wait_for has_lines 8
 	is_healthy
 }
@@ -263,7 +263,7 @@ is_healthy() {
 @test "site: a new group reads an old log" {
 	seq 900 | add
 	later 10080
-	start_worker -- "${SLOW[@]}"
+	start_worker --no-newline -- "${SLOW[@]}"
 	wait_for has_lines 2
 	is_healthy
 }

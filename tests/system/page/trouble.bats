@@ -27,18 +27,19 @@ is_green() {
 # The members' clocks are two days behind at first, so what begins then is old afterwards.
 break_work() {
 	raft-once -q --every=1d report -- true
-	raft-each -g thumbs -k images --drain -- true
+	raft-each -g thumbs -k images --drain --no-newline -- true
 	raft-append -k images --print=none a b
 	hung=$(raft-append -k videos film)
-	start raft-each -g encode -k videos --ttl=10m -- sleep 3000 7>&- 8<&-
+	start raft-each -g encode -k videos --ttl=10m --no-newline -- sleep 3000 7>&- 8<&-
 	encoder=$!
 	wait_for says "job $hung runs" --work -v
 	ln -sfn 0 days
 	run -2 raft-once --message --every=1d backup -- sh -c 'printf "%s\n" "$0" "cleaning up" >&2; exit 2' "$TAG"
 	raft-append -k mail --print=none ann
-	expect_status 1 raft-each -q -g mailers -k mail --drain --message -- sh -c 'echo "no such user" >&2; exit 67'
+	expect_status 1 raft-each -q -g mailers -k mail --drain --message --no-newline -- \
+		sh -c 'echo "no such user" >&2; exit 67'
 	raft-append -k orders --print=none 1
-	start raft-each -g load -k orders --tries=1000 --ttl=10m --message -- \
+	start raft-each -g load -k orders --tries=1000 --ttl=10m --message --no-newline -- \
 		sh -c 'echo "database is down" >&2; exit 1' 2>/dev/null 7>&- 8<&-
 }
 

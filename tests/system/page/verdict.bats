@@ -107,12 +107,12 @@ never_said_healthy() {
 @test "verdict: a worker's command that cannot be started is named at once" {
 	cluster_start 1
 	raft-append -k mail ann
-	run -127 raft-each -g mailers -k mail -- './<b>missing'
+	run -127 raft-each -g mailers -k mail --no-newline -- './<b>missing'
 	browse "$(url_of 1)/"
 	wait_for shows h1 'needs attention: 1 queue is in trouble.'
 	shows '#to-do' "Queue mailers: its command cannot be started on $HOSTNAME."
 	shows '#to-do' './<b>missing: No such file or directory'
-	raft-each -g mailers -k mail --drain -- true
+	raft-each -g mailers -k mail --drain --no-newline -- true
 	wait_for shows h1 'healthy: '
 }
 
@@ -120,11 +120,11 @@ never_said_healthy() {
 	local i
 	cluster_start 1
 	raft-append -k mail ann
-	expect_status 1 raft-each -q -g a-failed -k mail --drain -- false
+	expect_status 1 raft-each -q -g a-failed -k mail --drain --no-newline -- false
 	for i in $(seq 9); do
 		run -1 raft-once --every=1d "job$i" -- false
 	done
-	raft-each -g z-lost -k images --drain -- true
+	raft-each -g z-lost -k images --drain --no-newline -- true
 	raft-append -k images cat
 	raft-forget --yes -q --force --before="$(raft-append last)"
 	run_census 1 raft-status --work --plugin

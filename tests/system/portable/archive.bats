@@ -106,7 +106,7 @@ teardown_file() {
 	expected=$(client "$variables env" | grep -v ^RAFT_)
 	client 'raft-append -k jobs job'
 	# Each shell's pid names a new job, and a new group, which gets the entry again.
-	for starter in 'raft-lock probe' 'raft-once once$$' 'raft-each -k jobs -g $$ --drain'; do
+	for starter in 'raft-lock probe' 'raft-once once$$' 'raft-each -k jobs -g $$ --drain --no-newline'; do
 		run -0 client "$variables $starter -- env"
 		[ "$(grep -v ^RAFT_ <<<"$output")" = "$expected" ]
 		run -0 client "$starter -- cat /proc/self/maps"

@@ -61,7 +61,7 @@ programs_work() {
 		raft-lock lock -- true
 		raft-once "job$RANDOM" -- touch once
 		raft-append -k "$$" job
-		raft-each -g "g$$" -k "$$" --drain -- touch each
+		raft-each -g "g$$" -k "$$" --drain --no-newline -- touch each
 		ls once each
 		raft-append --delete -k "$$"
 		raft-backup -q .
