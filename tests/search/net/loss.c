@@ -66,25 +66,10 @@ may_erase(const struct archive *a, const struct held *e)
 	return e->is_data && !e->is_waiting && !(a->forgets && e->key != 0);
 }
 
-/* A member of the last release that was never asked to leave; 0: none. */
-static rk_id
-find_released(const struct cluster *c)
-{
-	for (size_t i = 0; i < c->count; i++) {
-		const struct member *m = &c->members[i];
-
-		if (m->is_released && m->is_in && !m->may_change)
-			return m->id;
-	}
-	return 0;
-}
-
 void
 loss_erase(struct strike *s)
 {
 	struct archive *a = s->cluster->archive;
-	const rk_id released = find_released(s->cluster);
-	const uint64_t erased = a->erased;
 	rk_index indexes[ERASE_MOST];
 	struct rk_error err;
 	size_t count = 0;
@@ -105,10 +90,6 @@ loss_erase(struct strike *s)
 			     indexes[0]);
 	else
 		cluster_note(s->cluster, "not erased: %s", err.text);
-	if (released != 0 && a->erased != erased)
-		cluster_fail(s->cluster,
-			     "erased, although member %" PRIu64 " is too old",
-			     released);
 }
 
 /* Any file of the history. Not one of DATA/log: a member that finds damage

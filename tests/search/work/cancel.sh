@@ -26,7 +26,7 @@ cancel() { # WORK [JOB INDEX]
 	status=0
 	said=$(timeout -s KILL 10 raft-each -g "w$1" --cancel "$3" 2>&1) || status=$?
 	echo "$status: $said" >&2
-	# That is also the status of a refusal, as while the group has an old worker.
+	# That is also the status for a job that has failed.
 	case $status:$said in
 	7:*'has succeeded'*) ;;
 	7:*) return 0 ;;

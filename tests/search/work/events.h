@@ -62,10 +62,6 @@ struct event {
  * in `run` the number of the try, and in `ms` since when. */
 enum { TOLD_OTHER, TOLD_DONE, TOLD_FAILED };
 
-/* EVENT_BACK has in `status` who wrote it. A worker of release 0.10.0 also puts
- * a job back that is to wait for its next try. */
-enum { BACK_BY_LEADER, BACK_BY_OLD_CLIENT };
-
 /* EVENT_EXIT has in `run` what the program has printed. */
 enum { SAID_NOTHING, SAID_OTHER };
 

@@ -12,7 +12,7 @@ export RAFT_TIMEOUT=1m
 
 drain() {
 	status=0
-	raft-each -g new -k new/jobs --drain -- true 2>/dev/null || status=$?
+	raft-each -g new -k new/jobs --drain --no-newline -- true 2>/dev/null || status=$?
 }
 
 fail() {

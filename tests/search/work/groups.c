@@ -35,17 +35,6 @@ parse_record(const char *line, struct event *e)
 	       strstr(line, " waits") != NULL;
 }
 
-/* The copy of a job puts it back only in an old group. A leader also writes one
- * before a cut, and may fall before it has written the record. */
-static bool
-parse_copy(const struct groups *g, const char *key, struct event *e)
-{
-	e->what = EVENT_BACK;
-	e->status = BACK_BY_OLD_CLIENT;
-	return sscanf(key, "@each-retry/w%" SCNu64, &e->work) == 1 &&
-	       !g->is_converted[e->work - 1];
-}
-
 void
 groups_observe(void *user, const struct rk_entry *entry)
 {
@@ -60,10 +49,8 @@ groups_observe(void *user, const struct rk_entry *entry)
 	snprintf(line, sizeof line, "%.*s", (int)entry->len,
 		 (const char *)entry->data);
 	line[strcspn(line, "\n")] = '\0';
-	if (sscanf(key, "@each/w%" SCNu64, &e.work) == 1) {
-		g->is_converted[e.work - 1] = strstr(line, " known=") != NULL;
-	} else if (sscanf(key, "@each-job/w%" SCNu64 "/%" SCNu64, &e.work,
-			  &index) == 2) {
+	if (sscanf(key, "@each-job/w%" SCNu64 "/%" SCNu64, &e.work, &index) ==
+	    2) {
 		e.job = job_at(g, index);
 		if (parse_record(line, &e))
 			events_add(&g->events, &e);
@@ -73,8 +60,6 @@ groups_observe(void *user, const struct rk_entry *entry)
 		events_add(&g->jobs, &e);
 	} else if (sscanf(key, "w%" SCNu64 "/failed/", &e.work) == 1) {
 		e.what = EVENT_ASIDE;
-		events_add(&g->events, &e);
-	} else if (parse_copy(g, key, &e)) {
 		events_add(&g->events, &e);
 	}
 }

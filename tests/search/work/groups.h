@@ -14,7 +14,6 @@
 struct groups {
 	struct events events; /* EVENT_ASIDE, EVENT_BACK and EVENT_DROPPED. */
 	struct events jobs;   /* Each has its index in `fence`. */
-	bool is_converted[WORKS]; /* The leader has written its head. */
 };
 
 /* A copy_observer, for a struct groups. */

@@ -107,6 +107,16 @@ put(const char *name, uint64_t value)
 	setenv(name, text, 1);
 }
 
+/* The last release has no --no-newline, and needs none. */
+static void
+remove_word(char *text, const char *word)
+{
+	char *const at = strstr(text, word);
+
+	if (at != NULL)
+		memset(at, ' ', strlen(word));
+}
+
 /* Write the program and its arguments, up to its command. */
 static void
 compose(const struct init *i, const struct program *p, char text[2 * WORK_TEXT])
@@ -128,8 +138,10 @@ compose(const struct init *i, const struct program *p, char text[2 * WORK_TEXT])
 			 work_is_forced(w, p->launch) ? " --force" : "",
 			 w->options, suffix);
 	/* A seeded bug is in a library that only this version can use. */
-	if (is_old)
+	if (is_old) {
 		unsetenv("LD_LIBRARY_PATH");
+		remove_word(text, " --no-newline");
+	}
 }
 
 /* In the child: a shell need not know more than words. */
@@ -207,8 +219,8 @@ child_of(pid_t parent)
 	return pid;
 }
 
-/* Only the first host restarts its workers. When those join, the leader must
- * end the old ones of the other hosts. */
+/* Only the first host restarts its workers, so both versions then share the
+ * groups. */
 static void
 upgrade(struct init *i)
 {

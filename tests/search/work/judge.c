@@ -252,45 +252,6 @@ check_order(struct judge *j, const struct event *e)
 	}
 }
 
-/* Whether its worker has started no command after `run`. */
-static bool
-is_last_run(const struct judge *j, const struct run *run)
-{
-	const struct run *r;
-
-	for (r = run; r < j->runs + j->run_count; r++) {
-		if (r->begin.work == run->begin.work &&
-		    r->begin.fence == run->begin.fence &&
-		    r->begin.run != run->begin.run)
-			return false;
-	}
-	return true;
-}
-
-/* A worker of release 0.10.0 hands a failed job to the cluster before it gives
- * up the range. If it is lost between the two, the next one may run the job
- * twice: as one that was put back, and as part of that range. */
-static bool
-may_come_with_lost_range(const struct judge *j, const struct event *e)
-{
-	const struct event *back = find_in_log(j, EVENT_BACK, e, UINT64_MAX);
-	const struct run *r;
-	unsigned successes = 0;
-	bool was_left = false;
-
-	for (r = j->runs; r < j->runs + j->run_count; r++) {
-		if (r->begin.work != e->work || r->begin.job != e->job ||
-		    !r->has_ended)
-			continue;
-		if (r->begin.fence == e->fence)
-			successes += r->status == 0;
-		else
-			was_left |= r->status != 0 && is_last_run(j, r);
-	}
-	return successes == 1 && was_left && back != NULL &&
-	       back->status == BACK_BY_OLD_CLIENT;
-}
-
 /* Whether a cancel of one of its jobs may have ended the run before `now`. Its
  * worker then returns the others, and keeps its lease. */
 static bool
@@ -324,8 +285,7 @@ check_others(struct judge *j, const struct event *e)
 		else if (r->begin.fence != e->fence)
 			hold_of(j, &r->begin)->is_over = true;
 		else if (w->kind != WORK_EACH ||
-			 (r->has_ended && r->status == 0 &&
-			  !may_come_with_lost_range(j, e)))
+			 (r->has_ended && r->status == 0))
 			report(j, VIOLATION_REPEATED, e,
 			       "job %" PRIu64 " was run by the same one before",
 			       e->job);
@@ -763,31 +723,13 @@ on_calm(struct judge *j, size_t now)
 
 /* ---- what the log says ---- */
 
-static bool
-has_failed_run(const struct judge *j, const struct event *e)
-{
-	const struct run *r;
-
-	for (r = j->runs; r < j->runs + j->run_count; r++) {
-		if (r->begin.work == e->work && r->begin.job == e->job &&
-		    (!r->has_ended || r->status != 0))
-			return true;
-	}
-	return false;
-}
-
-/* --retry puts a job back once for each time that it was set aside. A worker of
- * release 0.10.0 does so, too, after a run that has failed: with --backoff, or
- * on a failing host, in place of setting the job aside. */
+/* --retry puts a job back once for each time that it was set aside. */
 static void
 check_back(struct judge *j, const struct event *e)
 {
 	const struct event *aside = find_in_log(j, EVENT_ASIDE, e, e->fence);
 	const struct event *back = find_in_log(j, EVENT_BACK, e, e->fence);
 
-	if (e->status == BACK_BY_OLD_CLIENT &&
-	    (work_of(j, e)->postpones || aside == NULL) && has_failed_run(j, e))
-		return;
 	if (aside == NULL || (back != NULL && back->fence > aside->fence))
 		report(j, VIOLATION_REPEATED, e,
 		       "job %" PRIu64 " was put back twice", e->job);

@@ -50,14 +50,11 @@ def is_job($pattern): .type == "data" and (.key // "" |
 	else . == $pattern end);
 
 # A head is `FIRST next=NEXT known=...`, with a line `FROM:TO ...` for each range and
-# `team id=...` for each team. That of release 0.10.0 is `FIRST next=NEXT FROM:TO@WORKER...`.
-def is_old: field("known") | not;
-
+# `team id=...` for each team.
 def lines: .data | split("\n")[1:][] | {data: .};
 
 def ranges($at): [field("next"), $at],
-	(if is_old then words[2:][] | split("@")[0] else lines | word(0) end |
-	 select(. != "team") | split(":")) | map(tonumber);
+	(lines | word(0) | select(. != "team") | split(":")) | map(tonumber);
 
 def is_failing($team): any(lines | select(word(0) == "team" and field("id") == $team);
 	(field("failures") // "0" | tonumber) >= if has_word("succeeded") then 2 else 1 end);
@@ -79,14 +76,12 @@ def states($name): . as $keys |
 		else null end)};
 
 # A record that is newer than the head has taken its job out of it.
-def has_left($head): .state and (($head | is_old) or .record > $head.index or
+def has_left($head): .state and (.record > $head.index or
 	.job >= ($head | field("next") | tonumber));
 
-# A member of release 0.10.0 counts keys, and so may count a job twice.
 def queue($name; $at):
 	(.["@each/" + $name] // {data: "1 next=1"}) as $head |
 	[states($name)] as $states |
-	(($head | is_old) and ($with | contains("released"))) as $may_be_old |
 	(.["@each-selection/" + $name].data |
 	 if . == "all entries" then "" else ltrimstr("-k ") end) as $key |
 	[select($key) | $head | ranges($at) | $log[.[0] - 1:.[1]][] |
@@ -95,15 +90,13 @@ def queue($name; $at):
 	position: ($head | word(0) | tonumber),
 	counts: ([[($in_head - [$states[] | select(has_left($head)).job] +
 		    [$states[] | select(.state == "waiting").job] | unique),
-		   ($states | map(select(.state == "failed")))],
-		  (select($may_be_old) |
-		   [$in_head + [below("@each-retry/\($name)/")], [below("\($name)/failed/")]]) |
+		   ($states | map(select(.state == "failed")))] |
 		  map(length) | if $key then . else .[0] = null end]),
 	paused: has("@each-job/\($name)/paused"),
 	workers: [below("@each/@workers/\($name)/") |
 		field("team") as $team |
 		{host: word(0), pid: (word(1) | number),
-		failing: (word(2) == "failing" or ($head | is_failing($team)))}]};
+		failing: ($head | is_failing($team))}]};
 
 def rows($at; $times):
 	jobs($times),

@@ -523,30 +523,6 @@ job_that_is_put_back_twice_is_found(void **state)
 }
 
 static void
-back_by_old_worker(struct fixture *f, uint64_t job, uint64_t index)
-{
-	add(f, (struct event){.what = EVENT_BACK,
-			      .work = EACH,
-			      .job = job,
-			      .fence = index,
-			      .status = BACK_BY_OLD_CLIENT});
-}
-
-static void
-job_is_left_to_another_host_only_after_a_failure(void **state)
-{
-	struct fixture *f = *state;
-
-	add_jobs(f, 1, 2);
-	run(f, EACH, 10, 1, 1);
-	back_by_old_worker(f, 1, 11);
-	assert_int_equal(count_found(f, VIOLATION_REPEATED), 0);
-	run(f, EACH, 10, 2, 0);
-	back_by_old_worker(f, 2, 12);
-	assert_int_equal(count_found(f, VIOLATION_REPEATED), 1);
-}
-
-static void
 delayed_job_that_comes_early_is_found(void **state)
 {
 	add(*state,
@@ -561,54 +537,6 @@ job_that_a_worker_does_twice_is_found(void **state)
 	run(*state, EACH, 10, 1, 0);
 	run(*state, EACH, 10, 1, 0);
 	expect(*state, VIOLATION_REPEATED);
-}
-
-/* Job 1 fails at the worker 10, which is an old one and postpones it. */
-static void
-postpone(struct fixture *f)
-{
-	f->works[EACH - 1].postpones = true;
-	add_jobs(f, 1, 2);
-	run(f, EACH, 10, 1, 1);
-	back_by_old_worker(f, 1, 11);
-}
-
-static void
-job_that_a_lost_worker_has_postponed_may_run_twice_but_no_more(void **state)
-{
-	struct fixture *f = *state;
-
-	postpone(f);
-	run(f, EACH, 20, 1, 0);
-	run(f, EACH, 20, 1, 0);
-	assert_int_equal(count_found(f, VIOLATION_REPEATED), 0);
-	run(f, EACH, 20, 1, 0);
-	assert_int_not_equal(count_found(f, VIOLATION_REPEATED), 0);
-}
-
-static void
-job_done_twice_is_found_if_its_first_worker_went_on(void **state)
-{
-	struct fixture *f = *state;
-
-	postpone(f);
-	run(f, EACH, 10, 2, 0);
-	run(f, EACH, 20, 1, 0);
-	run(f, EACH, 20, 1, 0);
-	assert_int_equal(count_found(f, VIOLATION_REPEATED), 1);
-}
-
-static void
-leader_has_none_of_the_excuses_of_an_old_worker(void **state)
-{
-	struct fixture *f = *state;
-
-	postpone(f);
-	f->events.rows[f->events.count - 1].status = BACK_BY_LEADER;
-	assert_int_equal(count_found(f, VIOLATION_REPEATED), 1);
-	run(f, EACH, 20, 1, 0);
-	run(f, EACH, 20, 1, 0);
-	assert_int_equal(count_found(f, VIOLATION_REPEATED), 2);
 }
 
 /* The worker 10 takes more steps with the job than a busy machine explains. */
@@ -1041,12 +969,8 @@ main(void)
 		TEST(job_that_is_blamed_for_one_lost_worker_is_found),
 		TEST(job_that_is_lost_after_retry_is_found),
 		TEST(job_that_is_put_back_twice_is_found),
-		TEST(job_is_left_to_another_host_only_after_a_failure),
 		TEST(delayed_job_that_comes_early_is_found),
 		TEST(job_that_a_worker_does_twice_is_found),
-		TEST(job_that_a_lost_worker_has_postponed_may_run_twice_but_no_more),
-		TEST(job_done_twice_is_found_if_its_first_worker_went_on),
-		TEST(leader_has_none_of_the_excuses_of_an_old_worker),
 		TEST(another_worker_may_repeat_a_failure_but_no_success),
 		TEST(cancelled_job_is_not_lost_but_must_not_begin),
 		TEST(frozen_host_may_begin_a_cancelled_job_but_not_go_on),

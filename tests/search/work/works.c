@@ -80,6 +80,8 @@ draw_each(struct work *w, struct prng *p)
 		if (one_in(p, 3))
 			add(w->options, " --batch=%" PRIu64,
 			    prng_range(p, 2, 9));
+		else
+			add(w->options, " --no-newline");
 		if (one_in(p, 2))
 			w->hosts = 1;
 		else
@@ -218,7 +220,8 @@ work_make_uneven(struct work *w)
 			   .copies = 1,
 			   .tries = 1,
 			   .key = JOB_KEYS};
-	add(w->options, " --ttl=5s -g w%" PRIu64 " -k jobs/*", w->number);
+	add(w->options, " --ttl=5s -g w%" PRIu64 " -k jobs/* --no-newline",
+	    w->number);
 	add(w->command, " entries 200 uneven");
 }
 

@@ -145,7 +145,6 @@ on_site() {
 	end
 }
 
-# A worker of this version would prevent that; see raftkit-upgrade(7).
 @test "playbook: it returns to the last release only if it is told to" {
 	on_site <<-'end'
 		dpkg-deb -x mnt/raftkit_*.deb release

@@ -11,7 +11,7 @@ setup() {
 	[ "$SYSTEM" = systemd ] || skip "$(cat "$MADE/system")"
 }
 
-@test "upgrade: a site with a witness loses nothing, and its backup is the way back" {
+@test "upgrade: a site with a witness loses nothing, and can go back" {
 	cat "$HERE/playbook.bash" - <<-'end' | IMAGE=bare on_unrelated ash birch cedar web
 		mkdir mnt/new
 		cp site/packages/*.deb mnt/new
@@ -47,25 +47,15 @@ setup() {
 			on "$2" 'raft-status --wait=healthy'
 			has_version_of "$1" "$2"
 		}
-		for name in ash birch cedar; do
-			on "$name" 'raft-node serve --config=$(echo /etc/raftkit/[123].conf) --print-config' >said 2>&1
-			! grep -E 'ignored|already set' said || exit
-		done
 		take mnt/new cedar
 		take mnt/new ash
 		take mnt/new birch
-		# Until a new worker has joined, a host may go back.
 		for name in cedar ash; do
 			take mnt "$name"
 			take mnt/new "$name"
 		done
 		take mnt/new web
 		on web 'systemctl restart worker shipper'
-		id=0
-		for name in ash birch cedar; do
-			on "$name" "sed -i /^sign-head/d /etc/raftkit/$((++id)).conf &&
-				systemctl restart raftkit@$id && raft-status --wait=healthy"
-		done
 		touch mnt/enough mnt/mended
 		wait "$load"
 		wait "$holder"
@@ -81,10 +71,10 @@ setup() {
 		on ash 'systemctl stop raftkit@1'
 		on web 'raft-append -k late one'
 
-		# Now the last release refuses the directories, and only the backup leads back.
-		install_release ash
-		fails 1 ash 'systemctl restart raftkit@1 && raft-status --wait=healthy -t 5s'
-		on ash 'journalctl -q -u raftkit@1 | grep -E "version 7|format 4"'
+		# The last release opens the directories, and restores the backup.
+		on ash 'systemctl start raftkit@1'
+		take mnt ash
+		on ash 'raft-dump -k late --raw --stale' | grep -x one
 		on web 'systemctl stop worker shipper'
 		for name in birch cedar ash; do on "$name" 'raft-setup reset'; done
 		install_release birch cedar web

@@ -137,7 +137,7 @@ replies() { # STATUS PATH [CURL-OPTION...]
 	serve_alone thinned --keep="$RULE"
 	curl -sS "$RAFT_ENDPOINTS/v1/status" | holds ".keep == [\"$RULE\"]"
 	has_what_the_rule_spares
-	run -3 raft-each -g late -k jobs --from=1 --drain -- true
+	run -3 raft-each -g late -k jobs --from=1 --drain --arg -- true
 	[ "$(raft-each -q -g idle -k jobs --drain -- cat)" = 12 ]
 	seq -f %01000.0f 2000 | raft-append -k logs/flood >indexes
 	wait_for replies 410 "/v1/log/$(head -n 1 indexes)"

@@ -125,7 +125,7 @@ on_host1() { # COMMAND [ARG...]
 	run -124 raft-lock --no-wait a true
 	run -0 on_host1 raft-lock --release a
 	[[ $output == *'has not rebooted'* ]]
-	run -124 on_host1 raft-lock --no-wait --slots=2 --until-back a true
+	run -124 on_host1 raft-lock --no-wait --slots=2 --until-back=1h a true
 	raft-lock --break=host1 a
 	raft-lock --no-wait --until-back=forever a true
 }

@@ -51,6 +51,7 @@ options_of() { # PROGRAM
 	has_all option interface-0.7.0.txt <facts
 	has_all option interface-0.8.0.txt <facts
 	has_all option interface-0.9.0.txt <facts
+	has_all option interface-0.11.0.txt <facts
 }
 
 @test "interface: all alerts, units and shared files have their names" {
@@ -198,7 +199,7 @@ say_work_routes() {
 		say_work_routes
 		ask GET /v1/keys/q -D - -o /dev/null | say_header_names
 		ask GET /metrics | cat - raftkit-work-*.prom | say_metric_names
-		raft-each -g env -k q --drain -- env |
+		raft-each -g env -k q --drain --no-newline -- env |
 			sed -nE 's/^(RAFT_[A-Z]+)=.*/variable raft-each \1/p'
 		leader=$(url_of 3) # Ask the witness.
 		leader=https://${leader#*://}
@@ -289,7 +290,7 @@ say_problems() {
 	cp -r "$RAFT_TLS"/{ca-key.pem,issued} "$RAFT_TLS/member-1" # So that it gives ids.
 	exit_as_they_did exits-0.4.0.txt
 	raft-append -k q x
-	raft-each -g g -k q --drain -- true
+	raft-each -g g -k q --drain --no-newline -- true
 	raft-status --metrics=.
 	leader=$(url_of 1)
 	leader=https://${leader#*://}
@@ -308,7 +309,7 @@ say_problems() {
 	cluster_start 1
 	echo line >file
 	job=$(raft-append -k q x)
-	timeout 120 raft-each -q -g g -k q --tries=2 --backoff=1h -- false 3>&- &
+	timeout 120 raft-each -q -g g -k q --tries=2 --backoff=1h --no-newline -- false 3>&- &
 	worker=$!
 	wait_for raft-each -g g --waiting "$job"
 	kill "$worker"
@@ -346,7 +347,7 @@ say_problems() {
 	run -1 raft-once --message job -- sh -c 'echo why >&2; false'
 	raft-append -k q bad slow
 	# shellcheck disable=SC2016 # For that shell.
-	raft-each -q -g g -k q --message -- sh -c '[ "$(cat)" = bad ] || exec sleep 120; echo why >&2; false' 3>&- &
+	raft-each -q -g g -k q --message --no-newline -- sh -c '[ "$(cat)" = bad ] || exec sleep 120; echo why >&2; false' 3>&- &
 	worker=$!
 	wait_for eval "raft-each -g g --list -J | holds -s 'map(.state) == [\"failed\", \"running\"]'"
 	leader=$(url_of 1)
@@ -366,7 +367,7 @@ say_problems() {
 	exit_as_they_did exits-0.9.0.txt
 	run -1 raft-once --message job -- sh -c 'echo why >&2; false'
 	raft-append -k q bad
-	run raft-each -q -g g -k q --drain --message -- sh -c 'echo why >&2; false'
+	run raft-each -q -g g -k q --drain --message --no-newline -- sh -c 'echo why >&2; false'
 	leader=$(url_of 1)
 	leader=https://${leader#*://}
 	raft-status -q --metrics=.

@@ -11,27 +11,29 @@ setup() {
 	printf '%s\n' SHELL=raft-once "* * * * * root $DUTY" '* * * * * root echo >>runs' >shop
 }
 
-# Call a line on a terminal, where each refusal is printed.
-call() { # COMMAND
-	RAFT_CRONTAB=shop LOGNAME=root script -qec "$NEW/raft-once -c '$1'" /dev/null </dev/null
+call() { # BIN COMMAND
+	RAFT_CRONTAB=shop LOGNAME=root skewed "$PWD/clock" "$1/raft-once" -c "$2" </dev/null
 }
 
-@test "mixed: no host takes a duty before all members are upgraded, whichever member leads" {
-	PATH=$OLD:$PATH cluster_start 3 "$STEADY"
-	start_with "$NEW" 1
-	lead_by 2
-	RAFT_ENDPOINTS=only=$(url_of 1) run -125 call "$DUTY"
-	[[ $output == *'a member is too old for --crontab'* ]]
-	lead_by 1
-	run -125 call "$DUTY"
-	[[ $output == *'member '[23]*'cannot judge the jobs of a crontab'* ]]
-	prints_nothing raft-dump --latest -k '@*'
-	start_with "$NEW" 2
-	start_with "$NEW" 3
-	call "$DUTY"
-	call 'echo >>runs'
-	[ "$(wc -l <runs)" -eq 1 ]
-	"$OLD/raft-once" --list | grep '^shop/root/echo-.* done '
+# Set the clock to the beginning of this minute of 2027-02-01, 12 o'clock.
+at() { # MINUTE
+	ln -sfn -- "$(($(date -ud "2027-02-01 12:$1" +%s) + 1 - EPOCHSECONDS))s" clock.new
+	mv -T clock.new clock
+}
+
+@test "mixed: a crontab makes each run once while its host changes the version" {
+	local bin minute=10
+	at "$minute"
+	PATH=$OLD:$PATH skewed "$PWD/clock" cluster_start 1
+	for bin in "$OLD" "$NEW" "$OLD" "$NEW"; do
+		skewed "$PWD/clock" start_with "$bin" 1
+		at $((++minute))
+		prints_nothing call "$bin" "$DUTY"
+		prints_nothing call "$bin" 'echo >>runs'
+		prints_nothing call "$OLD" 'echo >>runs'
+		prints_nothing call "$NEW" 'echo >>runs'
+	done
+	[ "$(wc -l <runs)" -eq 4 ]
 }
 
 @test "mixed: the programs of both versions share a job's period, also at an old member" {
@@ -39,7 +41,7 @@ call() { # COMMAND
 	for bin in "$OLD" "$NEW"; do
 		PATH=$bin:$PATH cluster_start 1
 		"$NEW/raft-once" --every=1d job -c 'echo >>runs'
-		"$OLD/raft-once" --every=1d job -- sh -c 'echo >>runs'
+		"$OLD/raft-once" --every=1d job -c 'echo >>runs'
 		"$NEW/raft-once" --every=2d job -c 'echo >>runs'
 		"$OLD/raft-once" --list | grep '^job  *done .* 2d '
 		raft-cluster down

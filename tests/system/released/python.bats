@@ -15,4 +15,5 @@ load facts
 	has_all python interface-0.7.0.txt <facts
 	has_all python interface-0.9.0.txt <facts
 	has_all python interface-0.10.0.txt <facts
+	has_all python interface-0.11.0.txt <facts
 }
