@@ -5,7 +5,7 @@
 PRELOADED = $B/tests/unwatched.so $B/tests/skewed.so $B/tests/metered.so $B/tests/halted.so \
 	$B/tests/renamed.so $B/tests/hurried.so
 TOOL_SRC := $(filter-out $(PRELOADED:$B/tests/%.so=tests/tools/%.c),$(wildcard tests/tools/*.c))
-TOOL_BIN := $(TOOL_SRC:tests/tools/%.c=$B/tests/%) $(PRELOADED)
+TOOL_BIN := $(TOOL_SRC:tests/tools/%.c=$B/tests/%) $(PRELOADED) $B/tests/unguarded/raft-node
 DRIVE_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/tools/drive/*.c))
 UNIT_SRC := $(wildcard tests/unit/*/test_*.c tests/unit/*/*/test_*.c)
 UNIT_BIN := $(addprefix $B/tests/,$(basename $(notdir $(UNIT_SRC))))
@@ -78,6 +78,10 @@ $B/tests/%: $B/tests/tools/%.o $(LIB_A)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $(IN_ANY_ORDER) $(DEPS_LIBS)
 
 $B/tests/core-drive: $(DRIVE_OBJ)
+
+$B/tests/unguarded/raft-node: $B/cmd/raft-node.o $B/tests/unit/support/unguarded.o $(CMD_A) $(LIB_A)
+	$(call begin,LINK)
+	$Q$(CC) $(OUR_LDFLAGS) $(WRAP_UNGUARDED) $(LDFLAGS) -o $@ $(IN_ANY_ORDER) $(DEPS_LIBS)
 
 # It uses the library as other programs do.
 $B/tests/client-use: $B/tests/tools/client-use.o $(SO)

@@ -141,7 +141,7 @@ from_find_start(const struct each *e, struct rk_client *client, rk_index *index,
 
 /* ---- the group's keys ---- */
 
-/* An older worker may have written only the position, or only the selection.
+/* A group of an older release may have only a position, or only a selection.
  * A key whose data were erased counts. */
 enum rk_code
 from_find_group(struct rk_client *client, const char *group, bool *exists,

@@ -72,8 +72,7 @@ hash_jobs(const struct shell *s)
 
 /* ---- a duty that this host cannot have ---- */
 
-/* RK_REJECTED says why. A leader of 0.10.0 does not refuse the duty, so such a
- * cluster shows only after this host has taken it. */
+/* RK_REJECTED says why. */
 static enum rk_code
 check_fit(const struct shell *s, const struct shell_duty *d,
 	  struct rk_error *err)
@@ -87,10 +86,6 @@ check_fit(const struct shell *s, const struct shell_duty *d,
 			err, RK_REJECTED, NULL,
 			"this host's clock is %s ahead of the cluster's",
 			age_format(shell_ahead_ms(s), age));
-	if (d->is_own && s->store.now_ms == 0)
-		return cmd_error(err, RK_REJECTED, NULL,
-				 "a member is too old for --crontab; see "
-				 "raftkit-upgrade(7)");
 	if (is_this_host && !d->is_own)
 		return cmd_error(err, RK_REJECTED, NULL,
 				 "another crontab of this host has the name %s",

@@ -20,8 +20,7 @@ struct store {
 	 * the host's clock; each is made at least once. 0: use the client's
 	 * timeout. */
 	uint64_t end_ms;
-	/* The cluster's time at the last store_get(); 0: it is too old to say.
-	 */
+	/* The cluster's time at the last store_get(); 0: not known. */
 	uint64_t now_ms;
 };
 

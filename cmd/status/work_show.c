@@ -313,7 +313,7 @@ print_groups(const struct cmd *c, struct rk_client *client,
 			 "%s",
 			 inexact, groups->count,
 			 w->summary.member == 0
-				 ? "the member is too busy or too old to count"
+				 ? "the member is too busy to count"
 				 : "their -k or position is not known");
 	return RK_OK;
 }

@@ -106,7 +106,6 @@ static enum rk_code
 compare_reply(const struct sending *s, struct delivery *d, struct slice body,
 	      struct rk_error *err)
 {
-	const struct rk_member_status *const m = &s->status->members[d - s->to];
 	struct lists theirs = {0};
 	const char *fault = NULL;
 	struct rk_error ignored;
@@ -116,8 +115,6 @@ compare_reply(const struct sending *s, struct delivery *d, struct slice body,
 		fault = "its reply is not a member's";
 	else if (!lists_cover(&theirs, &s->lists))
 		fault = "it has not accepted the lists";
-	else if (m->reachable && m->knows < VERSION_LEAST)
-		fault = m->error; /* It does not enforce revoked names. */
 	d->effect = fault != NULL ? RK_CERT_UNCONFIRMED : RK_CERT_STORED;
 	d->is_open = false;
 	if (fault != NULL)

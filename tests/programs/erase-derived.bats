@@ -143,18 +143,14 @@ finish_worker() {
 	[ "$(grep -v short out | xargs)" = 'slow last' ]
 }
 
-@test "erase: the leader refuses to take an erased job back from a worker" {
-	local job key
+@test "erase: the leader refuses to take an erased job back as a failed one" {
+	local job
 	cluster_start 1
 	raft-each -g g -k jobs --drain --no-newline -- true
-	make_group_old g jobs
 	job=$(raft-append -k jobs secret)
 	leave_failed_key builds "$job" mine
 	raft-forget --erase "$job"
-	for key in g/failed @each-retry/g @each-job/g; do
-		[ "$(curl -sS -o /dev/null -w '%{http_code}' -X PUT -d secret \
-			"$(url_of 1)/v1/keys/$key/$job?reserved=1")" = 410 ]
-	done
+	[ "$(curl -sS -o /dev/null -w '%{http_code}' -d secret "$(url_of 1)/v1/keys/g/failed/$job")" = 410 ]
 	raft-append -k "builds/failed/$job" mine
 }
 

@@ -214,6 +214,7 @@ state_of() { # GROUP
 }
 
 @test "groups: a group without a position notices what was forgotten since its creation" {
+	lift_guard
 	cluster_start 1
 	put @each-selection/g '-k jobs'
 	raft-append --print=none -k jobs a

@@ -118,13 +118,10 @@ leave_failed_key() { # GROUP INDEX DATA
 		raft-each -q -g "$1" --remove
 }
 
-# Replace a drained group by one of 0.10.0, whose keys clients may write. Its failed keys stay.
-make_group_old() { # GROUP KEY [CURL-OPTION...]
-	local keys next
-	keys=$(url_of 1)/v1/keys
-	raft-each -q -g "$1" --remove &&
-		next=$(curl -fsS "${@:3}" -d "-k $2" "$keys/@each-selection/$1?reserved=1") &&
-		curl -fsS "${@:3}" -d "$next next=$next" "$keys/@each/$1?reserved=1"
+# From now on, start members that let the test write those keys of a group that only the leader
+# writes. So a test can set up what an older release or a crash has left.
+lift_guard() {
+	PATH=$RAFTKIT_TESTS/unguarded:$PATH
 }
 
 # Run COMMAND with a wall clock that is wrong by DAYS.

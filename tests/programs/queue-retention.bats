@@ -189,6 +189,7 @@ is_full() {
 
 @test "kept jobs: what an unfinished start has left is no job of the next one" {
 	local kept
+	lift_guard
 	cluster_start 1 --keep=jobs=forever --keep=1GiB
 	kept=$(raft-append -k jobs a b | sed -n 1p)
 	forget

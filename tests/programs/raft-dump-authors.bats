@@ -123,18 +123,15 @@ prints() { # WORDS ARG...
 	put() { # KEY DATA
 		get "/v1/keys/$1?reserved=1" -f -X PUT -d "$2"
 	}
-	as_old() {
-		make_group_old g conf --cacert "$RAFT_TLS/ca.pem" \
-			--cert "$RAFT_TLS/cert.pem" --key "$RAFT_TLS/key.pem"
-	}
 	record() { # INDEX KEY
-		as_old
 		put "@each-job/g/$1" $'status 1 failed=1 lost=0 stopped=0 retry=0 time=1\n\n\n'"$2"
 	}
 	retried() {
 		raft-each -g g --retry
 		raft-each -k conf -g g --drain --no-newline -- "${job[@]}" | xargs
 	}
+	lift_guard
+	raft-cluster restart 1
 	conf=$(raft-dump -k conf --by=alice --format=%i) own=$(raft-dump -k own --format=%i)
 	expect_status 1 raft-each -k conf -g g --drain --no-newline -- false
 	# Other data than the original's, and an original that is no job.
@@ -143,7 +140,6 @@ prints() { # WORDS ARG...
 	record "$own" own
 	[ "$(raft-each -g g --failed -J | jq -r .key | xargs)" = 'conf conf null' ]
 	[ "$(retried)" = ':conf:forged bob:conf:b1 ::a3' ]
-	as_old
 	put "@each-retry/g/$own" forged
 	[ "$(retried)" = ::forged ]
 	[ "$(raft-dump -k '@each-job/*' --raw | grep -cx own)" = 1 ]

@@ -70,12 +70,12 @@ jobs_as_json() {
 }
 
 @test "raft-each -J: an invalid key in the record of a forgotten job is left out" {
+	lift_guard
 	cluster_start 1
 	first=$(raft-append -k jobs/a one)
 	expect_status 1 drain g --arg false
 	raft-dump --latest --raw -k "@each-job/g/$first" >record
-	make_group_old g 'jobs/*'
-	sed 's,jobs/a,&\t,; s/ aside$//' record |
+	sed 's,jobs/a,&\t,' record |
 		curl -fsS --data-binary @- "$(url_of 1)/v1/keys/@each-job/g/$first?reserved=1"
 	raft-forget --yes --before="$(raft-append last)"
 	raft-each -g g --retry "$first"

@@ -76,6 +76,7 @@ append_later() { # DATA
 
 @test "raft-each --from: either key of a group is enough for it to exist" {
 	local keys
+	lift_guard
 	cluster_start 1
 	keys=$(url_of 1)/v1/keys
 	raft-append -k app 1

@@ -172,6 +172,7 @@ load each
 # Such a group has a place, but nothing tells on what it works.
 @test "raft-each: a group of an older version goes on, with a warning" {
 	local next
+	lift_guard
 	cluster_start 1
 	raft-append -k a a1
 	next=$(($(raft-append -k b b1) + 1))

@@ -199,6 +199,7 @@ begin_again() {
 @test "--cancel: is refused if it would split a head that has too many ranges" {
 	local first keys
 	cd "$BATS_TEST_TMPDIR"
+	lift_guard
 	cluster_start 1
 	keys=$(url_of 1)/v1/keys
 	first=$(seq 32768 | raft-append -k jobs | sed -n 1p)
@@ -259,23 +260,6 @@ begin_again() {
 		'do=cancel&state=queued' 'do=retry&wait=1s' 'do=remove&index=1'; do
 		[ "$(status_of POST "$query")" = 400 ]
 	done
-}
-
-@test "/v1/jobs: a group of 0.10.0 is listed as it is, and converted by a change" {
-	local a b c keys
-	cd "$BATS_TEST_TMPDIR"
-	cluster_start 1
-	keys=$(url_of 1)/v1/keys
-	read -r a b c < <(raft-append -k jobs a b c | xargs)
-	curl -fsS -d '-k jobs' "$keys/@each-selection/g?reserved"
-	curl -fsS -d "$b next=$c $b:$b@$(curl -fsS -d 'web1 7' "$keys/@each/@workers/g/w?reserved")" \
-		"$keys/@each/g?reserved"
-	curl -fsS -d a "$keys/g/failed/$a"
-	[ "$(listed_as '"\(.data) \(.state) \(.host)"')" = 'a failed null,b running web1,c queued null' ]
-	run -7 raft-each -g g --cancel "$c"
-	curl -fsS -X DELETE "$keys/@each/@workers/g/w?reserved"
-	raft-each -g g --cancel "$c"
-	[ "$(listed_as .state)" = failed,queued,cancelled ]
 }
 
 @test "/v1/jobs: a witness relays a list, and forwards a cancel" {

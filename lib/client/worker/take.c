@@ -101,40 +101,6 @@ read_joined(const json_t *root, struct joined *j, struct rk_error *err)
 			    err);
 }
 
-/* A member of 0.10.0 admits only admins to a route that it does not have, and
- * says so only in words. */
-static bool
-lacks_route(const struct client *c, const struct rk_error *err)
-{
-	return (err->code == RK_REJECTED && c->reply.status == 404) ||
-	       strstr(err->text, "this needs admin") != NULL;
-}
-
-/* A member passes a join on to its leader, so either may lack the route. A
- * denial names neither. */
-static enum rk_code
-refuse_old(const struct client *c, struct rk_error *err)
-{
-	const struct client_reply *r = &c->reply;
-	char who[LIMIT_URL_BYTES + 64];
-	size_t at = 0;
-
-	while (at + 1 < c->endpoint_count && !c->endpoints[at].has_denied)
-		at++;
-	if (r->status != 404)
-		snprintf(who, sizeof who, "the member at %s, or its leader,",
-			 c->endpoints[at].url);
-	else if (r->leader == 0 || r->leader == r->node)
-		snprintf(who, sizeof who, "member %" PRIu64, r->node);
-	else
-		snprintf(who, sizeof who,
-			 "member %" PRIu64 ", or its leader, member %" PRIu64
-			 ",",
-			 r->node, r->leader);
-	error_set(err, RK_REJECTED, "%s is too old for this worker", who);
-	return error_hint(err, "upgrade it as raftkit-upgrade(7) describes");
-}
-
 enum rk_code
 take_join(struct rk_client *client, const char *group,
 	  const struct rk_worker_options *options, struct joined *joined,
@@ -153,8 +119,6 @@ take_join(struct rk_client *client, const char *group,
 	request.path = (const char *)path.data;
 	rc = client_call_json(c, &request, NULL, err);
 	bytes_close(&path);
-	if (rc && lacks_route(c, err))
-		return refuse_old(c, err);
 	if (rc)
 		return rc;
 	return read_joined(c->reply.json, joined, err)
@@ -213,18 +177,17 @@ read_reply(struct client *c, struct take_reply *r, struct rk_error *err)
 	if (client_parse(c, (struct slice){body.data, len}, len, err))
 		return err->code;
 	root = c->reply.json;
-	*r = (struct take_reply){
-		.pause_ms = take_number(root, "pause_ms"),
-		.is_paused = has_flag(root, "paused"),
-		.is_drained = has_flag(root, "drained"),
-		.has_skipped = has_flag(root, "skipped"),
-		.has_sound_team = has_flag(root, "sound"),
-		.failed_after = take_number(root, "failed_after"),
-		.waits_for = json_optional_text(root, "waits_for"),
-		.ranges = json_object_get(root, "ranges"),
-		.cancel = json_object_get(root, "cancel"),
-		.ended = json_object_get(root, "ended"),
-		.lines = {body.data + len, body.len - len}};
+	*r = (struct take_reply){.pause_ms = take_number(root, "pause_ms"),
+				 .is_paused = has_flag(root, "paused"),
+				 .is_drained = has_flag(root, "drained"),
+				 .has_skipped = has_flag(root, "skipped"),
+				 .has_sound_team = has_flag(root, "sound"),
+				 .failed_after =
+					 take_number(root, "failed_after"),
+				 .ranges = json_object_get(root, "ranges"),
+				 .cancel = json_object_get(root, "cancel"),
+				 .ended = json_object_get(root, "ended"),
+				 .lines = {body.data + len, body.len - len}};
 	return json_get_u64(root, "claim", LIMIT_NUMBER, &r->claim, err)
 		       ? client_bad_reply(c, err)
 		       : RK_OK;

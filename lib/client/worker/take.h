@@ -52,7 +52,6 @@ struct take_reply {
 	bool is_paused, is_drained, has_skipped;
 	bool has_sound_team; /* Besides the worker's own. */
 	rk_index failed_after;
-	const char *waits_for; /* An old worker; or "". */
 	const json_t *ranges, *cancel, *ended;
 	struct slice lines;
 };

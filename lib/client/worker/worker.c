@@ -210,8 +210,6 @@ note_unknown_key(struct worker *w)
 static void
 note_reply(struct worker *w, const struct take_reply *r)
 {
-	struct rk_error why;
-
 	w->is_drained = w->options.drain && r->is_drained;
 	w->has_new_failures = r->failed_after >= w->opened;
 	if (r->has_skipped)
@@ -222,17 +220,7 @@ note_reply(struct worker *w, const struct take_reply *r)
 	if (r->is_paused && !w->is_paused && !w->is_drained)
 		notice(w, false, "the group %s is paused", w->group);
 	w->is_paused = r->is_paused;
-	if (r->waits_for[0] != '\0') {
-		error_set(
-			&why, RK_REJECTED,
-			"the group %s still has a worker of an older version: "
-			"%s",
-			w->group, r->waits_for);
-		error_hint(&why, "that worker ends after its current jobs");
-		note_obstacle(w, &why);
-	} else {
-		w->obstacle[0] = '\0';
-	}
+	w->obstacle[0] = '\0';
 	if (w->doubts_key && w->is_drained)
 		note_unknown_key(w);
 	w->doubts_key &= r->claim == 0 && !w->is_drained;

@@ -22,22 +22,14 @@ bool keyed_check(struct node *n, struct inbound_request *r,
 void keyed_tick(struct node *n);
 uint64_t keyed_deadline_ms(const struct node *n);
 
-/* What a request does with keys. */
-enum keyed_use {
-	KEYED_RENEWS,
-	KEYED_WRITES,
-	KEYED_DELAYS,
-	KEYED_QUEUES,
-	KEYED_CRONTABS,
-};
-
 /* Time between attempts to raise the version of the cluster. */
 #define KEYED_RAISE_MS 50
 
-/* On the leader: whether the configuration allows this use. If not, ask again
+/* On the leader: whether the configuration allows a request that `writes`
+ * keys, or else renews a lease. If not, ask again
  * within KEYED_RAISE_MS; unless `*is_answered`, as `r` was refused. */
-bool keyed_may_use(struct node *n, struct inbound_request *r,
-		   enum keyed_use use, uint64_t came_ms, bool *is_answered);
+bool keyed_may_use(struct node *n, struct inbound_request *r, bool writes,
+		   bool *is_answered);
 
 void keyed_open(struct node *n);
 void keyed_close(struct node *n);

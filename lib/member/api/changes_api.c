@@ -177,7 +177,6 @@ on_old_address(struct probe *v, const struct outbound_reply *reply)
 		return;
 	}
 	if (v->is_at_new) {
-		/* A clone of 0.10.0 recognizes the last three words. */
 		error_set(&v->why, RK_REJECTED,
 			  "member %" PRIu64 " still runs at %s, so the one at "
 			  "%s is a clone",

@@ -7,8 +7,7 @@
 #include "member/leader/service.h"
 #include "member/queue/group_list.h"
 #include "member/queue/job_key.h"
-#include "member/queue/old_group.h"
-#include "member/services/queues.h"
+#include "member/queue/job_table.h"
 
 struct guard {
 	struct node *node;
@@ -21,18 +20,16 @@ struct guard {
 };
 
 static void
-refuse_old_client(const struct guard *g)
+refuse_leaders_key(const struct guard *g)
 {
 	struct guard_verdict *const v = g->verdict;
 
 	v->what = GUARD_REFUSES;
 	v->problem = PROBLEM_FORBIDDEN;
-	error_set(&v->why, RK_DENIED,
-		  "the group %s has moved on from raftkit 0.10.0, and only the "
-		  "leader writes %.*s",
-		  g->name, (int)g->key.len, (const char *)g->key.data);
-	error_hint(&v->why, "upgrade raftkit on this host, and restart its "
-			    "workers; see raftkit-upgrade(7)");
+	error_set(&v->why, RK_DENIED, "only the leader writes %.*s",
+		  (int)g->key.len, (const char *)g->key.data);
+	error_hint(&v->why, "use raft-each; a worker older than 0.11.0 must be "
+			    "upgraded, see raftkit-upgrade(7)");
 }
 
 static void
@@ -50,15 +47,13 @@ refuse_failed_key(const struct guard *g, const char *reason)
 }
 
 /* Read the group into `g->group`. False: it has no keys, or there is a verdict.
- * Nothing is converted before the cluster has VERSION_QUEUES. */
+ */
 static bool
 read_group(struct guard *g)
 {
 	struct node *const n = g->node;
 	struct rk_error ignored;
 
-	if (n->addresses.version < VERSION_QUEUES)
-		return false;
 	if (g->group != NULL && strcmp(g->group->name, g->name) == 0)
 		return true;
 	if (job_table_version(n) == 0) {
@@ -70,9 +65,6 @@ read_group(struct guard *g)
 		return false;
 	if (job_table_read(n, g->group, budget_portion(&n->budget), &ignored))
 		g->verdict->what = GUARD_LOADS;
-	else if (!job_table_is_converted(g->group) &&
-		 queues_has_batch(n, g->group))
-		g->verdict->what = GUARD_WAITS;
 	return g->verdict->what == GUARD_ALLOWS;
 }
 
@@ -119,23 +111,30 @@ judge_failed_key(struct guard *g)
 		refuse_failed_key(g, "there is no group");
 }
 
-static void
-judge(struct guard *g)
+/* Find the kind of the entry's key, and the name of its group. */
+static enum job_key_kind
+read_key(struct guard *g)
 {
 	struct slice name;
 	const enum job_key_kind kind = job_key_read(g->key, &name);
 
-	if (kind == JOB_KEY_NONE || kind == JOB_KEY_SETTING ||
-	    (kind == JOB_KEY_LEASE && g->deletes))
-		return;
-	memcpy(g->name, name.data, name.len);
-	g->name[name.len] = '\0';
+	if (kind != JOB_KEY_NONE) {
+		memcpy(g->name, name.data, name.len);
+		g->name[name.len] = '\0';
+	}
+	return kind;
+}
+
+static void
+judge(struct guard *g)
+{
+	const enum job_key_kind kind = read_key(g);
+
 	if (kind == JOB_KEY_FAILED)
 		judge_failed_key(g);
-	else if (read_group(g) && (job_table_is_converted(g->group) ||
-				   (kind == JOB_KEY_LEASE &&
-				    old_group_new_worker(g->group) != NULL)))
-		refuse_old_client(g);
+	else if (kind == JOB_KEY_GROUP || kind == JOB_KEY_JOB ||
+		 (kind == JOB_KEY_LEASE && !g->deletes))
+		refuse_leaders_key(g);
 }
 
 void
@@ -151,4 +150,16 @@ group_guard_judge(struct node *n, const struct append_body *b,
 		g.deletes = append_body_type(b, i) == RK_ENTRY_DELETE;
 		judge(&g);
 	}
+}
+
+void
+group_guard_judge_renewal(struct node *n, struct slice key,
+			  struct guard_verdict *v)
+{
+	struct guard g = {.node = n, .verdict = v, .key = key};
+
+	v->what = GUARD_ALLOWS;
+	if (read_key(&g) == JOB_KEY_LEASE && read_group(&g) &&
+	    g.group->head.is_old)
+		refuse_leaders_key(&g);
 }

@@ -1,9 +1,8 @@
 /* group_guard.h - which keys of groups a client may write.
  *
  * Only the leader writes the head, the selection, the leases, the records and
- * the copies of a group that is converted (queue/old_group.h), or was created
- * in the new format. Clients may renew and delete its leases, and change its
- * other keys. A group that waits for its conversion accepts no further lease.
+ * the copies of a group. Clients may renew and delete its leases, and change
+ * its other keys.
  *
  * Workers get no entry whose key looks like that of a failed job. So a client
  * may add such a key only to a group that exists. */
@@ -30,5 +29,10 @@ struct guard_verdict {
  * of keys. */
 void group_guard_judge(struct node *n, const struct append_body *b,
 		       struct guard_verdict *v);
+
+/* Judge the renewal of a lease likewise. The leases of a group that is not yet
+ * converted must run out; see queue/old_group.h. */
+void group_guard_judge_renewal(struct node *n, struct slice key,
+			       struct guard_verdict *v);
 
 #endif /* MEMBER_API_GROUP_GUARD_H */

@@ -257,16 +257,15 @@ free_request(struct queue_request *q)
 	queue_call_free((struct queue_call *)q);
 }
 
-/* Submit the call if the version allows it. A take needs a lease from a join,
- * so it never raises the version. `*is_answered`: the call was refused. */
+/* Submit the call if the version allows it. `*is_answered`: the call was
+ * refused. */
 static bool
 submit(struct node *n, struct queue_call *c, bool *is_answered)
 {
 	static const struct queue_client client = {end, has_left, free_request};
 
 	*is_answered = false;
-	if (c->request.kind != REQUEST_TAKE &&
-	    !keyed_may_use(n, c->http, KEYED_QUEUES, c->came_ms, is_answered))
+	if (!keyed_may_use(n, c->http, true, is_answered))
 		return false;
 	c->request.client = &client;
 	queues_submit(n, c->group, &c->request);

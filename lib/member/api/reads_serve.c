@@ -414,9 +414,7 @@ read_serve_key(struct node *n, struct read *read)
 	is_known = append_tags_have(&read->known, entry.index, FIELD_WEAK);
 	if (polls_on(n, read, entry.index == 0, is_known))
 		return false;
-	/* raft-once also sees from this header that crontabs may be used. */
-	if (n->addresses.version >= VERSION_CRONTABS)
-		inbound_add_number(r, "Raft-Now-Ms", clocks_cluster_ms(n));
+	inbound_add_number(r, "Raft-Now-Ms", clocks_cluster_ms(n));
 	if (entry.index == 0) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL, "no such key: %s",
 			      read->key);

@@ -463,25 +463,6 @@ rights_check_key(struct node *n, struct inbound_request *r,
 }
 
 bool
-rights_check_write(struct node *n, struct inbound_request *r,
-		   const struct who *client, struct slice key, bool deletes)
-{
-	struct slice ignored;
-	const enum job_key_kind kind = job_key_read(key, &ignored);
-
-	if (!rights_check_key(n, r, client, key))
-		return false;
-	if (kind != JOB_KEY_GROUP && kind != JOB_KEY_JOB &&
-	    (kind != JOB_KEY_LEASE || deletes))
-		return true;
-	reply_problem(n, r, PROBLEM_FORBIDDEN,
-		      "upgrade raftkit on this host, and restart its workers; "
-		      "see raftkit-upgrade(7)",
-		      "only the leader writes %.*s", (int)key.len, key.data);
-	return false;
-}
-
-bool
 rights_check_entry(struct node *n, struct inbound_request *r,
 		   const char *patterns, const struct line *line)
 {

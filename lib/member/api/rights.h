@@ -56,13 +56,6 @@ RK_CHECKED enum rk_code rights_allow_selection(struct node *n,
 bool rights_check_key(struct node *n, struct inbound_request *r,
 		      const struct who *client, struct slice key);
 
-/* Likewise, to write or delete the key. The keys that only the leader writes
- * are refused even before their group exists: they say which entries are jobs.
- */
-bool rights_check_write(struct node *n, struct inbound_request *r,
-			const struct who *client, struct slice key,
-			bool deletes);
-
 /* Answer that the client lacks keys that the group selects. */
 void rights_refuse_selection(struct node *n, struct inbound_request *r,
 			     struct slice group);

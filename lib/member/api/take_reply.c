@@ -6,7 +6,6 @@
 
 #include "base/json.h"
 #include "member/api/rights.h"
-#include "member/queue/old_group.h"
 #include "member/reply/reply.h"
 #include "records/failure.h"
 
@@ -191,18 +190,6 @@ put_endings(struct take_reply *t)
 /* ---- the reply ---- */
 
 static void
-put_old_worker(struct take_reply *t)
-{
-	const struct queue_lease *const old = old_group_worker(t->source.group);
-	char text[HOLDER_BYTES];
-
-	if (old == NULL)
-		return;
-	snprintf(text, sizeof text, "%s %" PRIu64, old->host, old->pid);
-	json_put_text(&t->body, "waits_for", text, strlen(text));
-}
-
-static void
 put_first_line(struct take_reply *t)
 {
 	const struct queue_view *const v = &t->source.view;
@@ -213,8 +200,7 @@ put_first_line(struct take_reply *t)
 	put_ranges(t);
 	json_put_u64(out, "pause_ms", pause_ms(t));
 	json_put_bool(out, "paused", v->is_paused);
-	json_put_bool(out, "drained",
-		      !v->head->is_old && queue_view_is_drained(v));
+	json_put_bool(out, "drained", queue_view_is_drained(v));
 	json_put_bool(
 		out, "sound",
 		t->lease != NULL &&
@@ -223,7 +209,6 @@ put_first_line(struct take_reply *t)
 	put_endings(t);
 	if (t->request->has_skipped)
 		json_put_bool(out, "skipped", true);
-	put_old_worker(t);
 	bytes_append_text(out, "}\n");
 }
 
@@ -244,8 +229,7 @@ refuse_idle(struct node *n, const struct queue_call *c,
 {
 	const struct queue_view *const v = &t->source.view;
 
-	if (t->first != NULL || c->request.take.most == 0 || v->is_paused ||
-	    v->head->is_old)
+	if (t->first != NULL || c->request.take.most == 0 || v->is_paused)
 		return false;
 	if (queue_view_is_lost(v) && !t->lease->skips) {
 		reply_problem(

@@ -378,17 +378,6 @@ on_answer(void *user, struct outbound_call *call,
 		trace_once(n, err.text);
 }
 
-/* The role to ask for. A leader of 0.10.0 would promote a learner that asks for
- * more. */
-static const char *
-role_wanted(const struct node *n)
-{
-	const struct member_address *a =
-		addresses_member(&n->addresses, n->self.id);
-
-	return a != NULL && !a->joining ? "learner" : "joining";
-}
-
 static void
 ask(struct node *n)
 {
@@ -412,7 +401,7 @@ ask(struct node *n)
 		     "{\"id\":%" PRIu64
 		     ",\"url\":\"%s\",\"incarnation\":\"%s\",\"role\":\"%s\","
 		     "\"known_index\":%" PRIu64 ",\"knows\":%d%s}",
-		     n->self.id, n->url, n->self.incarnation, role_wanted(n),
+		     n->self.id, n->url, n->self.incarnation, "joining",
 		     j->known, CLUSTER_VERSION,
 		     n->self.is_witness ? ",\"witness\":true" : "");
 	request.head = (struct slice){body.data, body.len};

@@ -286,14 +286,8 @@ member_change(const struct membership *now, const struct change_spec *w,
 	case CHANGE_ERASE:
 		addresses_raise(&then->addresses, VERSION_ERASES);
 		break;
-	case CHANGE_KEYS:
-		addresses_raise(&then->addresses, VERSION_KEYS);
-		break;
-	case CHANGE_LATER:
-		addresses_raise(&then->addresses, VERSION_LATER);
-		break;
-	case CHANGE_QUEUES:
-		addresses_raise(&then->addresses, VERSION_QUEUES);
+	case CHANGE_VERSION:
+		addresses_raise(&then->addresses, CLUSTER_VERSION);
 		break;
 	case CHANGE_AUTHORS:
 		addresses_raise(&then->addresses, VERSION_AUTHORS);

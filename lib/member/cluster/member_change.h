@@ -32,9 +32,7 @@ enum change_type {
 	CHANGE_RECORD,  /* Add the incarnations and versions in `members`. */
 	CHANGE_FORGET,  /* Keep only the entries from `kept` on. */
 	CHANGE_ERASE,   /* Erase data: no member changes. */
-	CHANGE_KEYS,    /* Allow entries with keys. */
-	CHANGE_LATER,   /* Allow delayed entries. */
-	CHANGE_QUEUES,  /* Allow groups that the leader owns. */
+	CHANGE_VERSION, /* Raise the version in use to CLUSTER_VERSION. */
 	CHANGE_AUTHORS, /* Allow entries with authors. */
 	CHANGE_FENCE,   /* Write a configuration that has `fence`. */
 };

@@ -1,8 +1,8 @@
 /* versions.h - which version of the cluster's format all members support.
  *
  * Older members must ignore a new field on disk or between members. Otherwise
- * it needs a new CLUSTER_VERSION (wire/codec_members.h), and a check with
- * versions_need(). */
+ * it needs a new CLUSTER_VERSION (wire/codec_members.h), and must wait until
+ * that version is in use. */
 
 #ifndef MEMBER_CLUSTER_VERSIONS_H
 #define MEMBER_CLUSTER_VERSIONS_H
@@ -17,12 +17,8 @@ void versions_left(struct node *n, rk_id id);
  * this member supports a newer one, `*oldest` is the member with the oldest
  * version, for messages; else 0. */
 uint64_t versions_usable(const struct node *n, rk_id *oldest);
-/* Whether all members support `version`. RK_REJECTED names one that does not:
- * it `cannot` do something, such as "forget entries". `*may_come`: a relevant
- * member has not answered in this term yet, so the result may soon change. */
-RK_CHECKED enum rk_code versions_need(const struct node *n, uint64_t version,
-				      const char *cannot, bool *may_come,
-				      struct rk_error *err);
+/* For a leader: whether it may raise the version in use to CLUSTER_VERSION. */
+bool versions_may_raise(const struct node *n);
 /* For a leader: note in `a`, for a new configuration, the version that each
  * member has reported. */
 void versions_record(const struct node *n, struct addresses *a);

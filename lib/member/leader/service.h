@@ -44,8 +44,7 @@ struct own_entry {
 
 /* Queue an entry for the log. Its bytes are copied. The configuration must be
  * applied, and its version, n->addresses.version, at least VERSION_KEYS. A new
- * cluster has a lower one until somebody raises it, as raise_version() in
- * services/signing.c does. */
+ * cluster has a lower one until somebody pushes a CHANGE_VERSION. */
 void service_append(struct node *n, const struct own_entry *e);
 
 /* RK_REJECTED, which names the limit: the table of keys has no room for `e`,

@@ -325,7 +325,8 @@ change_keys(struct node *n, const struct job_group *g, struct group_wish *wish,
 	head.known = head.next;
 	if (g->selection != NULL)
 		head.range_count = 0;
-	queue_batch_put_head(b, g->name, &head);
+	if (!head.is_old) /* Its conversion follows the selection. */
+		queue_batch_put_head(b, g->name, &head);
 	put_selection(g, wish, b);
 	wish->has_changed_keys = true;
 	return keep_limit(n, g, b, err);

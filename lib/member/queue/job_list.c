@@ -8,18 +8,6 @@
 
 /* ---- states ---- */
 
-/* The worker of release 0.10.0 that has claimed a waiting job; or NULL. */
-static const struct queue_lease *
-old_holder(struct job_source *s, rk_index job)
-{
-	struct queue_record r;
-	uint64_t ignored;
-
-	return s->view.head->is_old && job_source_record(s, job, &r, &ignored)
-		       ? queue_view_lease(&s->view, r.old.lease)
-		       : NULL;
-}
-
 enum job_state
 job_list_state(struct job_source *s, rk_index job)
 {
@@ -27,8 +15,6 @@ job_list_state(struct job_source *s, rk_index job)
 
 	if (state != JOB_STATE_WAITING)
 		return state;
-	if (old_holder(s, job) != NULL)
-		return JOB_STATE_RUNNING;
 	return job_rows_find(s->view.rows, job)->counts.failed > 0
 		       ? JOB_STATE_WAITING
 		       : JOB_STATE_QUEUED;
@@ -62,8 +48,7 @@ static rk_index
 next_row(const struct queue_view *v, struct job_walk *w)
 {
 	const bool wants_waiting =
-		wants(w, JOB_STATE_WAITING) || wants(w, JOB_STATE_QUEUED) ||
-		(wants(w, JOB_STATE_RUNNING) && v->head->is_old);
+		wants(w, JOB_STATE_WAITING) || wants(w, JOB_STATE_QUEUED);
 	const unsigned kinds =
 		1U << ROW_UNREAD | (unsigned)wants_waiting << ROW_WAITING |
 		(unsigned)wants(w, JOB_STATE_FAILED) << ROW_FAILED |
@@ -166,13 +151,12 @@ find_facts(struct job_source *s, rk_index job, enum job_state state,
 		f->since_ms = f->origin.time_ms;
 	if (state == JOB_STATE_WAITING)
 		f->due_ms = row->due_ms;
-	if (state != JOB_STATE_RUNNING && state != JOB_STATE_CANCELLING)
+	if (r == NULL ||
+	    (state != JOB_STATE_RUNNING && state != JOB_STATE_CANCELLING))
 		return;
-	worker = r != NULL ? queue_view_lease(&s->view, r->worker)
-			   : old_holder(s, job);
+	worker = queue_view_lease(&s->view, r->worker);
 	f->record.host = slice_of(worker != NULL ? worker->host : "");
-	if (r != NULL)
-		f->since_ms = r->since_ms;
+	f->since_ms = r->since_ms;
 }
 
 static void

@@ -1,8 +1,7 @@
 /* job_list.h - find the jobs of a group by their states, and describe them.
  *
- * The states are those of queue_view.h, with two differences. A job that was
- * put back is `queued` until it fails again. And a job that a worker of release
- * 0.10.0 has claimed in its record is `running`. */
+ * The states are those of queue_view.h, except that a job that was put back is
+ * `queued` until it fails again. */
 
 #ifndef MEMBER_QUEUE_JOB_LIST_H
 #define MEMBER_QUEUE_JOB_LIST_H

@@ -2,6 +2,7 @@
 
 #include "member/queue/old_group.h"
 
+#include "base/error.h"
 #include "base/mem.h"
 #include "member/history/cursor.h"
 #include "member/history/key_table.h"
@@ -11,28 +12,28 @@
 struct conversion {
 	struct job_source *source;
 	struct draft draft;
-	uint64_t tries;
 	rk_index newest_failed; /* The entry of a failed key; or 0. */
 };
 
-const struct queue_lease *
-old_group_worker(const struct job_group *g)
+bool
+old_group_is_pending(const struct job_group *g)
 {
-	for (size_t i = 0; g->head.is_old && i < g->lease_count; i++) {
-		if (g->leases[i].is_old)
-			return &g->leases[i];
-	}
-	return NULL;
+	return g->head.is_old && g->selection != NULL;
 }
 
-const struct queue_lease *
-old_group_new_worker(const struct job_group *g)
+enum rk_code
+old_group_check_leases(const struct job_group *g, struct rk_error *err)
 {
-	for (size_t i = 0; g->head.is_old && i < g->lease_count; i++) {
+	for (size_t i = 0; i < g->lease_count; i++) {
 		if (!g->leases[i].is_old)
-			return &g->leases[i];
+			continue;
+		error_set(err, RK_REJECTED,
+			  "the group %s waits for the lease of a worker of an "
+			  "older release on %s",
+			  g->name, g->leases[i].host);
+		return error_hint(err, "that takes at most the worker's --ttl");
 	}
-	return NULL;
+	return RK_OK;
 }
 
 static bool
@@ -43,44 +44,6 @@ read_old_record(struct conversion *c, const struct job_row *row,
 
 	return row->state == RECORD_OLD &&
 	       job_source_record(c->source, row->job, r, &ignored);
-}
-
-/* ---- ending old leases ---- */
-
-static void
-note_claim(struct conversion *c, rk_index lease)
-{
-	struct draft_worker *const w = draft_worker(&c->draft, lease);
-
-	if (w != NULL)
-		w->range_count++;
-}
-
-/* An old worker claims a job that has a copy by naming itself in the record. */
-static void
-note_claim_by_record(void *conversion, const struct job_row *row)
-{
-	struct queue_record r;
-
-	if (row->kind == ROW_WAITING && row->has_old_worker &&
-	    read_old_record(conversion, row, &r))
-		note_claim(conversion, r.old.lease);
-}
-
-/* An old worker claims jobs only on the condition that it has its lease. */
-static void
-end_idle_leases(struct conversion *c)
-{
-	const struct queue_view *const v = c->draft.view;
-
-	for (size_t i = 0; i < v->head->range_count; i++)
-		note_claim(c, v->head->ranges[i].worker);
-	job_rows_visit(v->rows, note_claim_by_record, c);
-	for (size_t i = 0; i < v->lease_count; i++) {
-		if (v->leases[i].is_old && c->draft.workers[i].range_count == 0)
-			draft_write(&c->draft, DELETE_LEASE,
-				    v->leases[i].index);
-	}
 }
 
 /* ---- the keys of jobs ---- */
@@ -111,15 +74,12 @@ set_aside(struct draft *d, rk_index job)
 	draft_write(d, WRITE_FAILED, job);
 }
 
-/* A try that was promised with a wait is made in any case. */
+/* A group does not store the --tries of its workers. So a job whose worker died
+ * just after the last try gets another one. */
 static bool
-is_used_up(const struct queue_record *r, uint64_t tries)
+is_used_up(struct job_counts c)
 {
-	const bool has_failed = r->end == END_STATUS || r->end == END_SIGNAL;
-
-	return (has_failed && r->wait_ms == 0 && r->counts.failed >= tries) ||
-	       r->counts.lost >= QUEUE_LOST_MOST ||
-	       r->counts.stopped >= QUEUE_STOPPED_MOST;
+	return c.lost >= QUEUE_LOST_MOST || c.stopped >= QUEUE_STOPPED_MOST;
 }
 
 /* Take an unfinished job over from its last worker. */
@@ -132,7 +92,7 @@ adopt(struct conversion *c, rk_index job, struct queue_record r)
 		r.old.is_held = false;
 		r.old.ran_ms = 0;
 		draft_record(&c->draft, WRITE_SAME_RUN, job, r);
-	} else if (is_used_up(&r, c->tries)) {
+	} else if (is_used_up(r.counts)) {
 		set_aside(&c->draft, job);
 	}
 }
@@ -141,13 +101,11 @@ adopt(struct conversion *c, rk_index job, struct queue_record r)
 static void
 tidy_waiting(struct conversion *c, const struct job_row *row)
 {
-	const bool may_be_used_up = row->counts.lost >= QUEUE_LOST_MOST ||
-				    row->counts.stopped >= QUEUE_STOPPED_MOST;
 	struct queue_record r;
 
 	if (row->job > c->draft.view->log.last)
 		set_aside(&c->draft, row->job);
-	else if ((row->has_old_worker || may_be_used_up) &&
+	else if ((row->has_old_worker || is_used_up(row->counts)) &&
 		 read_old_record(c, row, &r))
 		adopt(c, row->job, r);
 }
@@ -278,20 +236,13 @@ write_head(struct conversion *c)
 void
 old_group_convert(struct job_source *s, struct queue_batch *b)
 {
-	const struct queue_lease *const heir = old_group_new_worker(s->group);
-	struct conversion c = {.source = s,
-			       .draft = {.view = &s->view},
-			       .tries = heir != NULL ? heir->tries : 0};
+	struct conversion c = {.source = s, .draft = {.view = &s->view}};
 	struct draft *const d = &c.draft;
 
 	d->workers = mem_alloc(s->view.lease_count, sizeof *d->workers);
-	if (old_group_worker(s->group) == NULL) {
-		job_rows_visit(s->view.rows, tidy, &c);
-		if (d->plan.write_count == 0)
-			write_head(&c);
-	} else if (heir != NULL) {
-		end_idle_leases(&c);
-	}
+	job_rows_visit(s->view.rows, tidy, &c);
+	if (d->plan.write_count == 0)
+		write_head(&c);
 	queue_batch_add_plan(b, s, &d->plan);
 	queue_plan_close(&d->plan);
 	mem_free(d->workers);

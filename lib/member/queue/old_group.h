@@ -1,11 +1,12 @@
 /* old_group.h - convert a group that workers of release 0.10.0 have written.
  *
- * The table reads the old keys of jobs as they are (job_rows.h). So a
- * conversion has three parts, each of which may take several batches:
+ * The leader converts each such group by itself. The table reads the old keys
+ * of jobs as they are (job_rows.h), so a conversion has three parts:
  *
- *   1. Once a new worker has joined, end each old lease that has no claim.
- *   2. When none is left, finish what the old workers have left half done:
- *      count the losses, set jobs aside, and delete stale keys.
+ *   1. Wait until the old leases have run out, as their jobs may be running.
+ *      The leader refuses to renew them.
+ *   2. Finish what the old workers have left half done: count the losses, set
+ *      jobs aside, and delete stale keys. This may take several batches.
  *   3. Write the head.
  *
  * The second part writes only what an old worker could have written. So if the
@@ -16,15 +17,17 @@
 
 #include "member/queue/queue_batch.h"
 
-/* A worker that keeps the group from being converted; or NULL. */
-const struct queue_lease *old_group_worker(const struct job_group *g);
+/* Whether the group is to be converted. One without a readable selection needs
+ * a worker's join first. */
+bool old_group_is_pending(const struct job_group *g);
 
-/* A worker that waits for the conversion; or NULL. */
-const struct queue_lease *old_group_new_worker(const struct job_group *g);
+/* RK_REJECTED: an old lease keeps the group from being converted. */
+RK_CHECKED enum rk_code old_group_check_leases(const struct job_group *g,
+					       struct rk_error *err);
 
-/* Add the entries for the next part of the conversion, if there are any now.
- * Call this like the functions of group_setup.h, while the head is old and no
- * row is unread. If the log cannot be read, this sets `s->error`. */
+/* Add the entries for the next part of the conversion. Call this like the
+ * functions of group_setup.h, while the group is pending, has no old lease, and
+ * no row is unread. If the log cannot be read, this sets `s->error`. */
 void old_group_convert(struct job_source *s, struct queue_batch *b);
 
 #endif /* MEMBER_QUEUE_OLD_GROUP_H */

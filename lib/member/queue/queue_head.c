@@ -297,22 +297,6 @@ put_bounds(struct bytes *out, char before, const struct job_range *r)
 	bytes_append_u64(out, r->last);
 }
 
-static void
-format_old(const struct queue_head *h, struct bytes *out)
-{
-	bytes_append_text(out, " next=");
-	bytes_append_u64(out, h->next);
-	for (size_t i = 0; i < h->range_count; i++) {
-		const struct job_range *const r = &h->ranges[i];
-		const rk_index free_worker =
-			r->counts.stopped > 0 ? OLD_RETURNED : OLD_UNSTARTED;
-
-		put_bounds(out, ' ', r);
-		bytes_append_char(out, '@');
-		bytes_append_u64(out, r->worker != 0 ? r->worker : free_worker);
-	}
-}
-
 void
 queue_head_format(const struct queue_head *h, struct bytes *out)
 {
@@ -323,11 +307,8 @@ queue_head_format(const struct queue_head *h, struct bytes *out)
 	const struct word range_words[] = RANGE_WORDS(r);
 	const struct word team_words[] = TEAM_WORDS(t);
 
+	assert(!h->is_old);
 	bytes_append_u64(out, queue_head_first(h));
-	if (h->is_old) {
-		format_old(h, out);
-		return;
-	}
 	words_write(out, head_words, LEN(head_words));
 	for (size_t i = 0; i < h->range_count; i++) {
 		r = h->ranges[i];

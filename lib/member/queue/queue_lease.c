@@ -4,7 +4,6 @@
 
 #include <inttypes.h>
 
-#include "base/hash.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "member/queue/words.h"
@@ -38,8 +37,6 @@ queue_lease_parse(struct queue_lease *l, struct slice text)
 	if (words_read(text, words, LEN(words)) && l->batch != 0)
 		return;
 	l->is_old = true;
-	l->is_failing = h.is_failing;
-	l->team = hash_bytes(h.team.data, h.team.len);
 	l->batch = 1;
 }
 

@@ -25,8 +25,7 @@ struct queue_lease {
 	/* As in struct rk_worker_options, but `batch` is at least 1. */
 	uint64_t batch, tries, backoff_ms, backoff_most_ms;
 	bool skips;
-	bool is_old;     /* It has no options, and takes no jobs. */
-	bool is_failing; /* Of an old one: it says that its jobs all fail. */
+	bool is_old; /* It has no options, and takes no jobs. */
 };
 
 /* Any text is valid. This leaves `l->index` alone. */

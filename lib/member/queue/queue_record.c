@@ -25,7 +25,6 @@ struct first_line {
 	struct word words[WORDS];
 };
 
-/* Clients of release 0.10.0 list failed jobs by the first five words. */
 static void
 describe(struct first_line *l)
 {

@@ -97,11 +97,6 @@ struct queue_cut {
 	size_t copy_most;
 };
 
-/* Do the move of `cut` in `h`, which may be old. `first` is the first entry of
- * the log. False: `h` is as it was. */
-bool queue_step_move(const struct queue_cut *cut, rk_index first,
-		     struct queue_head *h);
-
 struct queue_input {
 	struct queue_take *const *takes; /* The oldest first. */
 	size_t take_count;

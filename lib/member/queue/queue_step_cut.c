@@ -4,9 +4,10 @@
 
 /* ---- moving the head ---- */
 
-bool
-queue_step_move(const struct queue_cut *cut, rk_index first,
-		struct queue_head *h)
+/* Do the move of `cut` in `h`. `first` is the first entry of the log. False:
+ * `h` is as it was. */
+static bool
+move_head(const struct queue_cut *cut, rk_index first, struct queue_head *h)
 {
 	const rk_index job = cut->idle_to;
 	/* The range keeps showing the loss of entries that are gone already. */
@@ -38,7 +39,7 @@ step_move(struct draft *d)
 	cut.proves_loss = cut.proves_loss && job >= v->log.first &&
 			  draft_find(d, job, job, &e) && !e.is_erased &&
 			  !queue_view_is_held_back(job_rows_find(v->rows, job));
-	d->has_changed |= queue_step_move(&cut, v->log.first, &d->plan.head);
+	d->has_changed |= move_head(&cut, v->log.first, &d->plan.head);
 }
 
 /* ---- copying ---- */

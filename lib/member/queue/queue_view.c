@@ -151,16 +151,13 @@ find_waiting(const struct queue_view *v, rk_index from, rk_index to)
 	return NULL;
 }
 
-/* An old worker has made a copy of each job that waits. */
 const struct job_row *
 queue_view_uncopied(const struct queue_view *v, rk_index from, rk_index to)
 {
-	const struct job_row *failed, *waiting;
+	const struct job_row *const failed = find_half_failed(v, from, to);
+	const struct job_row *const waiting =
+		find_waiting(v, from, failed != NULL ? failed->job : to);
 
-	if (v->head->is_old)
-		return NULL;
-	failed = find_half_failed(v, from, to);
-	waiting = find_waiting(v, from, failed != NULL ? failed->job : to);
 	return waiting != NULL ? waiting : failed;
 }
 
@@ -249,7 +246,7 @@ queue_view_has_other(const struct queue_view *v, const struct queue_head *head,
 	for (size_t i = 0; i < v->lease_count; i++) {
 		const struct queue_lease *const l = &v->leases[i];
 
-		if (l->team == team || l->is_old)
+		if (l->team == team)
 			continue;
 		if (!is_sound ||
 		    !queue_view_is_failing(queue_head_team(head, l->team)))

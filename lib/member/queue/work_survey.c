@@ -11,9 +11,9 @@
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "member/cluster/versions.h"
 #include "member/history/cursor.h"
 #include "member/history/key_table.h"
+#include "member/queue/old_group.h"
 #include "member/queue/work_survey_parts.h"
 #include "records/group_key.h"
 
@@ -218,9 +218,8 @@ count_queue(struct node *n, struct queue *q, bool *is_done,
 {
 	struct queue_progress *const p = &n->work->progress;
 	struct work_record *const records[] = {
-		&q->position,     &q->selection_record, &q->limit,
-		&q->note,         &q->failed_key,       &q->oldest_copy,
-		&q->waiting_lease};
+		&q->position, &q->selection_record, &q->limit,
+		&q->note,     &q->failed_key,       &q->oldest_copy};
 
 	*is_done = false;
 	for (size_t i = 0; i < LEN(records); i++) {
@@ -271,16 +270,14 @@ begin(struct node *n)
 	w->begun_ms = n->now_ms;
 }
 
-/* The member that keeps new workers from joining; or 0. */
-static rk_id
-find_old_member(const struct node *n)
+/* Whether the leader is about to convert the group. An old lease may hold that
+ * up for an hour, and the group's figures are then only estimates. */
+static bool
+is_converting(const struct job_group *g)
 {
-	rk_id oldest;
+	struct rk_error ignored;
 
-	return n->addresses.version < VERSION_QUEUES &&
-			       versions_usable(n, &oldest) < VERSION_QUEUES
-		       ? oldest
-		       : 0;
+	return old_group_is_pending(g) && !old_group_check_leases(g, &ignored);
 }
 
 /* Copy queues until the step is over. RK_REJECTED: the table of jobs is not
@@ -302,7 +299,8 @@ copy_queues(struct node *n, size_t cost, struct rk_error *err)
 		if (g != NULL &&
 		    job_table_read(n, g, budget_portion(&n->budget), err))
 			return err->code;
-		if (g != NULL && g->rows.counts[ROW_UNREAD] > 0)
+		if (g != NULL &&
+		    (g->rows.counts[ROW_UNREAD] > 0 || is_converting(g)))
 			return error_set(err, RK_REJECTED, "jobs are unread");
 		w->copied +=
 			queue_copy(q, g != NULL ? g : &removed, key_table(n),
@@ -320,7 +318,6 @@ take_state(struct node *n, struct rk_error *err)
 
 	s->applied = machine_applied(n->machine);
 	s->delayed = keys_delayed(key_table(n));
-	s->old_member = find_old_member(n);
 	s->is_full = job_table_is_full(n);
 	survey_list(s, &w->listing, key_table(n));
 	return w->listing.stage == LISTING_DONE

@@ -82,22 +82,17 @@ enum queue_loss
 facts_loss(const struct survey *s, const struct queue *q, bool has_workers)
 {
 	const struct queue_head *const h = &q->head;
-	bool is_possible = h->next != 0 && h->next < s->first;
 
-	if (!h->is_old && q->sums.uncopied != 0 && q->sums.uncopied < s->first)
+	if (q->sums.uncopied != 0 && q->sums.uncopied < s->first)
 		return LOSS_CERTAIN;
 	for (size_t i = 0; i < h->range_count && h->ranges[i].first < s->first;
 	     i++) {
 		const struct job_range *const r = &h->ranges[i];
 
-		if (r->is_due || (r->worker != 0 && has_workers))
-			continue;
-		/* Of an old range, only the last entry is surely a job. */
-		if (!h->is_old || r->last < s->first)
+		if (!r->is_due && (r->worker == 0 || !has_workers))
 			return LOSS_CERTAIN;
-		is_possible = true;
 	}
-	return is_possible ? LOSS_POSSIBLE : LOSS_NONE;
+	return h->next != 0 && h->next < s->first ? LOSS_POSSIBLE : LOSS_NONE;
 }
 
 /* ---- workers and their jobs ---- */
@@ -105,9 +100,7 @@ facts_loss(const struct survey *s, const struct queue *q, bool has_workers)
 bool
 facts_is_failing(const struct queue *q, const struct queue_lease *worker)
 {
-	return worker->is_old ? worker->is_failing
-			      : queue_view_is_failing(queue_head_team(
-					&q->head, worker->team));
+	return queue_view_is_failing(queue_head_team(&q->head, worker->team));
 }
 
 static bool
@@ -182,9 +175,6 @@ add_job(struct queue_case *c, const struct queue_job *job, uint64_t now_ms)
 		f->running_ms = job->since_ms;
 		c->longest = job;
 	}
-	/* A worker that marks a setback also notes its successes. */
-	if (job->last.old.has_setback)
-		f->moved_ms = 0;
 	if (job->last.end == END_UNSTARTED && !is_long)
 		keep_better(&c->unstarted, job);
 	else if (counts.failed + counts.lost + counts.stopped > 0)
@@ -208,23 +198,6 @@ add_own_keys(struct queue_facts *f, const struct queue *q)
 	f->has_limit = read_ms(&q->limit, &f->limit_ms);
 	if (!read_ms(&q->note, &ignored))
 		f->resumed_ms = q->note.time_ms;
-	else if (f->succeeded_ms == 0)
-		f->succeeded_ms = q->note.time_ms;
-}
-
-static enum queue_blocker
-find_blocker(const struct survey *s, const struct queue *q)
-{
-	const bool has_new =
-		facts_left(q) != SURVEY_UNKNOWN && count_new(q) > 0;
-
-	if (s->is_full && !q->head.is_old && has_new)
-		return BLOCKED_BY_KEYS;
-	if (s->old_member != 0 && q->lease_count == 0)
-		return BLOCKED_BY_MEMBER;
-	if (q->waiting_lease.is_read && (has_new || q->waiting > 0))
-		return BLOCKED_BY_WORKER;
-	return BLOCKED_BY_NOTHING;
 }
 
 struct queue_case
@@ -234,7 +207,6 @@ facts_examine(const struct survey *s, const struct queue *q, uint64_t now_ms)
 	const bool has_bad_selection =
 		q->selection_record.entry.index != 0 && !q->has_selection;
 	struct queue_case c = {
-		.old_member = s->old_member,
 		.facts = {.is_lost = facts_loss(s, q, has_workers) != LOSS_NONE,
 			  .is_unreadable =
 				  q->head.next == 0 || has_bad_selection,
@@ -250,11 +222,10 @@ facts_examine(const struct survey *s, const struct queue *q, uint64_t now_ms)
 			  .ready_ms = or_zero(facts_ready_ms(q)),
 			  .has_workers = has_workers,
 			  .are_all_failing = are_all_failing(q),
-			  .blocker = find_blocker(s, q),
-			  .blocked_ms = q->waiting_lease.time_ms,
-			  .succeeded_ms = q->head.ok_ms,
-			  .is_old = q->head.is_old,
-			  .moved_ms = q->position.time_ms}};
+			  .is_blocked = s->is_full &&
+					facts_left(q) != SURVEY_UNKNOWN &&
+					count_new(q) > 0,
+			  .succeeded_ms = q->head.ok_ms}};
 
 	add_own_keys(&c.facts, q);
 	for (size_t i = 0; i < q->job_count; i++)

@@ -57,7 +57,6 @@ struct queue_job {
 	const struct queue_lease *worker; /* That has the job; or NULL. */
 	uint64_t since_ms; /* When that worker has begun it, or will. */
 	bool is_kept;      /* The worker keeps it from one try to the next. */
-	bool has_copy;
 	struct work_record record;
 	struct queue_record last; /* It points into `record`. */
 };
@@ -100,9 +99,6 @@ struct queue {
 	struct queue_job failure; /* The newest failed job, and its keys. */
 	struct work_record failed_key;
 	struct work_record oldest_copy; /* See `sums`. */
-	/* The oldest new worker, if it waits for `old_worker`. */
-	struct work_record waiting_lease;
-	const struct queue_lease *old_worker;
 	/* These follow from the entries with the indexes `counted_*`. */
 	rk_index counted_position, counted_selection;
 	bool has_selection;
@@ -117,9 +113,8 @@ struct queue {
 struct survey {
 	rk_index applied;
 	uint64_t delayed;
-	rk_index first;   /* Of the history. */
-	rk_id old_member; /* It keeps new workers from joining; or 0. */
-	bool is_full;     /* Jobs have as many keys as they may. */
+	rk_index first; /* Of the history. */
+	bool is_full;   /* Jobs have as many keys as they may. */
 	struct folder jobs, locks;
 	struct folder groups; /* Only their names. */
 	struct queue *queues; /* Sorted by name. */
@@ -211,7 +206,6 @@ bool facts_job_describe(const struct queue_job *job,
 struct queue_case {
 	struct queue_facts facts;
 	struct findings findings;
-	rk_id old_member; /* With BLOCKED_BY_MEMBER. */
 	/* Unfinished jobs; NULL: there is no such job. */
 	const struct queue_job *stuck, *longest;
 	/* The newest whose command could not be started; and the newest other

@@ -294,28 +294,6 @@ say_long_run(struct problem_text *t, const struct queue_job *job)
 	bytes_printf(&t->text, " on %s", host_of(job->worker));
 }
 
-static void
-say_blocker(struct problem_text *t, const struct queue *q,
-	    const struct queue_case *c)
-{
-	if (c->facts.blocker == BLOCKED_BY_KEYS)
-		bytes_printf(&t->text,
-			     "; no new job starts, as the failed and waiting "
-			     "jobs of all queues have reached the limit of %u "
-			     "keys",
-			     LIMIT_JOB_KEYS);
-	else if (c->facts.blocker == BLOCKED_BY_MEMBER)
-		bytes_printf(&t->text,
-			     "; upgraded workers cannot join until member "
-			     "%" PRIu64 " is upgraded",
-			     c->old_member);
-	else
-		bytes_printf(&t->text,
-			     "; upgraded workers wait for an old one on %s, "
-			     "pid %" PRIu64,
-			     host_of(q->old_worker), q->old_worker->pid);
-}
-
 /* The job that explains why jobs wait; or NULL. While other jobs succeed, a
  * failure explains a backlog only if the oldest job waits for another try. */
 static const struct queue_job *
@@ -355,8 +333,12 @@ describe_waiting(struct problem_text *t, const struct queue *q,
 						    : " without a worker");
 	else if (!is_backlog && t->finding->kind != FINDING_BLOCKED)
 		bytes_append_text(&t->text, " without a success");
-	if (f->blocker != BLOCKED_BY_NOTHING) {
-		say_blocker(t, q, c);
+	if (f->is_blocked) {
+		bytes_printf(&t->text,
+			     "; no new job starts, as the failed and waiting "
+			     "jobs of all queues have reached the limit of %u "
+			     "keys",
+			     LIMIT_JOB_KEYS);
 	} else if (cause != NULL) {
 		bytes_append_text(&t->text, "; ");
 		say_setback(t, cause);
@@ -453,22 +435,6 @@ advise_on_unreadable(struct problem_text *t, const struct queue *q)
 }
 
 static void
-advise_on_blocker(struct problem_text *t, const struct queue_facts *f)
-{
-	if (f->blocker == BLOCKED_BY_KEYS)
-		advise(t,
-		       "drop failed jobs with raft-each --drop, or run them "
-		       "again; to find them",
-		       "raft-status --work", NULL);
-	else if (f->blocker == BLOCKED_BY_MEMBER)
-		advise(t, "upgrade or remove that member, as described in",
-		       "man raftkit-upgrade", NULL);
-	else
-		advise(t, "stop that worker; to see what it does",
-		       "raft-status --work -v", NULL);
-}
-
-static void
 advise_on_queue(struct problem_text *t, const struct queue_facts *f)
 {
 	const enum finding_kind kind = t->finding->kind;
@@ -479,7 +445,10 @@ advise_on_queue(struct problem_text *t, const struct queue_facts *f)
 		return;
 	}
 	if (kind == FINDING_BLOCKED) {
-		advise_on_blocker(t, f);
+		advise(t,
+		       "drop failed jobs with raft-each --drop, or run them "
+		       "again; to find them",
+		       "raft-status --work", NULL);
 		return;
 	}
 	if (kind == FINDING_LOST)

@@ -10,7 +10,6 @@
 
 #include "base/mem.h"
 #include "member/queue/job_key.h"
-#include "member/queue/old_group.h"
 #include "member/queue/work_survey_parts.h"
 #include "records/age.h"
 
@@ -56,7 +55,6 @@ queue_close(struct queue *q)
 	work_record_clear(&q->note);
 	work_record_clear(&q->failed_key);
 	work_record_clear(&q->oldest_copy);
-	work_record_clear(&q->waiting_lease);
 	mem_free(q->jobs);
 	mem_free(q->name);
 }
@@ -239,26 +237,14 @@ queue_worker(const struct queue *q, rk_index lease)
 	return queue_view_lease(&view, lease);
 }
 
-/* An old worker names itself in the record, when it repeats a job or has run it
- * for some seconds. */
 void
 queue_parse_job(const struct queue *q, struct queue_job *job)
 {
 	const struct rk_data text = work_record_data(&job->record);
-	const struct queue_record *const r = &job->last;
 
 	queue_record_parse(&job->last, (struct slice){text.data, text.len});
-	if (job == &q->failure) {
-		job->counts = r->counts;
-	} else if (q->head.is_old &&
-		   (r->end == END_RUNNING || r->wait_ms > 0)) {
-		job->worker = queue_worker(q, r->old.lease);
-		job->is_kept =
-			!job->has_copy || r->wait_ms > 0 || r->old.is_held;
-		if (r->end == END_RUNNING &&
-		    r->old.ran_ms < job->record.time_ms)
-			job->since_ms = job->record.time_ms - r->old.ran_ms;
-	}
+	if (job == &q->failure)
+		job->counts = job->last.counts;
 }
 
 /* ---- rows ---- */
@@ -327,7 +313,7 @@ static bool
 is_to_run(const struct job_group *g, const struct job_row *row,
 	  const struct job_range *r)
 {
-	return !g->head.is_old && row->failed < g->selection_index &&
+	return row->failed < g->selection_index &&
 	       !queue_view_is_held_back(row) &&
 	       (r != NULL || row->job >= g->head.next);
 }
@@ -340,7 +326,7 @@ add_row(const struct copying *c, const struct job_row *row)
 	const bool has_failed = row->counts.failed > 0;
 	struct row_sums *const s = &c->queue->sums;
 
-	if (row->job >= h->next && !h->is_old && queue_view_is_held_back(row)) {
+	if (row->job >= h->next && queue_view_is_held_back(row)) {
 		s->held_back =
 			mem_grow(s->held_back, &s->held_back_cap,
 				 s->held_back_count + 1, sizeof row->job);
@@ -362,12 +348,8 @@ add_row(const struct copying *c, const struct job_row *row)
 		add_retried(c, row);
 	if (row->record != 0 &&
 	    s->named[has_failed]++ <
-		    SURVEY_WAITING_ROWS + c->group->lease_count) {
-		struct queue_job *const job = add_job(c, row->job);
-
-		job->counts = row->counts;
-		job->has_copy = row->copy != 0;
-	}
+		    SURVEY_WAITING_ROWS + c->group->lease_count)
+		add_job(c, row->job)->counts = row->counts;
 }
 
 /* ---- workers ---- */
@@ -385,11 +367,7 @@ static void
 copy_workers(const struct copying *c)
 {
 	const struct job_group *const g = c->group;
-	const struct queue_lease *const old = old_group_worker(g);
-	const struct queue_lease *const upgraded = old_group_new_worker(g);
 	struct queue *const q = c->queue;
-	struct slice waiting = slice_of("");
-	char key[JOB_KEY_BYTES];
 
 	q->lease_count = g->lease_count;
 	q->leases = mem_dup(g->leases, g->lease_count * sizeof *g->leases);
@@ -399,11 +377,6 @@ copy_workers(const struct copying *c)
 	if (g->lease_count > 1)
 		qsort_r(q->lease_order, g->lease_count, sizeof *q->lease_order,
 			compare_names, g->names);
-	q->old_worker = old != NULL ? queue_worker(q, old->index) : NULL;
-	if (old != NULL && upgraded != NULL)
-		waiting = job_key_of_lease(key, q->name,
-					   g->names[upgraded - g->leases].name);
-	find_key(c, &q->waiting_lease, waiting, 0);
 }
 
 /* ---- the whole ---- */
@@ -427,8 +400,7 @@ finish(const struct copying *c)
 	find_job_key(c, &q->oldest_copy, GROUP_KEY_RETRY,
 		     q->sums.oldest_copy.job);
 	copy_workers(c);
-	if (!q->head.is_old)
-		name_jobs_of_head(c);
+	name_jobs_of_head(c);
 }
 
 bool

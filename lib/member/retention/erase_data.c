@@ -270,7 +270,7 @@ advance(struct node *n, struct change *c, struct erase_plan *p,
 		w->bytes += p->list.items[i].len;
 	put_derived(&w->answer, "derived", &p->search.found, &p->list);
 	put_derived(&w->answer, "remaining", &p->search.unproven, NULL);
-	/* Clients refuse a leader that would record a checksum of the data. */
+	/* raft-forget of the last release refuses a leader without this. */
 	bytes_printf(&w->answer, ",\"version\":%d", VERSION_ERASES);
 	if (w->found == 0)
 		return RK_OK;
@@ -284,7 +284,7 @@ advance(struct node *n, struct change *c, struct erase_plan *p,
 				 "with their copies these are %zu entries; "
 				 "erase fewer at a time",
 				 p->list.count);
-	return forget_check_versions(n, c, err);
+	return RK_OK;
 }
 
 enum rk_code

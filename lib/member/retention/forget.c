@@ -119,25 +119,6 @@ find_first(struct node *n, struct change *c, rk_index *first,
 		first, err);
 }
 
-enum rk_code
-forget_check_versions(const struct node *n, struct change *c,
-		      struct rk_error *err)
-{
-	bool may_come;
-	const enum rk_code rc =
-		c->spec.type == CHANGE_ERASE
-			? versions_need(n, VERSION_ERASES, "erase data safely",
-					&may_come, err)
-			: versions_need(n, VERSION_FORGETS, "forget entries",
-					&may_come, err);
-
-	/* A request waits a little for a member that has just been started. */
-	if (rc)
-		c->needs_time = may_come && c->request != NULL &&
-				n->now_ms < c->until_ms;
-	return rc;
-}
-
 /* Also keep the no-ops and configurations right before the entry `*first`. A
  * client that has read all data can then resume at its index. And an idle
  * cluster does not endlessly append one configuration to forget the previous
@@ -380,8 +361,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 			first = before;
 	}
 	if (!rc && first > before) {
-		rc = forget_check_versions(n, c, err);
-		if (!rc && !c->dry_run)
+		if (!c->dry_run)
 			rc = copy_survivors(n, c, before, &first, err);
 		if (!rc && first > before && !c->dry_run)
 			rc = past_rules_record(n, c, err);

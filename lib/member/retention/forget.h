@@ -37,10 +37,4 @@ void forget_note_made(struct node *n, const struct change *c);
  * keep. */
 void forget_applied(struct node *n);
 
-/* RK_REJECTED if a member is too old to forget or erase entries, as `c` asks:
- * it would consider the other members' snapshots damaged. */
-RK_CHECKED enum rk_code forget_check_versions(const struct node *n,
-					      struct change *c,
-					      struct rk_error *err);
-
 #endif /* MEMBER_RETENTION_FORGET_H */

@@ -195,8 +195,7 @@ has_own_ranges(const struct queue_head *h)
 static bool
 is_passed(const struct visit *v, rk_index job)
 {
-	return !v->group->head.is_old &&
-	       queue_view_is_held_back(job_rows_find(&v->group->rows, job));
+	return queue_view_is_held_back(job_rows_find(&v->group->rows, job));
 }
 
 /* Search for the group's first new job. It has none among the kept entries
@@ -361,7 +360,6 @@ awaits_records(struct visit *v)
 		job_rows_next(&v->group->rows, 0, 1U << ROW_UNREAD);
 
 	return row != NULL && row->job < v->pass->purpose.end &&
-	       !v->group->head.is_old &&
 	       !(v->pass->purpose.is_forced &&
 		 scrub_trouble(v->pass->node) != NULL);
 }
@@ -372,20 +370,12 @@ awaits_records(struct visit *v)
 static void
 make_batch(struct visit *v, struct queue_batch *b)
 {
-	const struct queue_view *const view = &v->source.view;
 	const struct queue_input in = {.cut = v->cut,
 				       .cancelled_kept = SIZE_MAX,
 				       .now_ms = clocks_now_ms(v->pass->node)};
-	struct queue_plan plan = {.writes = NULL};
+	struct queue_plan plan = queue_step(&v->source.view, &in);
 
-	if (view->head->is_old) {
-		plan.head = queue_head_copy(view->head);
-		queue_step_move(&v->cut, view->log.first, &plan.head);
-		queue_batch_put_head(b, v->group->name, &plan.head);
-	} else {
-		plan = queue_step(view, &in);
-		queue_batch_add_plan(b, &v->source, &plan);
-	}
+	queue_batch_add_plan(b, &v->source, &plan);
 	queue_plan_close(&plan);
 	if (v->source.error.code)
 		queue_batch_close(b);
@@ -430,7 +420,7 @@ write_batch(struct visit *v, bool is_short)
 
 /* Have the planned entries written. False: there is no room for them. Copies of
  * keys have the first claim to the reserve of full disks, so only the last pass
- * uses it. The group's own steps never do, and never write an old head. */
+ * uses it. The group's own steps never do. */
 static bool
 write_plan(struct visit *v)
 {
@@ -443,7 +433,7 @@ write_plan(struct visit *v)
 		return true;
 	if (is_short && !p->is_requested)
 		return false;
-	if (!is_short && !v->group->head.is_old)
+	if (!is_short)
 		queues_prepare_cut(n, v->group, &v->cut);
 	else if (!queues_is_writing(n, v->group) && !write_batch(v, is_short))
 		return false;
@@ -480,6 +470,12 @@ note_needs(struct visit *v)
 {
 	struct groups_pass *const p = v->pass;
 
+	/* Until its conversion, a group needs all entries from its position on.
+	 * Its waiting jobs have copies. */
+	if (v->group->head.is_old) {
+		hold(v, queue_head_first(&v->group->head), "is at");
+		return;
+	}
 	if (p->is_last && awaits_records(v)) {
 		p->must_wait = p->is_copying = true;
 		return;

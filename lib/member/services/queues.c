@@ -9,6 +9,7 @@
 #include "member/history/key_table.h"
 #include "member/leader/changes.h"
 #include "member/leader/service.h"
+#include "member/queue/old_group.h"
 #include "member/services/derived.h"
 #include "member/services/queues_parts.h"
 
@@ -153,16 +154,6 @@ give_up(struct node *n)
 	}
 }
 
-bool
-queues_has_batch(const struct node *n, const struct job_group *g)
-{
-	const struct queue *const q = g->queue;
-
-	return q != NULL && q->last_key.len > 0 &&
-	       service_is_writing(
-		       n, (struct slice){q->last_key.data, q->last_key.len});
-}
-
 enum rk_code
 queues_read_group(struct node *n, const char *group, struct job_group **g,
 		  struct rk_error *err)
@@ -188,6 +179,11 @@ queues_open_source(struct node *n, const char *group, struct job_source *s,
 
 	if (queues_read_group(n, group, &g, err) || group_setup_check(g, err))
 		return err->code;
+	if (old_group_is_pending(g))
+		return old_group_check_leases(g, err)
+			       ? err->code
+			       : error_set(err, RK_NO_LEADER,
+					   "the group is being converted");
 	job_source_open(s, n, g,
 			g->queue != NULL && g->queue->gap_selection ==
 						    g->selection_index

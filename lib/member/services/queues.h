@@ -75,7 +75,7 @@ struct queue_request {
 };
 
 /* Decide `q` for this group. The cluster's version must be VERSION_QUEUES,
- * unless `q` is a take, and the name at most JOB_KEY_GROUP_BYTES long. */
+ * and the name at most JOB_KEY_GROUP_BYTES long. */
 void queues_submit(struct node *n, const char *group, struct queue_request *q);
 
 /* Get a name's part of the table, up to date, on any data member. RK_NO_LEADER:
@@ -85,7 +85,8 @@ RK_CHECKED enum rk_code queues_read_group(struct node *n, const char *group,
 					  struct rk_error *err);
 
 /* Open the source of a group that exists, for a reply. It fails like
- * queues_read_group() and group_setup_check(). */
+ * queues_read_group() and group_setup_check(), and while the group is not yet
+ * converted. */
 RK_CHECKED enum rk_code queues_open_source(struct node *n, const char *group,
 					   struct job_source *s,
 					   struct rk_error *err);
@@ -95,9 +96,6 @@ RK_CHECKED enum rk_code queues_open_source(struct node *n, const char *group,
  * seconds. So look at the group again later. */
 void queues_prepare_cut(struct node *n, struct job_group *g,
 			const struct queue_cut *cut);
-
-/* Whether a batch that this service has sent for the group is in flight. */
-bool queues_has_batch(const struct node *n, const struct job_group *g);
 
 /* Whether a batch of the group may be in flight. If not, the caller may write
  * one that ends with the head. */

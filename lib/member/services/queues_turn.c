@@ -93,7 +93,10 @@ queues_is_writing(const struct node *n, const struct job_group *g)
 static bool
 is_settled(const struct turn_state *t)
 {
-	if (queues_has_batch(t->node, t->group))
+	const struct slice last = {t->queue->last_key.data,
+				   t->queue->last_key.len};
+
+	if (last.len > 0 && service_is_writing(t->node, last))
 		return false;
 	t->queue->last_key.len = 0;
 	return !queues_is_writing(t->node, t->group) &&
@@ -284,7 +287,7 @@ admit(const struct turn_state *t, struct queue_request *r)
 	}
 	if (keys_find(keys, key, &entry))
 		lease = queue_view_lease(&t->source.view, entry.index);
-	if (lease == NULL || lease->is_old) {
+	if (lease == NULL) {
 		queue_request_end(r, QUEUE_DONE);
 		return;
 	}
@@ -308,7 +311,7 @@ find_outlook(const struct turn_state *t, struct outlook *o)
 {
 	const struct queue_view *const v = &t->source.view;
 
-	if (o->is_known || v->head->is_old)
+	if (o->is_known)
 		return;
 	o->is_known = true;
 	o->is_refused = queue_view_is_lost(v) && !v->is_paused;
@@ -534,98 +537,33 @@ refuse_all(struct turn_state *t, const struct rk_error *why)
 	}
 }
 
-/* ---- groups of release 0.10.0 ---- */
+/* ---- groups of older releases ---- */
 
-static void
-refuse_for_old_worker(const struct turn_state *t, struct queue_request *r,
-		      const struct queue_lease *old)
-{
-	struct rk_error err;
-
-	error_set(&err, RK_REJECTED,
-		  "the group %s has a worker of raftkit 0.10.0 or older, on %s",
-		  t->group->name, old->host);
-	error_hint(&err, "upgrade and restart its workers");
-	refuse_by_code(r, &err);
-}
-
-static bool
-is_of_group(const struct node *n, struct slice key, const void *group)
-{
-	const char *const wanted = ((const struct job_group *)group)->name;
-	struct slice name;
-
-	(void)n;
-	return job_key_read(key, &name) != JOB_KEY_NONE &&
-	       name.len == strlen(wanted) &&
-	       memcmp(name.data, wanted, name.len) == 0;
-}
-
-/* A new worker has no claim in an old group, so it only needs its lease ended.
- * True: that is its request, and the lease is still there. */
-static bool
-let_go(struct turn_state *t, const struct queue_request *r)
-{
-	char key[JOB_KEY_BYTES];
-
-	if (!r->take.leaves ||
-	    queue_view_lease(&t->source.view, r->take.lease) == NULL)
-		return false;
-	queue_batch_delete(&t->batch,
-			   job_key_of_lease(key, t->group->name, r->worker));
-	return true;
-}
-
-/* Fill the batch with the next part of the conversion. False: it cannot go on
- * at once. A write in flight may be an old worker's claim, or its lease. */
-static bool
-plan_conversion(struct turn_state *t)
-{
-	if (service_is_writing_any(t->node, is_of_group, t->group)) {
-		t->queue->is_blocked = true;
-		return old_group_worker(t->group) == NULL;
-	}
-	if (t->group->rows.counts[ROW_UNREAD] == 0)
-		old_group_convert(&t->source, &t->batch);
-	if (t->source.error.code)
-		queue_batch_close(&t->batch);
-	if (t->source.error.code || t->group->rows.counts[ROW_UNREAD] > 0)
-		wake_in(t, RETRY_MS);
-	return t->batch.body.count > 0;
-}
-
-/* Convert an old group, if a new worker or a change waits for that. Takes wait
- * for a conversion that is under way, and otherwise get no jobs. */
+/* Send the next part of the conversion. Requests wait for its end, unless an
+ * old lease or full disks hold it up. */
 static void
 convert(struct turn_state *t)
 {
-	const struct queue_lease *const old = old_group_worker(t->group);
-	bool is_wanted = old_group_new_worker(t->group) != NULL;
-	struct outlook outlook = {.is_known = false};
 	struct queue_request *r;
 	struct rk_error why;
-	bool goes_on;
 
-	for (r = t->queue->requests; r != NULL; r = r->next) {
-		if (is_open(r, REQUEST_TAKE) && let_go(t, r) && send_for(t, r))
-			return;
-		if (is_open(r, REQUEST_CHANGE) && old != NULL)
-			refuse_for_old_worker(t, r, old);
-		is_wanted |= is_open(r, REQUEST_CHANGE);
+	if (old_group_check_leases(t->group, &why)) {
+		for (r = t->queue->requests; r != NULL; r = r->next) {
+			if (!r->is_over)
+				refuse_by_code(r, &why);
+		}
+		return;
 	}
-	goes_on = is_wanted && plan_conversion(t);
-	why.code = t->batch.body.count > 0 ? send_batch(t, &why) : RK_OK;
-	for (r = t->queue->requests; r != NULL; r = r->next) {
-		const bool is_take =
-			is_open(r, REQUEST_TAKE) && r->take.lease != 0;
-
-		if (why.code && (is_take || is_open(r, REQUEST_CHANGE)))
-			lack_space(t, r, &why);
-		else if (is_take && queue_view_lease(&t->source.view,
-						     r->take.lease) == NULL)
-			queue_request_end(r, QUEUE_DONE);
-		else if (is_take && !goes_on && !r->take.leaves)
-			hold(t, r, &outlook);
+	if (t->group->rows.counts[ROW_UNREAD] == 0)
+		old_group_convert(&t->source, &t->batch);
+	if (t->source.error.code || t->batch.body.count == 0) {
+		queue_batch_close(&t->batch);
+		wake_in(t, RETRY_MS);
+	} else if (send_batch(t, &why)) {
+		for (r = t->queue->requests; r != NULL; r = r->next) {
+			if (!r->is_over)
+				lack_space(t, r, &why);
+		}
 	}
 }
 
@@ -648,6 +586,10 @@ decide(struct turn_state *t)
 {
 	struct rk_error err;
 
+	if (old_group_is_pending(t->group)) {
+		convert(t);
+		return;
+	}
 	end_written_changes(t);
 	for (struct queue_request *r = t->queue->requests; r != NULL;
 	     r = r->next) {
@@ -658,8 +600,6 @@ decide(struct turn_state *t)
 		return;
 	if (group_setup_check(t->group, &err))
 		refuse_all(t, &err);
-	else if (t->group->head.is_old)
-		convert(t);
 	else
 		step(t);
 }

@@ -262,19 +262,6 @@ is_due(const struct node *n)
 		       n->settings.sign_head_ms;
 }
 
-/* From VERSION_HEADS on, an erasure records the hashes of its entries. */
-static enum rk_code
-raise_version(struct node *n, struct rk_error *err)
-{
-	bool may_come;
-
-	if (versions_need(n, VERSION_HEADS, "sign heads", &may_come, err))
-		return changes_is_young(n) ? RK_OK : err->code;
-	if (!may_come || !changes_is_young(n))
-		changes_push(n, own_change(n, CHANGE_LATER));
-	return RK_OK;
-}
-
 /* As the leader, begin the next head if it is time. */
 static enum rk_code
 begin(struct node *n, struct rk_error *err)
@@ -288,8 +275,13 @@ begin(struct node *n, struct rk_error *err)
 	    core_configuration(n->core)->index > applied ||
 	    service_is_writing(n, HEAD_KEY))
 		return RK_OK;
-	if (n->addresses.version < VERSION_HEADS)
-		return raise_version(n, err);
+	/* From VERSION_HEADS on, an erasure records the hashes of its entries.
+	 */
+	if (n->addresses.version < VERSION_HEADS) {
+		if (versions_may_raise(n))
+			changes_push(n, own_change(n, CHANGE_VERSION));
+		return RK_OK;
+	}
 	if (space_refuses(n, why))
 		return error_set(err, RK_REJECTED, "%s", why);
 	s->next = s->head.last < first_entry(n) ? first_entry(n)

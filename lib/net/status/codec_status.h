@@ -14,7 +14,7 @@ RK_CHECKED enum rk_code status_read(struct slice text, json_t **root,
 				    struct rk_error *err);
 
 /* The oldest release that works with this one is 0.RELEASE_LEAST.0. */
-#define RELEASE_LEAST 10
+#define RELEASE_LEAST 11
 
 #define STATUS_TOO_OLD_BYTES 80
 

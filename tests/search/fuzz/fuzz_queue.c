@@ -34,6 +34,7 @@ check_head(struct slice text)
 		assert(h.ranges[i].first <= last);
 	}
 	assert(last < h.next);
+	h.is_old = false; /* As after a conversion. */
 	queue_head_format(&h, &once);
 	is_read = queue_head_parse(&h, fuzz_slice(&once));
 	assert(is_read);

@@ -129,7 +129,7 @@ runs_each_unfinished_job_once() {
 	raft-append -k held new
 	raft-each -g held -k held --newline -- cat >ran 2>worker.trace 3>&- &
 	pids+=("$!")
-	wait_for grep 'still has a worker of an older version: host1' worker.trace
+	wait_for grep 'a worker of an older release on host1' worker.trace
 	[ ! -s ran ]
 	raft-dump --latest -k '@each/@workers/held/host1-*' --format='%k\n' >leases
 	get "/v1/keys/$(head -n 1 leases)?reserved=1" -f -X DELETE -o body

@@ -50,6 +50,30 @@ go_on_as_they_would_have() {
 	go_on_as_they_would_have
 }
 
+converted_groups() {
+	raft-dump --latest --raw -k '@each/*' alone 2>/dev/null | grep -c ' known='
+}
+
+has_converted_more_than() { # COUNT
+	[ "$(converted_groups)" -gt "$1" ]
+}
+
+# The groups without a lease are converted at the start, and the others when their leases have run
+# out. test_old_group.c stops the leader after each single entry.
+@test "killed workers: the leader converts their groups unasked, and may be killed meanwhile" {
+	local count=0
+	while [ "$count" -lt "$(find runs -name '*-*' -size +0 | wc -l)" ]; do
+		start alone -D alone --id=1 --members="1=$(address_of 1)"
+		wait_for has_converted_more_than "$count"
+		kill -9 "${pids[@]}"
+		wait "${pids[@]}" || true
+		pids=()
+		count=$(converted_groups)
+	done
+	serve_alone alone
+	go_on_as_they_would_have
+}
+
 @test "killed workers: a range whose entries were forgotten still shows its loss" {
 	serve_alone forgotten
 	run -3 raft-each -g g -k jobs --drain -- cat

@@ -80,24 +80,11 @@ value_is_read_no_further_than_its_end(void **state)
 	assert_true(is(h.host, ""));
 }
 
-static void
-old_worker_says_whether_it_is_failing(void **state)
-{
-	struct holder h;
-
-	(void)state;
-	holder_parse(&h, text("web1 12 failing team=ab notes=1500 after=77"));
-	assert_true(h.is_failing && is(h.team, "ab"));
-	holder_parse(&h, text("web1 12 ok team=ab"));
-	assert_true(!h.is_failing && is(h.team, "ab"));
-}
-
 int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(process_has_a_host_and_a_pid),
-		cmocka_unit_test(old_worker_says_whether_it_is_failing),
 		cmocka_unit_test(boot_is_of_one_host_only),
 		cmocka_unit_test(info_is_all_that_follows_the_host),
 		cmocka_unit_test(value_is_read_no_further_than_its_end),

@@ -8,3 +8,6 @@ WRAP_TAKER = -Wl,--wrap=inbound_counts,--wrap=peers_reply,--wrap=peers_refuse
 
 # For those that use quick_clock.h.
 WRAP_QUICK_CLOCK = -Wl,--wrap=clock_now_us
+
+# For those that write keys which only the leader may write; see unguarded.c.
+WRAP_UNGUARDED = -Wl,--wrap=group_guard_judge

@@ -43,18 +43,19 @@ only_the_leader_writes_the_state_of_a_group(void **state)
 	join(f);
 	for (size_t i = 0; i < LEN(keys); i++) {
 		assert_int_equal(ask(f, "PUT", keys[i], ""), 403);
-		assert_true(alone_has_said(f, "0.10.0"));
+		assert_true(alone_has_said(f, "only the leader"));
 		assert_int_equal(ask(f, "PUT", keys[i], "&if=1"), 403);
 		assert_int_equal(ask(f, "DELETE", keys[i], ""), 403);
 	}
 	assert_int_equal(alone_ask(f,
 				   "POST /v1/keys?split=lines&separator=="
 				   "&reserved=1",
-				   "a=1\n@each/a=1\n@each/a/g=1\n"),
+				   "a=1\n@each/a/g=1\n"),
 			 403);
 	assert_int_equal(alone_find(f), 0);
-	assert_int_equal(ask(f, "PUT", "@each/a", ""), 200);
-	assert_int_equal(ask(f, "PUT", "@each-job/a/g/h/1", ""), 200);
+	/* Nor before the group exists. */
+	assert_int_equal(ask(f, "PUT", "@each/a", ""), 403);
+	assert_int_equal(ask(f, "PUT", "@each-job/a/g/h/1", ""), 403);
 }
 
 static void
@@ -100,9 +101,11 @@ failed_key_needs_its_group_unless_it_exists(void **state)
 	assert_int_equal(ask(f, "PUT", "pay/failed/x1", ""), 200);
 	assert_int_equal(ask(f, "PUT", "@lock/pay/failed/1", ""), 200);
 
-	assert_int_equal(ask(f, "PUT", "@each/pay", ""), 200);
+	assert_int_equal(
+		alone_ask(f, "POST /v1/workers/pay?ttl=3s&key=jobs", ""), 200);
 	assert_int_equal(ask(f, "PUT", "pay/failed/1", ""), 200);
-	assert_int_equal(ask(f, "DELETE", "@each/pay", ""), 200);
+	alone_wait_ms(f, 4000);
+	assert_int_equal(alone_ask(f, "POST /v1/jobs/pay?do=remove", ""), 200);
 	assert_int_equal(ask(f, "PUT", "pay/failed/1", ""), 200);
 	assert_int_equal(ask(f, "DELETE", "pay/failed/1", ""), 200);
 	assert_int_equal(ask(f, "PUT", "pay/failed/1", ""), 400);
@@ -115,7 +118,8 @@ keys_of_jobs_have_their_own_limit(void **state)
 	struct keys *keys;
 	char text[32];
 
-	assert_int_equal(ask(f, "PUT", "@each/g", ""), 200);
+	assert_int_equal(alone_ask(f, "POST /v1/workers/g?ttl=1h&key=jobs", ""),
+			 200);
 	keys = key_table(f->node);
 	while (keys_of_jobs(keys).count < LIMIT_JOB_KEYS - 1) {
 		snprintf(text, sizeof text, "@each-job/g/%zu",

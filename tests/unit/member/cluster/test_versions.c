@@ -120,54 +120,28 @@ static void
 a_silent_member_has_the_version_that_is_recorded(void **state)
 {
 	struct node *n = leader();
-	struct rk_error err;
-	bool may_come;
-	rk_id id;
+	rk_id oldest;
 
 	(void)state;
-	for (id = 2; id <= 5; id++)
+	for (rk_id id = 2; id <= 5; id++)
 		addresses_set_knows(&n->addresses, id, VERSION_KEYS);
-	assert_int_equal(
-		versions_need(n, VERSION_KEYS, "use keys", &may_come, &err),
-		RK_OK);
-	assert_true(may_come);
-	hear_all(n, VERSION_KEYS);
-	assert_int_equal(
-		versions_need(n, VERSION_KEYS, "use keys", &may_come, &err),
-		RK_OK);
-	assert_false(may_come);
-	/* It has gone back. */
-	versions_note(n, 4, 1);
-	assert_int_equal(
-		versions_need(n, VERSION_KEYS, "use keys", &may_come, &err),
-		RK_REJECTED);
-	assert_false(may_come);
+	assert_int_equal(versions_usable(n, &oldest), VERSION_KEYS);
+	versions_note(n, 4, 1); /* It has gone back. */
+	assert_int_equal(versions_usable(n, &oldest), 1);
 	end(n);
 }
 
 static void
-a_silent_member_that_was_old_is_named(void **state)
+a_member_that_would_be_refused_holds_up_no_version(void **state)
 {
 	struct node *n = leader();
-	struct rk_error err;
-	bool may_come;
 
 	(void)state;
-	hear_all(n, VERSION_KEYS);
-	versions_left(n, 3);
-	assert_int_equal(
-		versions_need(n, VERSION_KEYS, "use keys", &may_come, &err),
-		RK_REJECTED);
-	assert_string_equal(err.text, "member 3 has not answered yet; it may "
-				      "be too old to use keys");
-	assert_true(may_come);
-	addresses_set_knows(&n->addresses, 3, 1);
-	assert_int_equal(
-		versions_need(n, VERSION_KEYS, "use keys", &may_come, &err),
-		RK_REJECTED);
-	assert_string_equal(err.text, "member 3 has an older version, which "
-				      "cannot use keys");
-	assert_true(may_come);
+	addresses_set_knows(&n->addresses, 3, VERSION_LEAST - 1);
+	n->addresses.version = VERSION_KEYS;
+	assert_true(versions_may_raise(n));
+	n->addresses.version = CLUSTER_VERSION;
+	assert_false(versions_may_raise(n));
 	end(n);
 }
 
@@ -213,17 +187,16 @@ a_member_that_went_back_is_recorded_so(void **state)
 }
 
 static void
-a_member_that_is_too_old_is_refused_with_its_release(void **state)
+a_member_that_is_too_old_is_refused(void **state)
 {
 	struct node *n = leader();
 	struct rk_error err;
 
 	(void)state;
 	assert_int_equal(versions_accept(n, 2, 1, &err), RK_REJECTED);
-	assert_non_null(strstr(err.text, "member 2 runs raftkit 0.1.0,"));
-	assert_int_equal(versions_accept(n, 3, 5, &err), RK_REJECTED);
-	assert_non_null(strstr(err.text, "member 3 runs raftkit 0.2.0,"));
-	assert_int_equal(versions_accept(n, 3, 6, &err), RK_OK);
+	assert_int_equal(versions_accept(n, 3, 6, &err), RK_REJECTED);
+	assert_non_null(strstr(err.text, "member 3 only knows version 6"));
+	assert_int_equal(versions_accept(n, 3, 7, &err), RK_OK);
 	end(n);
 }
 
@@ -259,9 +232,8 @@ an_older_member_gets_no_vote_in_a_newer_cluster(void **state)
 	versions_note(n, 4, 4);
 	assert_int_equal(versions_check(n, &w, &before, &after, &err),
 			 RK_REJECTED);
-	assert_string_equal(err.text,
-			    "the cluster needs version 6, and member "
-			    "4 runs raftkit 0.1.0, which only knows version 4");
+	assert_string_equal(err.text, "the cluster needs version 7, and member "
+				      "4 only knows version 4");
 	versions_note(n, 4, VERSION_LEAST);
 	assert_int_equal(versions_check(n, &w, &before, &after, &err), RK_OK);
 	end(n);
@@ -296,11 +268,11 @@ main(void)
 			a_member_that_left_says_nothing_of_the_next_one),
 		cmocka_unit_test(
 			a_silent_member_has_the_version_that_is_recorded),
-		cmocka_unit_test(a_silent_member_that_was_old_is_named),
+		cmocka_unit_test(
+			a_member_that_would_be_refused_holds_up_no_version),
 		cmocka_unit_test(upgraded_members_are_recorded_one_by_one),
 		cmocka_unit_test(a_member_that_went_back_is_recorded_so),
-		cmocka_unit_test(
-			a_member_that_is_too_old_is_refused_with_its_release),
+		cmocka_unit_test(a_member_that_is_too_old_is_refused),
 		cmocka_unit_test(a_member_that_never_started_does_not_count),
 		cmocka_unit_test(
 			an_older_member_gets_no_vote_in_a_newer_cluster),

@@ -21,7 +21,8 @@
 /* The group of the test, which is also the key of its jobs. */
 static char group[16];
 
-/* So many more entries of the leader's batches get into the log. */
+/* So many more entries of the leader's batches get into the log. With 0, a test
+ * can write a whole group before its conversion begins. */
 static size_t entries_left;
 
 void __real_service_append_take(struct node *n, struct append_body *b);
@@ -41,7 +42,7 @@ static int
 setup(void **state)
 {
 	snprintf(group, sizeof group, "g");
-	entries_left = SIZE_MAX;
+	entries_left = 0;
 	return alone_setup(state);
 }
 
@@ -144,48 +145,7 @@ lease_key(const char *name)
 	return text("@each/@workers/%s/%s", group, name);
 }
 
-static int
-ask_for_lease(struct alone *f, const char *name)
-{
-	return alone_ask(
-		f, text("PUT /v1/keys/%s?reserved=1&ttl=1h", lease_key(name)),
-		OLD_LEASE);
-}
-
-static rk_index
-take_lease(struct alone *f, const char *name)
-{
-	assert_int_equal(ask_for_lease(f, name), 200);
-	return index_of(f, lease_key(name));
-}
-
-/* ---- a new worker ---- */
-
-static char worker[64];
-
-static void
-join(struct alone *f)
-{
-	assert_int_equal(
-		alone_ask(f,
-			  text("POST /v1/workers/%s?key=%s&tries=3&ttl=1h",
-			       group, group),
-			  ""),
-		200);
-	assert_int_equal(sscanf(strstr(http_text(&f->clients[0]), "{\"worker"),
-				"{\"worker\":\"%63[^\"]", worker),
-			 1);
-	alone_wait_ms(f, 300);
-}
-
-static int
-take(struct alone *f, const char *parameters)
-{
-	return alone_ask(
-		f,
-		text("POST /v1/take/%s?worker=%s%s", group, worker, parameters),
-		"");
-}
+/* ---- the conversion ---- */
 
 static struct job_group *
 read_group(struct alone *f)
@@ -212,8 +172,10 @@ is_converted(struct alone *f)
 static void
 await_conversion(struct alone *f)
 {
+	entries_left = SIZE_MAX;
 	for (unsigned i = 0; i < ALONE_PATIENCE_PASSES && !is_converted(f); i++)
-		alone_pass(f);
+		alone_hurry(f);
+	entries_left = 0;
 	assert_true(is_converted(f));
 }
 
@@ -248,15 +210,15 @@ static const struct old_job {
 	{OF_DEAD, "R", "running 0 failed=2 lost=2 stopped=0", "",
 	 "queued 0 1 0"},
 	{OF_DEAD, "u", "", "", "queued 0 1 0"},
-	/* Its tries are used up. */
 	{OF_DEAD, "r", "signal 9 failed=3 lost=0 stopped=0", "",
-	 "failed 3 0 0 r f"},
+	 "queued 3 0 0 r"},
+	{DONE, "cR", "status 7 failed=3 lost=0 stopped=0", "",
+	 "waiting 3 0 0 r c"},
+	/* It has been interrupted too often. */
 	{OF_DEAD, "r", "running 0 failed=0 lost=2 stopped=0", "",
 	 "failed 0 3 0 r f"},
 	{RETURNED, "r", "stopped 0 failed=0 lost=0 stopped=10", "",
 	 "failed 0 0 10 r f"},
-	{DONE, "cR", "status 7 failed=3 lost=0 stopped=0", "",
-	 "failed 3 0 0 r f"},
 	{DONE, "cR", "running 0 failed=1 lost=2 stopped=0", "",
 	 "failed 1 3 0 r f"},
 	/* It has left its range, but the position was not written. */
@@ -378,7 +340,6 @@ each_old_state_is_converted(void **state)
 	struct alone *const f = *state;
 	const rk_index first = put_old_jobs(f);
 
-	join(f);
 	await_conversion(f);
 	check_old_jobs(f, first);
 }
@@ -396,18 +357,16 @@ leader_may_fall_after_any_entry(void **state)
 		snprintf(group, sizeof group, "g%zu", count);
 		first = put_old_jobs(f);
 		entries_left = count;
-		join(f);
 		while (entries_left > 0 && !is_converted(f))
-			alone_pass(f);
+			alone_hurry(f);
 		alone_wait_ms(f, 100);
 		was_whole = is_converted(f);
 		alone_stop(f);
-		entries_left = SIZE_MAX;
 		alone_start(f);
 		await_conversion(f);
 		check_old_jobs(f, first);
 	}
-	assert_true(count > 15);
+	assert_true(count > 12);
 }
 
 static void
@@ -431,7 +390,6 @@ many_stale_records_go_in_portions(void **state)
 		lines.len = 0;
 	}
 	bytes_close(&lines);
-	join(f);
 	await_conversion(f);
 	assert_int_equal(keys_of_jobs(key_table(f->node)).count, 0);
 }
@@ -452,7 +410,6 @@ range_begins_with_a_job_or_goes(void **state)
 	next = put_position(f, text(" %" PRIu64 ":%" PRIu64 "@0 %" PRIu64
 				    ":%" PRIu64 "@1",
 				    other, other, other + 1, job));
-	join(f);
 	await_conversion(f);
 	h = &read_group(f)->head;
 	assert_int_equal(h->range_count, 1);
@@ -471,7 +428,6 @@ failed_key_of_a_removed_group_takes_no_job_from_its_range(void **state)
 	put(f, failed_key(job), "job");
 	put_selection(f);
 	put_position(f, text(" %" PRIu64 ":%" PRIu64 "@%d", job, job, DEAD));
-	join(f);
 	await_conversion(f);
 	assert_string_equal(describe(f, job), "queued 0 1 0 f");
 }
@@ -483,7 +439,6 @@ copy_beyond_the_log_is_set_aside(void **state)
 
 	put_selection(f);
 	put(f, copy_key(5000), "imported");
-	join(f);
 	await_conversion(f);
 	assert_string_equal(describe(f, 5000), "failed 0 0 0 f");
 }
@@ -501,7 +456,6 @@ last_failure_and_success_carry_over(void **state)
 	failed = put(f, failed_key(job), "job");
 	put(f, "@each-job/g/succeeded", "1500");
 	put_position(f, "");
-	join(f);
 	await_conversion(f);
 	h = &read_group(f)->head;
 	assert_int_equal(h->failed_after, failed - 1);
@@ -516,7 +470,6 @@ end_of_a_pause_is_no_success(void **state)
 
 	put_selection(f);
 	put(f, "@each-job/g/succeeded", "resumed");
-	join(f);
 	await_conversion(f);
 	assert_int_equal(read_group(f)->head.ok_ms, 0);
 }
@@ -524,110 +477,42 @@ end_of_a_pause_is_no_success(void **state)
 /* ---- old workers ---- */
 
 static void
-old_lease_ends_when_it_has_no_claim(void **state)
+group_waits_until_an_old_lease_has_run_out(void **state)
 {
 	struct alone *const f = *state;
-	rk_index job, by_range, by_record, copy;
+	rk_index job;
 
 	put_selection(f);
-	job = add_jobs(f, 2);
-	take_lease(f, "idle");
-	by_range = take_lease(f, "by-range");
-	by_record = take_lease(f, "by-record");
+	job = add_jobs(f, 1);
+	assert_int_equal(alone_ask(f,
+				   text("PUT /v1/keys/%s?reserved&ttl=10s",
+					lease_key("w")),
+				   OLD_LEASE),
+			 200);
 	put_position(f, text(" %" PRIu64 ":%" PRIu64 "@%" PRIu64, job, job,
-			     by_range));
-	copy = put(f, copy_key(job + 1), "job");
-	put_record(f, job + 1, "running 0 " FRESH, copy, "", by_record);
-	alone_wait_ms(f, 300);
-	assert_int_not_equal(index_of(f, lease_key("idle")), 0);
-
-	join(f);
-	assert_int_equal(index_of(f, lease_key("idle")), 0);
-	assert_int_equal(ask_for_lease(f, "idle"), 403);
-	assert_true(alone_has_said(f, "0.10.0"));
-	assert_int_equal(take(f, "&drain"), 200);
-	assert_true(alone_has_said(f, "\"waits_for\":\"old1 77\""));
-	assert_int_equal(index_of(f, lease_key("by-range")), by_range);
-
-	put_position(f, "");
-	alone_wait_ms(f, 300);
-	assert_int_equal(index_of(f, lease_key("by-range")), 0);
-	assert_int_equal(index_of(f, lease_key("by-record")), by_record);
+			     index_of(f, lease_key("w"))));
+	entries_left = SIZE_MAX;
+	alone_wait_ms(f, 5000);
+	assert_int_equal(
+		alone_ask(f,
+			  text("POST /v1/keys/%s?reserved&renew\nIf-Match: *",
+			       lease_key("w")),
+			  ""),
+		403);
+	assert_int_equal(alone_ask(f, "POST /v1/workers/g?key=g", ""), 409);
+	assert_true(alone_has_said(f, "an older release on old1"));
+	assert_int_equal(alone_ask(f, "GET /v1/jobs/g", ""), 409);
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget",
+			  text("{\"before_index\":%" PRIu64 "}", job + 1)),
+		200);
+	assert_int_equal(alone_ask(f, text("GET /v1/log/%" PRIu64, job), ""),
+			 200);
 	assert_false(is_converted(f));
 
-	put_record(f, job + 1, "status 1 failed=1 lost=0 stopped=0", copy,
-		   " wait=60000 team=aa", 0);
 	await_conversion(f);
-	assert_string_equal(describe(f, job + 1), "waiting 1 0 0 r c");
-}
-
-/* The new lease is applied while the old worker's claim is in flight. */
-static void
-claim_in_flight_keeps_its_lease(void **state)
-{
-	struct alone *const f = *state;
-	rk_index job, lease, copy;
-
-	put_selection(f);
-	job = add_jobs(f, 1);
-	lease = take_lease(f, "w");
-	put_position(f, "");
-	copy = put(f, copy_key(job), "job");
-	entries_left = 0;
-	join(f);
-	f->disk_hangs = true;
-	alone_say(&f->clients[1],
-		  text("PUT /v1/keys/%s?reserved=1", record_key(job)),
-		  text("running 0 " FRESH " retry=%" PRIu64
-		       " time=1\nw=%" PRIu64 "\n\n\n",
-		       copy, lease));
-	alone_take_in(f);
-	entries_left = SIZE_MAX;
-	alone_wait_ms(f, 100);
-	f->disk_hangs = false;
-	assert_int_equal(alone_hear(f, &f->clients[1]), 200);
-	alone_wait_ms(f, 300);
-	assert_int_equal(index_of(f, lease_key("w")), lease);
-}
-
-static void
-new_worker_leaves_a_group_that_waits(void **state)
-{
-	struct alone *const f = *state;
-	rk_index job, lease;
-
-	put_selection(f);
-	job = add_jobs(f, 1);
-	lease = take_lease(f, "w");
-	put_position(
-		f, text(" %" PRIu64 ":%" PRIu64 "@%" PRIu64, job, job, lease));
-	join(f);
-	assert_int_equal(take(f, "&leave&most=0"), 200);
-	assert_int_equal(index_of(f, lease_key(worker)), 0);
-	assert_int_equal(take(f, "&leave&most=0"), 412);
-	take_lease(f, "next");
-}
-
-static void
-old_client_cannot_overwrite_a_head_in_flight(void **state)
-{
-	struct alone *const f = *state;
-
-	put_selection(f);
-	put_position(f, "");
-	entries_left = 0;
-	join(f);
-	f->disk_hangs = true;
-	entries_left = SIZE_MAX;
-	alone_wait_ms(f, 100);
-	assert_true(service_is_writing(f->node, slice_of("@each/g")));
-	alone_say(&f->clients[1], "PUT /v1/keys/@each/g?reserved=1",
-		  "1 next=1");
-	alone_take_in(f);
-	alone_wait_ms(f, 10);
-	f->disk_hangs = false;
-	assert_int_equal(alone_hear(f, &f->clients[1]), 403);
-	assert_true(is_converted(f));
+	assert_int_equal(index_of(f, lease_key("w")), 0);
+	assert_string_equal(describe(f, job), "queued 0 1 0");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, alone_teardown)
@@ -644,10 +529,7 @@ main(void)
 		TEST(copy_beyond_the_log_is_set_aside),
 		TEST(last_failure_and_success_carry_over),
 		TEST(end_of_a_pause_is_no_success),
-		TEST(old_lease_ends_when_it_has_no_claim),
-		TEST(claim_in_flight_keeps_its_lease),
-		TEST(new_worker_leaves_a_group_that_waits),
-		TEST(old_client_cannot_overwrite_a_head_in_flight),
+		TEST(group_waits_until_an_old_lease_has_run_out),
 	};
 
 	return unit_run("old_group", tests, LEN(tests));

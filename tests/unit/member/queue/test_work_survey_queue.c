@@ -139,7 +139,7 @@ limit_of_keys_blocks_only_new_jobs(void **state)
 	f->queue->rest = (struct backlog){.count = 1, .oldest_ms = NOW};
 	c = facts_examine(&f->survey, f->queue, NOW);
 	assert_int_equal(c.findings.items[0].kind, FINDING_BLOCKED);
-	assert_int_equal(c.facts.blocker, BLOCKED_BY_KEYS);
+	assert_true(c.facts.is_blocked);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -2,4 +2,4 @@
 
 WRAP_test_keep_keys = $(WRAP_ALONE)
 WRAP_test_keep_older = $(WRAP_ALONE),--wrap=clock_wall_ms,--wrap=space_refuses \
-	-Wl,--wrap=budget_portion_is_over
+	-Wl,--wrap=budget_portion_is_over $(WRAP_UNGUARDED)

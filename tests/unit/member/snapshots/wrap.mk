@@ -1,6 +1,7 @@
 # wrap.mk - the functions that these tests replace
 
-WRAP_test_erase_steps = $(WRAP_ALONE),--wrap=budget_portion_is_over,--wrap=erasing_write
+WRAP_test_erase_steps = $(WRAP_ALONE),--wrap=budget_portion_is_over,--wrap=erasing_write \
+	$(WRAP_UNGUARDED)
 WRAP_test_downloads = $(WRAP_ALONE)
 
 # These play the rest of the node.
