@@ -79,28 +79,37 @@ resume_open(const struct cmd *c, const char *session, struct resume *r)
 			  r->file.session, session);
 }
 
+#define KEY_OPTION_BYTES (RK_KEY_BYTES + 4)
+
 /* The options for a `key` of the file. */
 static const char *
-describe_key(const char *key, char text[RK_KEY_BYTES + 4])
+describe_key(const char *key, char text[KEY_OPTION_BYTES])
 {
+	const size_t mark = strlen(RESUME_SPLIT_KEYS);
+
 	if (strcmp(key, RESUME_NO_KEY) == 0)
 		return "neither -k nor -K";
-	if (strcmp(key, RESUME_SPLIT_KEYS) == 0)
-		return "-K";
-	snprintf(text, RK_KEY_BYTES + 4, "-k %s", key);
+	if (strncmp(key, RESUME_SPLIT_KEYS, mark) == 0)
+		snprintf(text, KEY_OPTION_BYTES, "-K %s", key + mark);
+	else
+		snprintf(text, KEY_OPTION_BYTES, "-k %s", key);
 	return text;
 }
 
 void
 resume_check_key(struct resume *r, const struct rk_keyed *keyed)
 {
-	const char *const key = keyed->key != NULL         ? keyed->key
-				: keyed->separator != NULL ? RESUME_SPLIT_KEYS
-							   : RESUME_NO_KEY;
 	struct resume_file *const f = &r->file;
-	char before[RK_KEY_BYTES + 4], now[RK_KEY_BYTES + 4];
+	char key[sizeof f->key] = RESUME_NO_KEY;
+	char before[KEY_OPTION_BYTES], now[KEY_OPTION_BYTES];
 	struct rk_error err;
 
+	if (keyed->key != NULL)
+		snprintf(key, sizeof key, "%s", keyed->key);
+	else if (keyed->separator != NULL)
+		snprintf(key, sizeof key, RESUME_SPLIT_KEYS "%.*s",
+			 (int)strcspn(keyed->separator, "\n"),
+			 keyed->separator);
 	if (f->key[0] != '\0' && f->acknowledged > 0 &&
 	    strcmp(f->key, key) != 0) {
 		cmd_error(&err, RK_REJECTED,
@@ -112,10 +121,8 @@ resume_check_key(struct resume *r, const struct rk_keyed *keyed)
 			  describe_key(key, now));
 		exit(cmd_fail(r->cmd, &err));
 	}
-	snprintf(f->key, sizeof f->key, "%s", key);
-	/* If this fails, the next save of a run that appends reports it. */
-	if (f->acknowledged > 0)
-		(void)!resume_save(r, &err);
+	r->adopts_key = f->key[0] == '\0';
+	memcpy(f->key, key, sizeof key);
 }
 
 enum rk_code
@@ -272,9 +279,12 @@ resume_end(struct resume *r, struct rk_error *err)
 			" is not appended: it does not end with a %s yet",
 			r->file.acknowledged + 1,
 			r->input->separator == 0 ? "NUL" : "newline");
-	if (r->seen == r->file.acknowledged || r->seen == 0)
+	if (r->seen == 0)
 		return RK_OK;
-	return refuse_input(r, err);
+	if (r->seen != r->file.acknowledged)
+		return refuse_input(r, err);
+	/* Only a run with the right input may give the file its key. */
+	return r->adopts_key ? resume_save(r, err) : RK_OK;
 }
 
 /* ---- appending ---- */

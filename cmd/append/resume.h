@@ -56,6 +56,7 @@ struct resume {
 	 * free. */
 	bool is_at_end;
 	bool is_cut; /* The last entry of the input is left for a later run. */
+	bool adopts_key; /* The file had no key when this run began. */
 };
 
 /* Begin a session, or continue the one in the file at r->file.path, once no

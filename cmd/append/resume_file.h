@@ -30,7 +30,8 @@
 
 #define RESUME_FILE_BYTES 1024
 
-/* In place of a key, which has no `*`: for runs without -k, and with -K. */
+/* In place of a key, which has no `*`: for runs without -k; and with -K, whose
+ * separator follows. */
 #define RESUME_NO_KEY     "*"
 #define RESUME_SPLIT_KEYS "*K"
 

@@ -249,7 +249,7 @@ check_command(const struct once *o, const struct run_record *r)
 		o->cmd,
 		"%s was not run, as this host has just run it with other "
 		"arguments\n  give each job its own name; if the arguments may "
-		"change, add -q",
+		"change, add -q; after an edit, this ends with the next run",
 		o->name);
 	return false;
 }

@@ -45,10 +45,13 @@ setup() {
 		[[ $output == *'ck belongs to runs with -k odrers'* ]]
 	done
 	sed -i '/^key /d' ck
+	run -7 raft-append --resume=ck -k users < <(seq 5 6)
 	seq 2 | raft-append --resume=ck -k orders
 	run -7 raft-append --resume=ck -k odrers < <(seq 3)
 	seq 3 | raft-append --resume=ck -k orders
 	[ "$(raft-dump --format='%k=%d\n' | xargs)" = 'odrers=1 odrers=2 orders=3' ]
+	raft-append --resume=split -K= a=b:c
+	run -7 raft-append --resume=split -K: a=b:c
 }
 
 @test "raft-append --resume: it does not wait for flock(1) on its file" {

@@ -396,6 +396,7 @@ serve() { # ID OPTION...
 	[[ $output == *'member 4 would still'* ]]
 	run -2 raft-member --tls="$RAFT_TLS/member-2" remove 5 --certificate=revoke
 	[[ $output == *'needs the key of the CA'* ]]
+	run -2 raft-member --tls="$RAFT_TLS/member-2" remove 5 --certificate=revoke --dry-run
 	raft-member list -J | holds -s 'length == 5'
 
 	run -0 --separate-stderr raft-member remove 5 --certificate=keep
