@@ -48,12 +48,12 @@ is_delivered() {
 	start 3
 	id=$(follower_id)
 	ask alice "$id" /v1/log -d first
+	# The first configuration has raised the version.
+	[ "$(raft-dump -y configuration --format='%i\n')" = 1 ]
 	ask bob "$id" /v1/keys/k -X PUT -d 1
 	ask alice "$id" /v1/keys/k -X DELETE
 	curl -fsS "$(url_of "$id")/v1/log" -d 'clear text'
 	[ "$(authors -y data,delete)" = 'alice bob alice -' ]
-	# The first configuration has raised the version.
-	[ "$(raft-dump -y configuration --format='%i\n')" = 1 ]
 	[ "$(ask bob "$id" '/v1/log?limit=1' | jq -r .by)" = alice ]
 	# As older programs ask, and as newer ones do.
 	[ "$(ask bob "$id" '/v1/log?limit=1' -H 'Raft-Wait-Ms: 60000' | jq -r .by)" = null ]

@@ -89,7 +89,7 @@ load members
 	raft-cluster restart 3
 	url=http://127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-4")
 	ask_again() {
-		jq --arg url "$url" '{id: 4, $url, incarnation, knows: 6}' \
+		jq --arg url "$url" '{id: 4, $url, incarnation, knows: 7}' \
 			"$BATS_TEST_TMPDIR/d4/identity.json" |
 			curl -sSf -L --json @- "$(url_of 1)/v1/members"
 	}
@@ -150,7 +150,7 @@ load members
 	ask() { # KNOWN_INDEX
 		curl -sS -o "$BATS_TEST_TMPDIR/answer" -w '%{http_code}' \
 			--json "{\"id\":4,\"url\":\"$url\",\"known_index\":$1,
-				\"incarnation\":\"0123456789abcdef\",\"knows\":6}" \
+				\"incarnation\":\"0123456789abcdef\",\"knows\":7}" \
 			"$(url_of 1)/v1/members"
 	}
 	index=$(curl -sS "$(url_of 1)/v1/members" | jq .index)

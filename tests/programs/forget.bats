@@ -177,8 +177,8 @@ status_of() { # ID PATH
 	seq 10 | raft-append --print=none
 	forget 1 '{"before_index":5}'
 	run curl -sS "$(url_of 1)/v1/members" -d "$ask}"
-	[[ $output == *"member 4 runs raftkit 0.1.0, which only knows version 1"* ]]
-	curl -sS "$(url_of 1)/v1/members" -d "$ask,\"knows\":6}" |
+	[[ $output == *"member 4 only knows version 1"* ]]
+	curl -sS "$(url_of 1)/v1/members" -d "$ask,\"knows\":7}" |
 		holds .changed
 }
 

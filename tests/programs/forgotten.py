@@ -29,7 +29,7 @@ leader = json.load(sys.stdin)
 data = sys.argv[3:]
 prev, term, count = leader["last"], leader["term"], len(data)
 header = {name: leader[name] for name in ("cluster", "incarnation", "term", "knows")}
-header |= {"from": leader["id"], "to": int(sys.argv[1]), "protocol": 1, "knows": 6}
+header |= {"from": leader["id"], "to": int(sys.argv[1]), "protocol": 1, "knows": 7}
 header |= dict(stream=1, request=1)
 if "witness_everywhere" in ask("/v1/status"):
     header |= dict(type="heartbeat", commit=0, round=0)

@@ -7,6 +7,7 @@ load helpers
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
+	lift_guard
 }
 
 teardown() {
@@ -214,7 +215,6 @@ state_of() { # GROUP
 }
 
 @test "groups: a group without a position notices what was forgotten since its creation" {
-	lift_guard
 	cluster_start 1
 	put @each-selection/g '-k jobs'
 	raft-append --print=none -k jobs a

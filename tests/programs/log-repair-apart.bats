@@ -179,7 +179,7 @@ erasure_ends() {
 
 # Member 1 hears of an election in term 999, which the candidate cannot win.
 ask_1_for_a_vote() {
-	jq -c '{cluster, from: 2, to: 1, incarnation, protocol: 1, knows: 6, type: "vote", term: 999,
+	jq -c '{cluster, from: 2, to: 1, incarnation, protocol: 1, knows: 7, type: "vote", term: 999,
 		stream: 0, request: 1, pre: false, transfer: true, last_index: 1, last_term: 1}' \
 		"$RAFT_CLUSTER_DIR/2/identity.json" |
 		curl -sS --data-binary @- -H 'Content-Type: application/json' \

@@ -145,7 +145,7 @@ restore() { # ID
 # The status with which member 3 answers 2, whose log ends there and who would
 # like its vote.
 ask_for_vote() { # INDEX TERM
-	jq -c "{cluster, from: 2, to: 3, incarnation, protocol: 1, knows: 6,
+	jq -c "{cluster, from: 2, to: 3, incarnation, protocol: 1, knows: 7,
 		type: \"vote\", term: 3, stream: 0, request: 1, pre: true,
 		transfer: false, last_index: $1, last_term: $2}" \
 		<(status_at 3) |

@@ -76,7 +76,7 @@ def bodies_of(route: routes.Route, spare: str) -> list[Body]:
         "POST /v1/later": lines,
         "LOCK /v1/keys/{key}": [{"ID": "7f3a", "Who": "ann"}],
         "UNLOCK /v1/keys/{key}": [{"ID": "7f3a", "Who": "ann"}],
-        "POST /v1/members": [{"id": 9, "url": spare, "role": "learner", "knows": 6,
+        "POST /v1/members": [{"id": 9, "url": spare, "role": "learner", "knows": 7,
                               "incarnation": "0123456789abcdef"}],
         "PUT /v1/members": [{"members": {"9": spare}}],
         "PUT /v1/members/{id}": [{"role": "learner"}],

@@ -10,6 +10,7 @@
 #include "member/api/queue_call.h"
 #include "member/api/rights.h"
 #include "member/queue/job_key.h"
+#include "member/queue/old_group.h"
 #include "member/queue/words.h"
 #include "member/reply/reply.h"
 
@@ -104,6 +105,11 @@ jobs_request_open(struct node *n, const char *group, struct job_source *s,
 
 	if (queues_read_group(n, group, &g, err))
 		return err->code;
+	if (old_group_is_pending(g)) {
+		if (old_group_check_leases(g, err))
+			return err->code = RK_NO_LEADER;
+		return error_set(err, RK_NO_LEADER, "the group %s is being converted", group);
+	}
 	job_source_open(s, n, g, gap);
 	return RK_OK;
 }

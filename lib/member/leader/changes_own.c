@@ -178,14 +178,7 @@ own_changes_push(struct node *n)
 	    record_heard(n, all->led_ms))
 		return;
 	/* The others may have failed a moment ago. */
-	if (n->now_ms < all->pause_ms)
-		return;
-	/* A cluster with keys may have groups to convert. Any other cluster
-	 * waits for its first key. */
-	if (n->addresses.version >= VERSION_KEYS && versions_may_raise(n) &&
-	    !space_is_out(n))
-		changes_push(n, own_change(n, CHANGE_VERSION));
-	else if (!(some_joining(n) && promote(n)))
+	if (n->now_ms >= all->pause_ms && !(some_joining(n) && promote(n)))
 		remove_dead(n, all->awake_ms);
 }
 

@@ -9,7 +9,6 @@
 #include "member/history/key_table.h"
 #include "member/leader/changes.h"
 #include "member/leader/service.h"
-#include "member/queue/old_group.h"
 #include "member/services/derived.h"
 #include "member/services/queues_parts.h"
 
@@ -179,11 +178,6 @@ queues_open_source(struct node *n, const char *group, struct job_source *s,
 
 	if (queues_read_group(n, group, &g, err) || group_setup_check(g, err))
 		return err->code;
-	if (old_group_is_pending(g))
-		return old_group_check_leases(g, err)
-			       ? err->code
-			       : error_set(err, RK_NO_LEADER,
-					   "the group is being converted");
 	job_source_open(s, n, g,
 			g->queue != NULL && g->queue->gap_selection ==
 						    g->selection_index
@@ -343,7 +337,7 @@ must_visit_all(const struct node *n)
 {
 	const struct queues *const s = n->queues;
 
-	return n->addresses.version >= VERSION_QUEUES &&
+	return n->addresses.version >= VERSION_KEYS &&
 	       (s->term != core_term(n->core) ||
 		s->table != job_table_version(n)) &&
 	       can_decide(n);

@@ -85,8 +85,7 @@ RK_CHECKED enum rk_code queues_read_group(struct node *n, const char *group,
 					  struct rk_error *err);
 
 /* Open the source of a group that exists, for a reply. It fails like
- * queues_read_group() and group_setup_check(), and while the group is not yet
- * converted. */
+ * queues_read_group() and group_setup_check(). */
 RK_CHECKED enum rk_code queues_open_source(struct node *n, const char *group,
 					   struct job_source *s,
 					   struct rk_error *err);

@@ -3,7 +3,9 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "member/cluster/fencing.h"
+#include "member/cluster/versions.h"
 #include "member/history/key_table.h"
+#include "member/leader/changes.h"
 #include "member/leader/service.h"
 #include "member/queue/job_key.h"
 #include "member/queue/old_group.h"
@@ -547,6 +549,12 @@ convert(struct turn_state *t)
 	struct queue_request *r;
 	struct rk_error why;
 
+	if (t->node->addresses.version < VERSION_QUEUES) {
+		if (versions_may_raise(t->node) && changes_are_idle(t->node))
+			changes_push_idle(t->node, own_change(t->node, CHANGE_VERSION));
+		wake_in(t, RETRY_MS);
+		return;
+	}
 	if (old_group_check_leases(t->group, &why)) {
 		for (r = t->queue->requests; r != NULL; r = r->next) {
 			if (!r->is_over)

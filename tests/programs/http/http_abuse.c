@@ -126,7 +126,7 @@ put_message(struct bytes *out, const char *text, const char *cluster)
 	bytes_printf(out,
 		     "\"cluster\":\"%s\",\"from\":%d,\"to\":%d,"
 		     "\"incarnation\":\"00000000000000a2\",\"protocol\":1,"
-		     "\"knows\":6%s",
+		     "\"knows\":7%s",
 		     cluster, from, to, at);
 }
 

@@ -187,7 +187,7 @@ values() {
 # What member 2 of c answers when member FROM asks for its vote in term 1.
 vote_for() { # FROM
 	jq -c --argjson from "$1" '{cluster, $from, to: 2, incarnation,
-		protocol: 1, knows: 6, type: "vote", term: 1, stream: 0, request: 1,
+		protocol: 1, knows: 7, type: "vote", term: 1, stream: 0, request: 1,
 		pre: false, transfer: false, last_index: 760, last_term: 1}' \
 		"c/$1/identity.json" |
 		curl -sS --data-binary @- -H 'Content-Type: application/json' \

@@ -153,7 +153,7 @@ write_beside(struct alone *f, const char *member, uint64_t knows, int status)
 	return alone_now_ms - began_ms;
 }
 
-#define DIRECTORY ",\"incarnation\":\"0123456789abcdef\",\"knows\":6"
+#define DIRECTORY ",\"incarnation\":\"0123456789abcdef\",\"knows\":7"
 
 static void
 first_key_waits_a_little_for_a_silent_member(void **state)

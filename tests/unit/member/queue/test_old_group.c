@@ -501,7 +501,7 @@ group_waits_until_an_old_lease_has_run_out(void **state)
 		403);
 	assert_int_equal(alone_ask(f, "POST /v1/workers/g?key=g", ""), 409);
 	assert_true(alone_has_said(f, "an older release on old1"));
-	assert_int_equal(alone_ask(f, "GET /v1/jobs/g", ""), 409);
+	assert_int_equal(alone_ask(f, "GET /v1/jobs/g\nRaft-Wait-Ms: 0", ""), 503);
 	assert_int_equal(
 		alone_ask(f, "POST /v1/forget",
 			  text("{\"before_index\":%" PRIu64 "}", job + 1)),
