@@ -502,6 +502,7 @@ append_and_leave() { # HOST:PORT
 		    os.seteuid(uid)
 		    s = socket.socket(family)
 		    os.seteuid(0)
+		    s.bind(("", 0))  # connect() alone may share a port with another connection.
 		    s.connect(to)
 		    s.sendall(b"POST /v1/log HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s" % (len(word), word))
 		    return s

@@ -297,12 +297,15 @@ has_connections() { # ID COUNT
 	for id in "${waiters[@]}"; do wait "$id"; done
 }
 
+# On a busy machine, a line of 48 MiB keeps a member from its heartbeats for many seconds.
+# bats test_tags=full
 @test "take: a follower and a witness pass on the longest line" {
 	local id
+	STEADY='--election-timeout-min=40s --election-timeout-max=41s'
 	WITNESSED=1 start 3 --max-entry-bytes=8MiB
+	join
 	head -c $((8 << 20)) /dev/zero | tr '\0' '\1' >data
 	raft-append -1 -k jobs <data
-	join
 	for id in 2 3; do
 		url=$(url_of "$id")
 		take 'wait=1s'
