@@ -6,7 +6,7 @@ set -eu
 
 here=$(dirname "$0")
 rc=0
-for script in format includes headers units structures length symbols names curl shell asserts python man links words bugs removals problems thresholds suites; do
+for script in format includes headers units structures length tidy symbols names curl shell asserts python man links words bugs removals problems thresholds suites; do
 	if out=$(sh "$here/$script.sh" 2>&1); then
 		printf 'ok - lint %s\n%s' "$script" "${out:+$out
 }"
