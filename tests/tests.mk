@@ -91,7 +91,7 @@ $B/tests/client-use: $B/tests/tools/client-use.o $(SO)
 # Without sanitizers, as programs get it that know of none.
 $B/tests/%.so: tests/tools/%.c
 	$(call begin,LINK)
-	$Q$(CC) -D_GNU_SOURCE -O2 -Wall -Wextra -fPIC -shared -o $@ $<
+	$Q$(CC) -std=c23 -D_GNU_SOURCE -O2 -Wall -Wextra -fPIC -shared -o $@ $<
 
 tools: $(TOOL_BIN) $(UNIT_BIN)
 
@@ -112,12 +112,7 @@ RUN_TESTS = $(or $(wildcard /usr/bin/python3),python3) -B $(CURDIR)/tests/tools/
 NEW_SEED = $(shell awk 'BEGIN { srand(); printf "%d", 1 + rand() * 999999 }')
 check-now: override SAMPLE := $(or $(SAMPLE),$(if $(FULL),,$(NEW_SEED)))
 MAIN_TESTS = $(MAIN_BATS) $(MAIN_RELEASED) $(MAIN_UNIT_BIN) $(MODEL_BIN) $(SCENARIOS)
-# With FULL=1, SOME_BATS=N runs only N files of program tests. They are chosen from the files
-# that have a test which `make check' leaves out.
-BATS_BEYOND_MAIN = $(filter-out $(shell grep -L 'tags=.*full' $(MAIN_BATS)),$(BATS))
-FULL_BATS = $(if $(SOME_BATS),$(shell sh tests/tools/sample.sh '$(SAMPLE)' $(SOME_BATS) \
-	$(BATS_BEYOND_MAIN)),$(BATS))
-check-now: TESTS = $(if $(FULL),$(FULL_BATS) $(RELEASED) $(UNIT_BIN) $(HTTP_BIN) $(MODEL_BIN) \
+check-now: TESTS = $(if $(FULL),$(BATS) $(RELEASED) $(UNIT_BIN) $(HTTP_BIN) $(MODEL_BIN) \
 	$(SCENARIOS),$(MAIN_TESTS))
 check-now: export WITHOUT_FULL = $(if $(FULL),,1)
 check-now: EPILOGUE = $(if $(FULL),,--epilogue \

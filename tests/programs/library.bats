@@ -44,3 +44,20 @@ cluster_led() {
 	use busy
 	use threads
 }
+
+# bats test_tags=full
+@test "library: each public header is valid C99 and C++11" {
+	local header
+	for header in "$BATS_TEST_DIRNAME"/../../lib/include/*.h; do
+		cc -std=c99 -pedantic-errors -Wall -Wextra -Werror -fsyntax-only "$header"
+		c++ -std=c++11 -pedantic-errors -Wall -Wextra -Werror -fsyntax-only -x c++ "$header"
+	done
+}
+
+# bats test_tags=full
+@test "library: it and the programs have build ids, under which the packages keep their symbols" {
+	local node
+	node=$(command -v raft-node)
+	readelf -n "$node" | grep 'Build ID'
+	readelf -n "${node%/*}/../lib/libraftkit.so.0" | grep 'Build ID'
+}

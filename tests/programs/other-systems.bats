@@ -171,3 +171,13 @@ cluster_works() {
 	[[ $output == *'install GNU coreutils'* ]]
 	[ ! -e "$pc" ]
 }
+
+@test "make: a compiler before GCC 16 and clang 22 gets one message" {
+	local macros
+	for macros in '15 __clang_major__' '4 21'; do
+		printf '#!/bin/sh\necho %s\n' "$macros" | install /dev/stdin "$BATS_TEST_TMPDIR/old-cc"
+		run -2 --separate-stderr env -u MAKEFLAGS make -s -j4 -C "$BATS_TEST_DIRNAME/../.." \
+			B="$BATS_TEST_TMPDIR/build" CC="$BATS_TEST_TMPDIR/old-cc"
+		[[ ${#lines[@]} == 1 && $output == 'raftkit needs GCC 16 or clang 22;'* ]]
+	done
+}

@@ -30,9 +30,6 @@ PATH=$PATH:/usr/sbin:/sbin
 case $(command -v python3) in
 */shims/*) [ ! -x /usr/bin/python3 ] || PATH=$(echo "$PATH" | sed 's|[^:]*/shims:||g') ;;
 esac
-# The leak check of clang 14 misreads the thread-local data of a library
-# from dlopen(3), such as GnuTLS, at one address in 128, and crashes.
-export LSAN_OPTIONS="intercept_tls_get_addr=0${LSAN_OPTIONS:+:$LSAN_OPTIONS}"
 
 case $1 in
 *.bats)

@@ -1,7 +1,7 @@
 #!/bin/sh
 # run.sh - run COMMAND in this checkout on a fresh Debian of another SUITE
 #
-# It has git, make and a C compiler, as README asks for, so that a package which is
+# It has git and make, as README asks for, so that a package which is
 # missing in tests/tools/deps.txt is missed here. The system is made once for each
 # user; what a run installs is gone after it. Needs root.
 set -eu
@@ -17,7 +17,7 @@ fi
 [ -e "$system" ] || {
 	rm -rf "$system.new"
 	mkdir -p "${system%/*}"
-	mmdebstrap --quiet --variant=apt --include=git,make,gcc,mount \
+	mmdebstrap --quiet --variant=apt --include=git,make,mount \
 		--aptopt='Acquire::Languages "none"' \
 		--dpkgopt=force-unsafe-io "$suite" "$system.new"
 	echo '127.0.0.1 localhost' >"$system.new/etc/hosts"

@@ -23,7 +23,7 @@ if [ ! -e "$tree/done-$commit" ]; then
 	# Nothing of the make that runs this test; quick to build, not to run.
 	env -i PATH="$PATH" HOME="$HOME" make -s -j2 -C "$tree" COMMIT="$commit" \
 		LDFLAGS=-Wl,--enable-new-dtags \
-		OUR_CFLAGS='-std=c2x -pthread -fPIC -fvisibility=hidden -w' >&2
+		OUR_CFLAGS='-std=c23 -pthread -fPIC -fvisibility=hidden -w' >&2
 	touch "$tree/done-$commit"
 fi
 printf '%s/build/plain/bin\n' "$tree"
