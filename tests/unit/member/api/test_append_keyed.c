@@ -130,55 +130,21 @@ write_that_may_not_wait_is_decided_all_the_same(void **state)
 		200);
 }
 
-/* Add the learner 2, which never answers, and say when the first key is
- * answered. */
-static uint64_t
-write_beside(struct alone *f, const char *member, uint64_t knows, int status)
-{
-	uint64_t began_ms;
-	char body[160];
-
-	snprintf(body, sizeof body,
-		 "{\"id\":2,\"url\":\"http://127.0.0.1:1\","
-		 "\"role\":\"learner\"%s}",
-		 member);
-	assert_int_equal(alone_ask(f, "POST /v1/members", body), 200);
-	addresses_set_knows(&f->node->addresses, 2, knows);
-	alone_wait_ms(f, ALONE_STEP_MS);
-	began_ms = alone_now_ms;
-	alone_say(&f->clients[0], "PUT /v1/keys/a\nRaft-Wait-Ms: 1000", "");
-	while (!f->clients[0].got.len && alone_now_ms < began_ms + 5000)
-		alone_wait_ms(f, ALONE_STEP_MS);
-	assert_int_equal(http_status(&f->clients[0]), status);
-	return alone_now_ms - began_ms;
-}
-
-#define DIRECTORY ",\"incarnation\":\"0123456789abcdef\",\"knows\":7"
-
+/* If it returns with an older program, it is refused. */
 static void
-first_key_waits_a_little_for_a_silent_member(void **state)
+first_key_does_not_wait_for_a_silent_member(void **state)
 {
 	struct alone *f = *state;
 
-	assert_in_range(write_beside(f, DIRECTORY, VERSION_KEYS, 200), 500,
-			999);
-}
-
-static void
-first_key_does_not_wait_for_a_member_that_never_started(void **state)
-{
-	struct alone *f = *state;
-
-	write_beside(f, "", 0, 200);
-}
-
-static void
-first_key_is_refused_in_time_while_a_version_is_unknown(void **state)
-{
-	struct alone *f = *state;
-
-	assert_in_range(write_beside(f, DIRECTORY, 0, 409), 1000, 1500);
-	assert_true(alone_has_said(f, "member 2 has not answered yet"));
+	assert_int_equal(
+		alone_ask(f, "POST /v1/members",
+			  "{\"id\":2,\"url\":\"http://127.0.0.1:1\",\"role\":"
+			  "\"learner\",\"incarnation\":\"0123456789abcdef\","
+			  "\"knows\":7}"),
+		200);
+	addresses_set_knows(&f->node->addresses, 2, VERSION_KEYS);
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/a", ""), 200);
+	assert_int_equal(f->node->addresses.version, CLUSTER_VERSION);
 }
 
 static void
@@ -522,9 +488,7 @@ main(void)
 		TEST(refusal_needs_a_majority),
 		TEST(renewal_needs_a_majority),
 		TEST(write_that_may_not_wait_is_decided_all_the_same),
-		TEST(first_key_waits_a_little_for_a_silent_member),
-		TEST(first_key_does_not_wait_for_a_member_that_never_started),
-		TEST(first_key_is_refused_in_time_while_a_version_is_unknown),
+		TEST(first_key_does_not_wait_for_a_silent_member),
 		TEST(clients_may_leave_while_their_requests_wait),
 		TEST(requests_that_wait_are_answered_at_the_end),
 		TEST(leader_rests_while_a_refusal_waits_for_a_write),
